@@ -1,27 +1,32 @@
-// A small HTTP server for diagnostics: one GET a connection, only small requests,
-// only few at a time; nothing that a client sends is kept.
-//
-// Source: RFC 9112.
+// A small HTTP server: one request a connection, only small requests, only few at a
+// time. A client that does not send, or does not read, holds one piece of an answer for
+// ten seconds at most, and loses its place as soon as another needs it.
 
-import { decodeUtf8Lossy, encodeUtf8 } from "../base/bytes.ts";
-import { KIB } from "../base/units.ts";
 import {
   type Address,
+  type Clock,
   type Connection,
   type Host,
   HostError,
 } from "../host/host.ts";
+import type { TlsListening, TlsServer } from "../host/tls.ts";
+import {
+  answerBytes,
+  type AnswerForm,
+  type HttpAnswer,
+  HttpRefusal,
+  plainAnswer,
+} from "./http_answer.ts";
+import { type HttpRequest, readRequest } from "./http_request.ts";
 
-/** What is asked for. */
-export interface HttpRequest {
-  /** As it was sent, without the query. */
-  readonly path: string;
-}
+/** @throws {HttpRefusal} Which is then the answer. */
+export type HttpRoute = (request: HttpRequest) => Promise<HttpAnswer>;
 
-export interface HttpAnswer {
-  readonly status: number;
-  readonly type: string;
-  readonly body: string;
+export interface HttpOptions {
+  /** The keys to speak TLS with, asked for each connection. */
+  readonly tls?: (() => TlsServer) | null;
+  /** Told what a route has thrown that is no refusal. The server goes on. */
+  readonly onFault?: (error: unknown) => void;
 }
 
 /** A server that listens. */
@@ -30,101 +35,124 @@ export interface HttpServer {
   close(): void;
 }
 
-const REQUEST_BYTES_MAX = 8 * KIB;
-const CONNECTIONS_MAX = 32;
-const REQUEST_LIMIT_MS = 10_000;
-const HEAD_END = "\r\n\r\n";
-
-const REASONS: { readonly [status: number]: string } = {
-  200: "OK",
-  400: "Bad Request",
-  404: "Not Found",
-  405: "Method Not Allowed",
-  431: "Request Header Fields Too Large",
-  503: "Service Unavailable",
-};
+const CONNECTIONS_MAX = 64;
+/** How long a client may take for its request, and for each piece of its answer. */
+const PATIENCE_MS = 10_000;
 
 /** @throws {HostError} `inUse`, `permission`, `unresolved` of the address. */
 export async function startHttpServer(
   { net, clock }: Pick<Host, "net" | "clock">,
   address: Address,
-  answer: (request: HttpRequest) => Promise<HttpAnswer>,
+  route: HttpRoute,
+  { tls = null, onFault = () => {} }: HttpOptions = {},
 ): Promise<HttpServer> {
-  const open = new Set<Connection>();
-  const accept = (io: Connection) => {
-    if (open.size >= CONNECTIONS_MAX) return io.close();
-    open.add(io);
-    const stopWaiting = clock.after(REQUEST_LIMIT_MS, () => io.close());
-    serve(io, answer).catch((error) => {
-      if (!(error instanceof HostError)) throw error;
-    }).finally(() => {
-      stopWaiting();
-      open.delete(io);
-      io.close();
-    });
-  };
-  const host = address.host === "0.0.0.0" ? "" : address.host;
-  const listener = await net.listen({ ...address, host }, accept);
+  const clients = new Clients(clock, route, onFault);
+  const listener = await net.listen(
+    {
+      host: address.host === "0.0.0.0" ? "" : address.host,
+      port: address.port,
+    },
+    (io) => void clients.serve(io),
+    tls && listening(tls),
+  );
   return {
     address: listener.address,
     close: () => {
       listener.close();
-      for (const io of [...open]) io.close();
+      clients.close();
     },
   };
 }
 
-/** One request, one answer. */
-async function serve(
-  io: Connection,
-  answer: (request: HttpRequest) => Promise<HttpAnswer>,
-): Promise<void> {
-  const head = await readHead(io);
-  if (head === null) return;
-  const request = parse(head);
-  const { status, type, body } = "status" in request
-    ? request
-    : await answer(request);
-  const bytes = encodeUtf8(body);
-  const lines = [
-    `HTTP/1.1 ${status} ${REASONS[status]}`,
-    `Content-Type: ${type}`,
-    `Content-Length: ${bytes.length}`,
-    "Cache-Control: no-store",
-    "Connection: close",
-  ];
-  await io.write(encodeUtf8(lines.join("\r\n") + HEAD_END));
-  await io.write(bytes);
+function listening(server: () => TlsServer): TlsListening {
+  let handshakes = 0;
+  return {
+    server,
+    allowsPlain: false,
+    handshakeMs: PATIENCE_MS,
+    admit: () => {
+      if (handshakes >= CONNECTIONS_MAX) return null;
+      handshakes++;
+      return () => handshakes--;
+    },
+    // Browsers open connections ahead, and drop them: nothing to tell of.
+    refused: () => {},
+  };
 }
 
-/** @returns `""` where it is too long, `null` where the client has gone. */
-async function readHead(io: Connection): Promise<string | null> {
-  const bytes = new Uint8Array(REQUEST_BYTES_MAX);
-  let size = 0;
-  while (size < bytes.length) {
-    const count = await io.read(bytes.subarray(size));
-    if (count === null) return null;
-    size += count;
-    const text = decodeUtf8Lossy(bytes.subarray(0, size));
-    const end = text.indexOf(HEAD_END);
-    if (end >= 0) return text.slice(0, end);
+/** The connections of one server. */
+class Clients {
+  readonly #open = new Set<Connection>();
+  /** Those whose turn it is, who has been waited for longest first. */
+  readonly #awaited = new Set<Connection>();
+
+  constructor(
+    private readonly clock: Clock,
+    private readonly route: HttpRoute,
+    private readonly onFault: (error: unknown) => void,
+  ) {}
+
+  /** One request, one answer. */
+  async serve(io: Connection): Promise<void> {
+    if (this.#open.size >= CONNECTIONS_MAX) {
+      const [slowest] = this.#awaited;
+      if (slowest === undefined) return io.close();
+      this.#drop(slowest);
+    }
+    this.#open.add(io);
+    try {
+      for await (const bytes of await this.#answer(io)) {
+        await this.#await(io, io.write(bytes));
+      }
+    } catch (error) {
+      if (!(error instanceof HostError)) this.onFault(error);
+    } finally {
+      this.#drop(io);
+    }
   }
-  return "";
-}
 
-function parse(head: string): HttpRequest | HttpAnswer {
-  if (head === "") return plainAnswer(431, "The request is too large.");
-  const words = head.split("\r\n", 1)[0].split(" ");
-  if (words.length !== 3 || !words[2].startsWith("HTTP/1.")) {
-    return plainAnswer(400, "This is no request of HTTP/1.1.");
+  close(): void {
+    for (const io of this.#open) this.#drop(io);
   }
-  const [method, target] = words;
-  return method === "GET"
-    ? { path: target.split("?", 1)[0] }
-    : plainAnswer(405, "Only GET is answered here.");
-}
 
-/** An answer of one line. */
-export function plainAnswer(status: number, text: string): HttpAnswer {
-  return { status, type: "text/plain;charset=utf-8", body: `${text}\n` };
+  async #answer(io: Connection): Promise<AsyncIterable<Uint8Array> | []> {
+    let form: AnswerForm = { hasBody: true, knowsChunks: false };
+    try {
+      const read = await this.#await(io, readRequest(io));
+      if (read === null) return [];
+      form = read.form;
+      return answerBytes(await this.#routed(read.request), form);
+    } catch (error) {
+      if (!(error instanceof HttpRefusal)) throw error;
+      return answerBytes(error.answer, form);
+    }
+  }
+
+  async #routed(request: HttpRequest): Promise<HttpAnswer> {
+    try {
+      return await this.route(request);
+    } catch (error) {
+      if (error instanceof HttpRefusal) throw error;
+      this.onFault(error);
+      return plainAnswer(500, "This is a fault of kq; its log tells more.");
+    }
+  }
+
+  /** Waits for what a client has to do, but not for long. */
+  async #await<T>(io: Connection, done: Promise<T>): Promise<T> {
+    const stopWaiting = this.clock.after(PATIENCE_MS, () => this.#drop(io));
+    this.#awaited.add(io);
+    try {
+      return await done;
+    } finally {
+      stopWaiting();
+      this.#awaited.delete(io);
+    }
+  }
+
+  #drop(io: Connection): void {
+    this.#open.delete(io);
+    this.#awaited.delete(io);
+    io.close();
+  }
 }

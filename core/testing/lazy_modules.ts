@@ -2,7 +2,7 @@
 // in which a simulation's virtual time would run on.
 
 const ROOT = new URL("../../", import.meta.url);
-const FOLDERS = ["commands", "core/cli", "core/client"];
+const FOLDERS = ["commands", "core/cli", "core/client", "core/broker/monitor"];
 
 let loading: Promise<void> | undefined;
 

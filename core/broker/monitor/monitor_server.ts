@@ -8,28 +8,13 @@
 
 import type { HttpAddress } from "../../config/http_listeners.ts";
 import type { Host } from "../../host/host.ts";
+import { plainAnswer } from "../../http/http_answer.ts";
 import {
-  type HttpAnswer,
+  type HttpRoute,
   type HttpServer,
-  plainAnswer,
   startHttpServer,
 } from "../../http/http_server.ts";
-import {
-  METRICS_TYPE,
-  metricsText,
-  sampleOf,
-} from "../../monitor/prometheus.ts";
-import type { Broker } from "../broker.ts";
-import type { PeerBrokers } from "../peer_brokers.ts";
-import { brokerMbeans } from "./broker_mbeans.ts";
-import { groupSamples, topicSamples } from "./cluster_samples.ts";
-import { EndOffsets } from "./end_offsets.ts";
-
-/** What is told of once the broker serves. */
-export interface Monitored {
-  readonly broker: Broker;
-  readonly peers: PeerBrokers;
-}
+import type { Monitored } from "./metrics_routes.ts";
 
 /** @throws {HostError} Where an address cannot be bound; those before it are closed again. */
 export async function startMonitorServers(
@@ -37,8 +22,9 @@ export async function startMonitorServers(
   addresses: readonly HttpAddress[],
   monitored: () => Monitored | null,
 ): Promise<HttpServer[]> {
-  let ends: EndOffsets | null = null;
-  const answer = async (path: string): Promise<HttpAnswer> => {
+  let metrics: HttpRoute | null = null;
+  const answer: HttpRoute = async (request) => {
+    const { path } = request;
     const found = monitored();
     if (path === "/livez") return plainAnswer(200, "alive");
     const obstacle = obstacleOf(found);
@@ -47,23 +33,21 @@ export async function startMonitorServers(
         ? plainAnswer(200, "ready")
         : plainAnswer(503, obstacle);
     }
-    if (path !== "/metrics") {
+    if (!/^\/(metrics$|jolokia(\/|$))/.test(path)) {
       return plainAnswer(404, "Here are /metrics, /livez and /readyz.");
     }
     if (found === null) return plainAnswer(503, obstacle!);
-    ends ??= new EndOffsets(found.broker, found.peers);
-    const samples = [
-      ...brokerMbeans(found.broker).map(sampleOf),
-      ...topicSamples(found.broker),
-      ...await groupSamples(found.broker, ends),
-    ];
-    return { status: 200, type: METRICS_TYPE, body: metricsText(samples) };
+    const { metricsRoutes } = await import("./metrics_routes.ts");
+    metrics ??= metricsRoutes(found);
+    return metrics(request);
   };
   const servers: HttpServer[] = [];
   try {
     for (const address of addresses) {
       servers.push(
-        await startHttpServer(host, address, ({ path }) => answer(path)),
+        await startHttpServer(host, address, answer, {
+          onFault: (error) => monitored()?.broker.trace(`HTTP: ${error}`),
+        }),
       );
     }
   } catch (error) {

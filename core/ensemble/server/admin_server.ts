@@ -4,12 +4,9 @@
 // Source: ZooKeeper documentation, "The AdminServer".
 
 import type { Address } from "../../host/host.ts";
-import {
-  type HttpAnswer,
-  type HttpServer,
-  plainAnswer,
-  startHttpServer,
-} from "../../http/http_server.ts";
+import { type HttpAnswer, plainAnswer } from "../../http/http_answer.ts";
+import { expectMethod } from "../../http/http_request.ts";
+import { type HttpServer, startHttpServer } from "../../http/http_server.ts";
 import type { ServerView } from "./server_view.ts";
 
 /** @throws {HostError} `inUse`, `permission`, `unresolved` of the address. */
@@ -17,7 +14,10 @@ export function startAdminServer(
   view: ServerView,
   address: Address,
 ): Promise<HttpServer> {
-  return startHttpServer(view.host, address, ({ path }) => answer(view, path));
+  return startHttpServer(view.host, address, (request) => {
+    expectMethod(request, "GET");
+    return answer(view, request.path);
+  });
 }
 
 async function answer(view: ServerView, path: string): Promise<HttpAnswer> {

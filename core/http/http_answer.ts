@@ -1,0 +1,117 @@
+// An answer of HTTP/1.1, and its bytes.
+//
+// Source: RFC 9110, RFC 9112.
+
+import { concatBytes, encodeUtf8 } from "../base/bytes.ts";
+
+export type HttpPiece = string | Uint8Array;
+
+export interface HttpAnswer {
+  readonly status: number;
+  readonly type: string;
+  /** Further lines of the head. Nothing is cached unless they name `Cache-Control`. */
+  readonly headers?: Readonly<Record<string, string>>;
+  /**
+   * Whole, or in pieces. The next piece is asked for once the network has taken the
+   * one before; where the client leaves or stops reading, the iterator is returned.
+   */
+  readonly body: HttpPiece | AsyncIterable<HttpPiece>;
+}
+
+/** Thrown where a request is refused: it is answered with the message. */
+export class HttpRefusal extends Error {
+  override readonly name = "HttpRefusal";
+  constructor(
+    readonly status: number,
+    message: string,
+    readonly headers: HttpAnswer["headers"] = {},
+  ) {
+    super(message);
+  }
+
+  get answer(): HttpAnswer {
+    return { ...plainAnswer(this.status, this.message), headers: this.headers };
+  }
+}
+
+const REASONS: { readonly [status: number]: string } = {
+  200: "OK",
+  304: "Not Modified",
+  400: "Bad Request",
+  401: "Unauthorized",
+  403: "Forbidden",
+  404: "Not Found",
+  405: "Method Not Allowed",
+  409: "Conflict",
+  411: "Length Required",
+  413: "Content Too Large",
+  429: "Too Many Requests",
+  431: "Request Header Fields Too Large",
+  500: "Internal Server Error",
+  503: "Service Unavailable",
+};
+
+const LINE_END = Uint8Array.of(13, 10);
+
+/** An answer of one line. */
+export function plainAnswer(status: number, text: string): HttpAnswer {
+  return { status, type: "text/plain;charset=utf-8", body: `${text}\n` };
+}
+
+export function jsonAnswer(status: number, value: unknown): HttpAnswer {
+  return { status, type: "application/json", body: JSON.stringify(value) };
+}
+
+/** How a client wants its answer. */
+export interface AnswerForm {
+  /** False for HEAD. */
+  readonly hasBody: boolean;
+  /** False for HTTP/1.0, where the connection's end is that of the body. */
+  readonly knowsChunks: boolean;
+}
+
+/** What is sent of an answer, write by write. */
+export async function* answerBytes(
+  answer: HttpAnswer,
+  { hasBody, knowsChunks }: AnswerForm,
+): AsyncGenerator<Uint8Array> {
+  const { body } = answer;
+  if (typeof body === "string" || body instanceof Uint8Array) {
+    const bytes = bytesOf(body);
+    yield headOf(answer, { "Content-Length": `${bytes.length}` });
+    if (hasBody && bytes.length > 0) yield bytes;
+    return;
+  }
+  yield headOf(answer, knowsChunks ? { "Transfer-Encoding": "chunked" } : {});
+  if (!hasBody) return;
+  for await (const piece of body) {
+    if (piece.length === 0) continue;
+    yield knowsChunks ? chunkOf(bytesOf(piece)) : bytesOf(piece);
+  }
+  if (knowsChunks) yield encodeUtf8("0\r\n\r\n");
+}
+
+function headOf(
+  { status, type, headers }: HttpAnswer,
+  size: HttpAnswer["headers"],
+): Uint8Array {
+  const lines = Object.entries({
+    "Content-Type": type,
+    ...size,
+    "Cache-Control": "no-store",
+    "X-Content-Type-Options": "nosniff",
+    ...headers,
+    "Connection": "close",
+  }).map(([name, value]) => `${name}: ${value}\r\n`);
+  const first = `HTTP/1.1 ${status} ${REASONS[status] ?? ""}\r\n`;
+  return encodeUtf8(`${first}${lines.join("")}\r\n`);
+}
+
+function chunkOf(bytes: Uint8Array): Uint8Array {
+  const size = encodeUtf8(`${bytes.length.toString(16)}\r\n`);
+  return concatBytes([size, bytes, LINE_END]);
+}
+
+function bytesOf(piece: HttpPiece): Uint8Array {
+  return typeof piece === "string" ? encodeUtf8(piece) : piece;
+}
