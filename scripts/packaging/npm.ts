@@ -1,7 +1,7 @@
 // Makes dist/npm, what the npm package has besides its launcher: the program, the
 // library, and the library's types. package.json says which is what.
 //
-//   scripts/deno run -A scripts/package/npm.ts
+//   scripts/deno run -A scripts/packaging/npm.ts
 
 import { bundle, bundleProgram, run } from "./bundle.ts";
 import { keepDeclarations } from "./declarations.ts";
