@@ -4,24 +4,25 @@
 import { buildInfo } from "../core/cli/build_info.ts";
 import { command, type CommandContext } from "../core/cli/command.ts";
 import { coordinatorLogin, javaLogins } from "../core/cli/java_logins.ts";
-import { ExitCode } from "../core/cli/exit_code.ts";
-import { readWholeFile } from "../core/cli/read_whole_file.ts";
+import { ExitCode, exitCodeOf } from "../core/cli/exit_code.ts";
+import type { ServiceManager } from "../core/cli/service_manager.ts";
 import { ExitError, UsageError } from "../core/cli/usage_error.ts";
 import { type RunningBroker, startBroker } from "../core/broker/server.ts";
 import { dataDirectories } from "../core/config/broker_checks.ts";
 import type { BrokerConfig } from "../core/config/broker_config.ts";
-import {
-  loadBrokerConfig,
-  type LoadedBrokerConfig,
-} from "../core/config/broker_config_load.ts";
+import type { LoadedBrokerConfig } from "../core/config/broker_config_load.ts";
 import { speedUpCrc32c } from "../core/base/crc32c.ts";
 import { processorCrc32c } from "../core/host/deno_crc32c.ts";
 import { openEmbeddedCoordinator } from "../core/ensemble/embedded.ts";
-import { type Host, HostError } from "../core/host/host.ts";
+import type { Host } from "../core/host/host.ts";
+import {
+  brokerConfigFlags,
+  DEFAULT_DATA,
+  namedBrokerConfig,
+} from "./_broker_config.ts";
 import { configRemarks } from "./_config_remarks.ts";
+import { serve, serviceManager } from "./_serving.ts";
 import { startError } from "./_start_error.ts";
-
-const DEFAULT_DATA = "./kq-data";
 
 /** The embedded coordinator's folder in a data directory. */
 const COORDINATOR_FOLDER = "coordinator";
@@ -44,12 +45,7 @@ export default command({
       value: "FILE",
       doc: "The same as the argument",
     },
-    override: {
-      kind: "text",
-      many: true,
-      value: "KEY=VALUE",
-      doc: "A configuration key, before the file's",
-    },
+    ...brokerConfigFlags,
     strict: {
       kind: "switch",
       doc: "Refuse keys that mean nothing in kq and doubtful settings",
@@ -66,41 +62,19 @@ export default command({
     if (args[0] !== undefined && flags.config !== undefined) {
       throw new UsageError("the configuration file is given twice");
     }
-    const loaded = load(context, path, flags);
+    const loaded = namedBrokerConfig(context, path, flags);
     for (const line of configRemarks(loaded)) context.note(line);
     speedUpCrc32c(processorCrc32c());
-    const { broker, close } = await start(context, loaded);
+    const manager = await serviceManager(context);
+    const { broker, close } = await start(context, loaded, manager);
     for (const line of loaded.open) context.note(line);
-    context.note(readyLine(broker, loaded.config));
-    return await untilStopped(context, broker, close);
+    const failure = await serve(context, manager, {
+      readyLine: readyLine(broker, loaded.config),
+      failed: broker.failed,
+    });
+    return await stop(context, { broker, close }, failure);
   },
 });
-
-function load(
-  { host }: CommandContext,
-  path: string | undefined,
-  flags: { readonly override: readonly string[]; readonly strict: boolean },
-): LoadedBrokerConfig {
-  const file = path === undefined ? undefined : readFile(host, path);
-  const fallbacks = new Map([["log.dirs", DEFAULT_DATA]]);
-  // Whoever writes a file for a broker means it to be reached, as with Kafka.
-  if (file !== undefined) fallbacks.set("listeners", "PLAINTEXT://:9092");
-  return loadBrokerConfig({
-    file,
-    overrides: flags.override,
-    strict: flags.strict,
-    fallbacks,
-  });
-}
-
-function readFile(host: CommandContext["host"], path: string) {
-  try {
-    return { name: path, bytes: readWholeFile(host, path) };
-  } catch (error) {
-    if (error instanceof HostError) throw new UsageError(error.message);
-    throw error;
-  }
-}
 
 interface Started {
   readonly broker: RunningBroker;
@@ -110,6 +84,7 @@ interface Started {
 async function start(
   context: CommandContext,
   { config, texts }: LoadedBrokerConfig,
+  manager: ServiceManager | null,
 ): Promise<Started> {
   const { host, note } = context;
   const jaas = javaLogins(context);
@@ -139,11 +114,15 @@ async function start(
         });
       },
       trace: note,
+      onLoading: manager?.recovering.bind(manager),
     });
     return { broker, close: () => closeCoordinator() };
   } catch (error) {
     await closeCoordinator();
-    throw startError(error);
+    // After a power cut the ensemble may come later: systemd is to try again.
+    const isPassing = manager !== null &&
+      exitCodeOf(error) === ExitCode.UNREACHABLE;
+    throw isPassing ? error : startError(error);
   }
 }
 
@@ -173,16 +152,11 @@ function hostAndPort({ host, port }: { host: string; port: number }): string {
   return `${host.includes(":") ? `[${host}]` : host}:${port}`;
 }
 
-async function untilStopped(
+async function stop(
   { interrupted, note }: CommandContext,
-  broker: RunningBroker,
-  closeCoordinator: () => Promise<void>,
+  { broker, close: closeCoordinator }: Started,
+  failure: Error | null,
 ): Promise<number> {
-  const asked = new Promise<null>((done) => {
-    if (interrupted.aborted) done(null);
-    interrupted.addEventListener("abort", () => done(null));
-  });
-  const failure = await Promise.race([asked, broker.failed]);
   const isClean = await broker.shutdown();
   await closeCoordinator();
   if (failure !== null) {

@@ -27,6 +27,7 @@ import {
 import type { ConfigRow } from "../core/config/row.ts";
 import { HostError } from "../core/host/host.ts";
 import { coordinatorLogins } from "./_coordinator_logins.ts";
+import { serve, serviceManager } from "./_serving.ts";
 import { coordinatorStartError } from "./_start_error.ts";
 
 const DEFAULT_DATA = "./kq-coordinator";
@@ -139,8 +140,11 @@ export default command({
       remark: context.note,
     });
     const server = await start(context, loaded, membership);
-    context.note(readyLine(server, loaded, membership));
-    return await untilStopped(context, server);
+    const failure = await serve(context, await serviceManager(context), {
+      readyLine: readyLine(server, loaded, membership),
+      failed: server.failed,
+    });
+    return await stop(context, server, failure);
   },
 });
 
@@ -315,15 +319,11 @@ function addressText({ host, port }: { host: string; port: number }): string {
   return name.includes(":") ? `[${name}]:${port}` : `${name}:${port}`;
 }
 
-async function untilStopped(
+async function stop(
   { interrupted, note }: CommandContext,
   server: RunningCoordinator,
+  failure: Error | null,
 ): Promise<number> {
-  const asked = new Promise<null>((done) => {
-    if (interrupted.aborted) done(null);
-    interrupted.addEventListener("abort", () => done(null));
-  });
-  const failure = await Promise.race([asked, server.failed]);
   try {
     await server.shutdown();
   } catch (error) {

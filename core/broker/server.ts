@@ -22,7 +22,7 @@ import { startMonitorServers } from "./monitor/monitor_server.ts";
 import { dataDirectories, superUsersOf } from "../config/broker_checks.ts";
 import { wantedReplicas } from "./internal_topic.ts";
 import type { FilePool } from "../log/file_pool.ts";
-import { LogDirs } from "../log/log_dirs.ts";
+import { LogDirs, type LogDirsOptions } from "../log/log_dirs.ts";
 import { readMetaProperties } from "../log/meta_properties.ts";
 import { sharedFiles } from "../log/open_files.ts";
 import { BrokerMetrics } from "../metrics/broker_metrics.ts";
@@ -89,6 +89,7 @@ export interface BrokerOptions {
   /** Opens the broker's session with the coordinator. */
   readonly connectZnodes: () => Promise<ZnodeClient>;
   readonly trace: Trace;
+  readonly onLoading?: LogDirsOptions["onLoading"];
 }
 
 export interface RunningBroker {
@@ -362,6 +363,7 @@ class Start {
         ),
       topicId: (topic) => cluster.image.topics.get(topic)?.topicId,
       report: trace,
+      onLoading: this.#options.onLoading,
       onLogMoved: () => {
         this.#follower?.refresh();
         this.#refreshShards();

@@ -7,6 +7,7 @@ import {
   doubtfulSettings,
   unknownKeyError,
 } from "./broker_checks.ts";
+import type { Setting } from "./coordinator_config_load.ts";
 import { nearMiss } from "./did_you_mean.ts";
 import { replaceFormerKeys } from "./former_broker_keys.ts";
 import { parseAddresses } from "./listeners.ts";
@@ -24,7 +25,9 @@ import { readConfig } from "./table.ts";
 export interface BrokerConfigSources {
   /** A `.properties` file; `name` is how errors call it. */
   readonly file?: { readonly name: string; readonly bytes: Uint8Array };
-  /** `key=value` each; they win over the file, and the last one wins. */
+  /** Of the environment; they win over the file. */
+  readonly variables?: readonly Setting[];
+  /** `key=value` each; they win over both, and the last one wins. */
   readonly overrides?: readonly string[];
   /** What the command sets where neither file nor overrides do. */
   readonly fallbacks?: ReadonlyMap<string, string>;
@@ -120,6 +123,10 @@ function collect(sources: BrokerConfigSources): Collected {
   const { texts, positions, doubts } = file === undefined
     ? { texts: new Map(), positions: new Map(), doubts: [] }
     : parseProperties(file.bytes, file.name);
+  for (const { key, text, source } of sources.variables ?? []) {
+    texts.set(key, text);
+    positions.set(key, { source });
+  }
   for (const override of overrides) {
     const separator = override.indexOf("=");
     const position = { source: "--override" };

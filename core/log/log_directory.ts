@@ -71,6 +71,8 @@ export interface LogDirectoryOptions {
   readonly topicConfig: (topic: string) => TopicConfig;
   /** Told of what recovery found and did, in one line each. */
   readonly report: (text: string) => void;
+  /** Told before each log that a start opens: how many of the directory's are done. */
+  readonly onLoading?: (path: string, done: number, count: number) => void;
   readonly onFailure: FailureListener;
   /** `log.dirs.min.free.bytes`; `null` where it is not set. */
   readonly minFreeBytes: number | null;
@@ -376,6 +378,7 @@ export class LogDirectory {
     // After a kill a power cut could still undo the rename, of what is emptied now.
     const isAnyDeleted = names.some((name) => name.endsWith(DELETE_SUFFIX));
     if (isAnyDeleted) await host.disk.syncDirectory(this.path);
+    const count = names.filter(parsePartitionName).length;
     for (const name of names) {
       const path = `${this.path}/${name}`;
       const partition = parsePartitionName(name);
@@ -386,6 +389,7 @@ export class LogDirectory {
       }
       if (host.disk.stat(path)?.isDirectory !== true) continue;
       if (isRenewed(host.disk, path)) this.#renewed.add(name);
+      this.#options.onLoading?.(this.path, this.logs.size, count);
       const log = loadLog(this.#environment(), {
         ...partition,
         place: { path },

@@ -12,6 +12,7 @@ import { FilePool } from "./file_pool.ts";
 import {
   type CheckpointKind,
   LogDirectory,
+  type LogDirectoryOptions,
   type NewLog,
 } from "./log_directory.ts";
 import { LogMoves } from "./log_moves.ts";
@@ -35,6 +36,7 @@ export interface LogDirsOptions {
   readonly topicConfig: (topic: string) => TopicConfig;
   /** The id of a topic that there is, base64url; tells which of two logs of a name is the living one. */
   readonly topicId?: (topic: string) => string | undefined;
+  readonly onLoading?: LogDirectoryOptions["onLoading"];
   /** Told of what recovery found and did, in one line each. */
   readonly report?: (text: string) => void;
   /** Called when a log has taken the place of another, in another directory. */
@@ -110,6 +112,7 @@ export class LogDirs {
           identity: options,
           topicConfig: options.topicConfig,
           report: options.report ?? (() => {}),
+          onLoading: options.onLoading,
           onFailure: (failed, error) => this.#failed(failed, error),
           minFreeBytes: options.config["log.dirs.min.free.bytes"],
         }),
