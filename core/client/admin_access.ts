@@ -46,16 +46,36 @@ export type AclEntry = Omit<CreateAclsRequest["creations"][number], never>;
 /** Which rules, in the numbers of the protocol; 1 is any. */
 export type AclFilter = Omit<DescribeAclsRequest, never>;
 
+const ANY = 1;
+const MATCH = 2;
+const LITERAL = 3;
+
+/** Version 0 knows whole names only, so that these are all rules. */
+function filterIn(version: number, filter: AclFilter): AclFilter {
+  return version === 0 && filter.patternTypeFilter === ANY
+    ? { ...filter, patternTypeFilter: LITERAL }
+    : filter;
+}
+
 /** @throws {KafkaError} SECURITY_DISABLED where the cluster has no access control. */
 export async function describeAcls(
   cluster: Cluster,
   filter: AclFilter,
   options: CallOptions,
 ): Promise<AclEntry[]> {
-  const answer = await cluster.callAny(DESCRIBE, filter, options);
+  const name = filter.resourceNameFilter;
+  let isMatchedHere = false;
+  const answer = await cluster.callAny(DESCRIBE, (version) => {
+    isMatchedHere = version === 0 && filter.patternTypeFilter === MATCH;
+    return isMatchedHere
+      ? { ...filter, patternTypeFilter: LITERAL, resourceNameFilter: null }
+      : filterIn(version, filter);
+  }, options);
   const error = errorOfCode(answer.errorCode, answer.errorMessage);
   if (error !== null) throw error;
-  return answer.resources.flatMap(
+  return answer.resources.filter(({ resourceName }) =>
+    !isMatchedHere || name === null || [name, "*"].includes(resourceName)
+  ).flatMap(
     ({ resourceType, resourceName, patternType, acls }) =>
       acls.map((rule) => ({
         resourceType,
@@ -86,7 +106,7 @@ export async function deleteAcls(
 ): Promise<{ readonly entry: AclEntry; readonly error: Error | null }[]> {
   const { filterResults: [result] } = await cluster.callAny(
     DELETE,
-    { filters: [filter] },
+    (version) => ({ filters: [filterIn(version, filter)] }),
     options,
   );
   const error = errorOfCode(result.errorCode, result.errorMessage);

@@ -26,6 +26,13 @@ export const apiPurposes: { readonly [name in ApiName]?: string } = {
   EndTxn: "end transactions",
   WriteTxnMarkers: "end a producer's transaction in one partition",
   TxnOffsetCommit: "commit offsets in transactions",
+  DescribeAcls: "tell who may do what",
+  CreateAcls: "take rules of access control",
+  DeleteAcls: "remove rules of access control",
+  DescribeClientQuotas: "tell its quotas",
+  AlterClientQuotas: "change quotas",
+  DescribeUserScramCredentials: "tell its users",
+  AlterUserScramCredentials: "change users",
   DescribeConfigs: "tell its configuration",
   AlterConfigs: "change configurations",
   IncrementalAlterConfigs: "change single keys of a configuration",
@@ -51,12 +58,17 @@ export const apiPurposes: { readonly [name in ApiName]?: string } = {
   MovePartitions: "move partitions with a throttle that ends by itself",
 };
 
+const BY_PREFIX = "keep rules for all names that begin alike (--prefix)";
+
 /** The same of fields that a user's wish may set, where an older version lacks them. */
 export const fieldPurposes: { readonly [field: string]: string } = {
   "ProduceRequest.transactionalId": "write in transactions",
   "FindCoordinatorRequest.keyType": "write in transactions",
   "JoinGroupRequest.groupInstanceId":
     "keep a member's place by its name (group.instance.id)",
+  "CreateAclsRequest.creations.resourcePatternType": BY_PREFIX,
+  "DescribeAclsRequest.patternTypeFilter": BY_PREFIX,
+  "DeleteAclsRequest.filters.patternTypeFilter": BY_PREFIX,
   "CreateTopicsRequest.validateOnly":
     "check a new topic without creating it (--dry-run)",
   "ConsumerGroupHeartbeatRequest.subscribedTopicRegex":
