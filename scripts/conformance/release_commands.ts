@@ -1,5 +1,7 @@
 // Runs kq's commands on a server, and holds the files and sessions that they need.
 
+import { pause } from "../kills/kq_process.ts";
+
 /** One call of a command that ended. */
 export interface Said {
   readonly code: number;
@@ -19,6 +21,7 @@ export class CommandError extends Error {
 }
 
 const LIMIT_MS = 150_000;
+const LOOK_MS = 300;
 /** Enough for a server that has to share its machine. */
 const PATIENCE = ["--timeout", "60s"];
 
@@ -61,7 +64,43 @@ export class CommandScene {
     return JSON.parse(await this.kq([...args, "-o", "json"]));
   }
 
-  async #run(args: readonly string[], input: string): Promise<Said> {
+  /**
+   * What a command says that has something to object to.
+   *
+   * @throws {CommandError} Where its exit code is another.
+   */
+  async ending(code: number, args: readonly string[]): Promise<Said> {
+    const said = await this.#run(args, "");
+    if (said.code !== code) throw new CommandError(args, said);
+    return said;
+  }
+
+  /**
+   * Has a command that does not end by itself run until `check` throws no more.
+   *
+   * @throws {CommandError} Where it ends before, or with another code than 0.
+   */
+  async serving(
+    args: readonly string[],
+    check: () => Promise<unknown>,
+  ): Promise<void> {
+    const stop = new AbortController();
+    let hasEnded = false;
+    const ended = this.#run(args, "", stop.signal)
+      .finally(() => hasEnded = true);
+    const failure = await eventually(check, () => hasEnded)
+      .then(() => null, (error: Error) => error);
+    stop.abort();
+    const said = await ended;
+    if (said.code !== 0) throw new CommandError(args, said);
+    if (failure !== null) throw failure;
+  }
+
+  async #run(
+    args: readonly string[],
+    input: string,
+    signal?: AbortSignal,
+  ): Promise<Said> {
     const child = new Deno.Command(Deno.env.get("KQ") ?? "scripts/kq", {
       args: [
         ...args,
@@ -72,6 +111,7 @@ export class CommandScene {
         KQ_ZOOKEEPER: this.zookeeper ?? "",
         NO_COLOR: "1",
       },
+      signal,
       stdin: "piped",
       stdout: "piped",
       stderr: "piped",
@@ -85,6 +125,21 @@ export class CommandScene {
     await written;
     const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
     return { code, out: text(stdout), err: errorText(text(stderr)) };
+  }
+}
+
+/** Tries until nothing is thrown: brokers hear of a change after it is answered. */
+export async function eventually(
+  check: () => Promise<unknown>,
+  isInVain = () => false,
+): Promise<void> {
+  const untilMs = performance.now() + LIMIT_MS / 2;
+  for (;; await pause(LOOK_MS)) {
+    try {
+      return void await check();
+    } catch (error) {
+      if (isInVain() || performance.now() > untilMs) throw error;
+    }
   }
 }
 

@@ -10,6 +10,7 @@ import {
   stopProcess,
   untilAnswers,
 } from "./brokers.ts";
+import { isOlder } from "./release_cells.ts";
 
 /** A release, and how to get it. */
 export interface Release {
@@ -43,11 +44,28 @@ export interface ReleaseServer extends RunningBroker {
 
 /** Settings of one broker; those that a release does not know it passes over. */
 const SETTINGS: Readonly<Record<string, string>> = {
+  "broker.id": "1",
   "offsets.topic.num.partitions": "5",
   "transaction.state.log.num.partitions": "5",
   "group.initial.rebalance.delay.ms": "0",
   "group.coordinator.rebalance.protocols": "classic,consumer",
 };
+const AUTHORIZERS = [
+  ["2.4", "kafka.security.auth.SimpleAclAuthorizer"],
+  ["3.0", "kafka.security.authorizer.AclAuthorizer"],
+] as const;
+
+/** Rules are kept, and none holds for who asks. */
+function settingsOf(release: string): Record<string, string> {
+  const former = AUTHORIZERS.find(([until]) => isOlder(release, until));
+  return {
+    ...SETTINGS,
+    "authorizer.class.name": former?.[1] ??
+      "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+    "super.users": "User:ANONYMOUS",
+  };
+}
+
 /** Only for servers that nobody else would start so. */
 const LONE_SETTINGS: Readonly<Record<string, string>> = {
   "offsets.topic.replication.factor": "1",
@@ -76,14 +94,15 @@ export async function startRelease(
 ): Promise<ReleaseServer | null> {
   const { name, parts } = release;
   const port = freePorts(2);
+  const settings = settingsOf(name);
   if (name === "kq") {
-    const broker = await startKq({ work, port, settings: SETTINGS });
+    const broker = await startKq({ work, port, settings });
     return { ...broker, zookeeperPort: null };
   }
   if (parts !== undefined) return await startOlder(name, parts, work, port);
   const classPath = await kafkaClassPath(name);
   if (classPath === null) return null;
-  const options = { work, port, settings: SETTINGS, classPath };
+  const options = { work, port, settings, classPath };
   return { ...await startKafka(options), zookeeperPort: null };
 }
 
@@ -143,12 +162,11 @@ async function startOlder(
     },
   );
   const broker = await spawn("broker", "kafka.Kafka", {
-    "broker.id": "1",
     "zookeeper.connect": `127.0.0.1:${zookeeperPort}`,
     "zookeeper.connection.timeout.ms": "60000",
     listeners: `PLAINTEXT://127.0.0.1:${port}`,
     "log.dirs": dataDirectory,
-    ...SETTINGS,
+    ...settingsOf(release),
     ...LONE_SETTINGS,
   });
   const stop = async () => {

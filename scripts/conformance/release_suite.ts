@@ -2,6 +2,9 @@
 // with: one server after the other.
 
 import { abortRows } from "./release_aborts.ts";
+import { accessRows } from "./release_access.ts";
+import { applicationRows } from "./release_applications.ts";
+import { clusterRows } from "./release_cluster.ts";
 import { CommandScene } from "./release_commands.ts";
 import { isOlder, type ReleaseCell, releaseCell } from "./release_cells.ts";
 import { libraryRows } from "./release_library.ts";
@@ -15,6 +18,16 @@ import {
 
 /** What `--client` calls this part. */
 export const RELEASES = "releases";
+
+/** In the order in which they are asked. */
+export const releaseRows: readonly ReleaseRow[] = [
+  ...commandRows,
+  ...clusterRows,
+  ...accessRows,
+  ...applicationRows,
+  ...abortRows,
+  ...libraryRows,
+];
 
 /** Asks every row of every release, or of an old and a new one. */
 export async function runReleases(options: {
@@ -50,7 +63,7 @@ async function runRelease(
   const cells: ReleaseCell[] = [];
   try {
     const scene = new CommandScene({ ...server, work });
-    for (const row of [...commandRows, ...abortRows, ...libraryRows]) {
+    for (const row of releaseRows) {
       if (row.asksZookeeper && scene.zookeeper === null) continue;
       if (isOlder(release.name, row.notBefore ?? "0")) continue;
       const cell = releaseCell(row, release.name, await failure(row, scene));

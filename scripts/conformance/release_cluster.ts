@@ -1,0 +1,37 @@
+// Rows of the table of releases: a cluster as a whole, which has one broker here.
+
+import { deepStrictEqual, match } from "node:assert/strict";
+import { CommandError } from "./release_commands.ts";
+import type { ReleaseRow } from "./release_rows.ts";
+
+const REFUSED = 3;
+
+export const clusterRows: readonly ReleaseRow[] = [
+  {
+    feature: "cluster health; wait cluster",
+    run: async (scene) => {
+      await scene.kq(["wait", "cluster", "--healthy", "--brokers", "1"]);
+      await scene.kq(["cluster", "health"]);
+    },
+  },
+  {
+    feature: "cluster restart-order",
+    run: async (scene) => {
+      const args = ["cluster", "restart-order", "-o", "name"];
+      match((await scene.ending(REFUSED, args)).out, /^1$/m);
+    },
+  },
+  {
+    feature: "broker add; drain",
+    since: "2.4",
+    run: async (scene) => {
+      const add = ["broker", "add", "1", "--dry-run"];
+      deepStrictEqual(await scene.json(add), []);
+      const drain = ["broker", "drain", "1"];
+      const said = await scene.ending(REFUSED, drain);
+      if (!said.err.includes("start another broker first")) {
+        throw new CommandError(drain, said);
+      }
+    },
+  },
+];
