@@ -15,6 +15,7 @@ import {
 import type { Host } from "../host/host.ts";
 import { KafkaConnection, type LinkSecurity } from "../rpc/client.ts";
 import type { Exchange } from "../rpc/exchange.ts";
+import { FrameMemory } from "../rpc/frame_memory.ts";
 import { KafkaError } from "../wire/kafka/errors.ts";
 import type { Infer, InferInput, MessageSchema } from "../wire/kafka/schema.ts";
 
@@ -45,6 +46,8 @@ interface Peer {
 
 /** See the file's header. */
 export class PeerBrokers {
+  /** Where answers lie. */
+  readonly memory = new FrameMemory();
   readonly #options: PeerBrokersOptions;
   readonly #peers = new Map<number, Peer>();
   readonly #stopFollowing: () => void;
@@ -124,6 +127,7 @@ export class PeerBrokers {
         connectTimeoutMs: CONNECT_TIMEOUT_MS,
         requestTimeoutMs: config()["request.timeout.ms"],
         negotiateTimeoutMs: CONNECT_TIMEOUT_MS,
+        memory: this.memory,
         ...secured,
       })
     );

@@ -53,7 +53,7 @@ export interface ReplicaFetcherOptions {
   /** Of this broker. */
   readonly brokerId: number;
   readonly brokerEpoch: () => number;
-  readonly peers: Pick<PeerBrokers, "ask" | "askInVersion">;
+  readonly peers: Pick<PeerBrokers, "ask" | "askInVersion" | "memory">;
   readonly throttle: ReplicationThrottle;
   /** Of all leaders. */
   readonly holds: ReplicaHolds;
@@ -204,14 +204,17 @@ export class ReplicaFetcher {
       return;
     }
     this.#session.answered(response.sessionId);
+    let copied: Uint8Array | null = null;
     for (const { topicId, partitions } of response.responses) {
       for (const data of partitions) {
         const partition = this.#followed.get(
           `${data.partitionIndex} ${topicId}`,
         );
         if (partition !== undefined) this.#take(partition, data);
+        if (data.records?.length) copied = data.records;
       }
     }
+    if (copied !== null) peers.memory.give(copied);
   }
 
   #take(partition: Partition, data: PartitionData): void {

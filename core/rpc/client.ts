@@ -32,6 +32,7 @@ import { Reader } from "../wire/reader.ts";
 import { Writer } from "../wire/writer.ts";
 import type { ConnectionLogin } from "./connection_login.ts";
 import type { Exchange } from "./exchange.ts";
+import type { FrameMemory } from "./frame_memory.ts";
 import { FrameSink } from "./frame_sink.ts";
 import { FRAME_PREFIX_BYTES, FrameStream } from "./frame_stream.ts";
 import { type ApiRange, negotiate } from "./negotiation.ts";
@@ -53,6 +54,8 @@ export interface ConnectionOptions {
   /** Silence after which the connection closes itself; negative for never. */
   readonly idleMs?: number;
   readonly responseMaxBytes?: number;
+  /** Where large answers lie, for a caller that gives them back. */
+  readonly memory?: FrameMemory | null;
   /** Proves to the broker who this is; `null` where it does not ask. */
   readonly login?: ConnectionLogin | null;
 }
@@ -128,6 +131,7 @@ export class KafkaConnection {
     this.#frames = new FrameStream(connection, {
       frameMaxBytes: options.responseMaxBytes,
       allocateAheadBytes: 64 * MIB,
+      memory: options.memory,
     });
     this.#sink = new FrameSink(connection, (error) => this.#fail(error));
     this.#lastUsedMs = host.clock.monotonicMs();
@@ -152,6 +156,7 @@ export class KafkaConnection {
       idleMs: -1,
       responseMaxBytes: 2 ** 31 - 1,
       login: null,
+      memory: null,
       tls: null,
       ...options,
     };

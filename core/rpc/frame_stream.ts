@@ -9,9 +9,12 @@
 // out is written again. What a peer announces is allocated at once only up to a
 // bound, and beyond that in step with the bytes that have really come.
 //
+// A caller that knows when it is done with a frame brings a `FrameMemory`.
+//
 // Source: Kafka documentation, "Protocol: Network".
 
 import { type Connection, HostError } from "../host/host.ts";
+import type { FrameMemory } from "./frame_memory.ts";
 import { FrameError } from "./frame_reader.ts";
 
 /** Size of the number in front of a frame. */
@@ -29,6 +32,8 @@ export interface FrameStreamOptions {
   readonly frameMaxBytes: number;
   /** Announced sizes up to this are allocated at once; larger buffers double as bytes arrive. */
   readonly allocateAheadBytes?: number;
+  /** Where large frames lie, each alone. */
+  readonly memory?: FrameMemory | null;
 }
 
 /** Cuts the bytes of a connection into frames. */
@@ -36,10 +41,11 @@ export class FrameStream {
   readonly #connection: Connection;
   readonly #frameMaxBytes: number;
   readonly #allocateAheadBytes: number;
+  readonly #memory: FrameMemory | null;
   /** True where the next frame may be empty: only tokens of a login ever are. */
   allowsEmpty = false;
   /** `#buffer[#start…#end)` are bytes read and not yet given out. */
-  #buffer = new Uint8Array(0);
+  #buffer: Uint8Array = new Uint8Array(0);
   #start = 0;
   #end = 0;
   #readAheadBytes = READ_AHEAD_MIN_BYTES;
@@ -50,6 +56,7 @@ export class FrameStream {
     this.#frameMaxBytes = options.frameMaxBytes;
     this.#allocateAheadBytes = options.allocateAheadBytes ??
       ALLOCATE_AHEAD_BYTES;
+    this.#memory = options.memory ?? null;
   }
 
   /** All bytes read so far, prefixes included. */
@@ -100,7 +107,7 @@ export class FrameStream {
       }
       this.#end += count;
       this.#receivedBytes += count;
-      if (count === target.length) {
+      if (count === target.length && this.#memory === null) {
         this.#readAheadBytes = Math.min(
           this.#readAheadBytes * 4,
           READ_AHEAD_MAX_BYTES,
@@ -151,7 +158,9 @@ export class FrameStream {
       Math.min(wholeBytes, ahead),
       this.#readAheadBytes,
     );
-    const buffer = new Uint8Array(sizeBytes);
+    const buffer = this.#memory !== null && sizeBytes === wholeBytes
+      ? this.#memory.take(sizeBytes)
+      : new Uint8Array(sizeBytes);
     buffer.set(this.#buffer.subarray(this.#start, this.#end));
     this.#buffer = buffer;
     this.#start = 0;

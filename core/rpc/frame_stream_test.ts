@@ -1,6 +1,7 @@
 import { deepStrictEqual, rejects, strictEqual } from "node:assert/strict";
 import fc from "fast-check";
 import type { Connection } from "../host/host.ts";
+import { FrameMemory } from "./frame_memory.ts";
 import { FrameError } from "./frame_reader.ts";
 import { FrameStream } from "./frame_stream.ts";
 
@@ -122,4 +123,32 @@ Deno.test("FrameStream allocates in step with what has come where a large size i
   const reader = new FrameStream(connection, { frameMaxBytes: 1 << 27 });
   await rejects(reader.next());
   strictEqual(Math.max(...targets) <= 1 << 20, true, `${targets}`);
+});
+
+Deno.test("FrameStream writes over frames that were given back, and over no others", async () => {
+  const frame = fc.tuple(fc.integer({ min: 1, max: 5000 }), fc.boolean());
+  let reusedCount = 0;
+  await fc.assert(fc.asyncProperty(
+    fc.array(frame),
+    fc.array(fc.integer({ min: 1, max: 9000 }), { minLength: 1 }),
+    async (frames, sizes) => {
+      const bodies = frames.map(([size], i) => new Uint8Array(size).fill(i));
+      const memory = new FrameMemory();
+      const stream = new FrameStream(pieces(framed(bodies), sizes), {
+        frameMaxBytes: 5000,
+        memory,
+      });
+      const read: Uint8Array[] = [];
+      let last: ArrayBufferLike | null = null;
+      for (const [size, isGivenBack] of frames) {
+        const bytes = (await stream.next())!;
+        if (size > 2000 && bytes.buffer === last) reusedCount++;
+        last = bytes.buffer;
+        read.push(isGivenBack ? bytes.slice() : bytes);
+        if (isGivenBack) memory.give(bytes);
+      }
+      deepStrictEqual(read, bodies);
+    },
+  ));
+  strictEqual(reusedCount > 0, true);
 });

@@ -1,0 +1,33 @@
+// Memory of frames that a client reads, used again where it says that it is done with
+// one. Unlike of a `BufferPool`, nothing has to come back: what does not is garbage.
+
+import { MIB } from "../base/units.ts";
+import { sizeClass } from "./buffer_pool.ts";
+
+const SPARE_MAX_BYTES = 32 * MIB;
+
+export class FrameMemory {
+  readonly #lent = new WeakSet<ArrayBufferLike>();
+  readonly #spare: ArrayBufferLike[] = [];
+  #spareBytes = 0;
+
+  /** Exactly so many bytes, their content undefined. */
+  take(sizeBytes: number): Uint8Array {
+    // The last one is still in the processor's caches; one too small is let go.
+    let buffer = this.#spare.pop();
+    this.#spareBytes -= buffer?.byteLength ?? 0;
+    if (buffer === undefined || buffer.byteLength < sizeBytes) {
+      buffer = new ArrayBuffer(sizeClass(sizeBytes));
+    }
+    this.#lent.add(buffer);
+    return new Uint8Array(buffer, 0, sizeBytes);
+  }
+
+  /** Nobody reads the frame any more of which this is a part; it may lie elsewhere. */
+  give({ buffer }: Uint8Array): void {
+    if (!this.#lent.delete(buffer)) return;
+    if (this.#spareBytes + buffer.byteLength > SPARE_MAX_BYTES) return;
+    this.#spare.push(buffer);
+    this.#spareBytes += buffer.byteLength;
+  }
+}
