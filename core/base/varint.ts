@@ -108,15 +108,28 @@ export class VarintCursor {
 
   /** A signed 32-bit value. */
   varint(): number {
+    const zigzag = this.#short();
+    return zigzag < 0 ? this.#longVarint() : (zigzag >>> 1) ^ -(zigzag & 1);
+  }
+
+  /** The bits of one or two bytes, which nearly all have; else -1, and nothing is read. */
+  #short(): number {
+    const { bytes, position } = this;
+    if (position + 1 >= this.end) return -1;
+    const first = bytes[position];
+    if (first < 0x80) {
+      this.position = position + 1;
+      return first;
+    }
+    const second = bytes[position + 1];
+    if (second >= 0x80) return -1;
+    this.position = position + 2;
+    return first & 0x7f | second << 7;
+  }
+
+  #longVarint(): number {
     const bytes = this.bytes;
     let position = this.position;
-    if (position < this.end) {
-      const first = bytes[position];
-      if (first < 0x80) {
-        this.position = position + 1;
-        return (first >>> 1) ^ -(first & 1);
-      }
-    }
     const stop = Math.min(this.end, position + VARINT_BYTES_MAX);
     let zigzag = 0;
     for (let shift = 0; position < stop; shift += 7) {
@@ -157,6 +170,8 @@ export class VarintCursor {
 
   /** A signed 64-bit value to the last digit. */
   wideVarlong(): Int64 {
+    const zigzag = this.#short();
+    if (zigzag >= 0) return (zigzag >>> 1) ^ -(zigzag & 1);
     const start = this.position;
     const value = this.varlong();
     if (Number.isSafeInteger(value)) return value;

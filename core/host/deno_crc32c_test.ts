@@ -10,7 +10,7 @@ Deno.test({
   ignore: compute === null,
   fn() {
     fc.assert(fc.property(
-      fc.uint8Array({ maxLength: 300 }),
+      fc.uint8Array({ maxLength: 3500, size: "max" }),
       fc.nat(7),
       fc.nat(0xffffffff),
       (bytes, shift, seed) => {
@@ -28,6 +28,11 @@ Deno.test({
   ignore: compute === null,
   fn() {
     const bytes = Uint8Array.from({ length: 1_000_003 }, (_, i) => i * i);
-    strictEqual(compute!(bytes, 0), crc32c(bytes));
+    // In parts, which are never given to the processor.
+    let sum = 0;
+    for (let at = 0; at < bytes.length; at += 1000) {
+      sum = crc32c(bytes.subarray(at, at + 1000), sum);
+    }
+    strictEqual(compute!(bytes, 0), sum);
   },
 });

@@ -254,9 +254,13 @@ function respond(
 ): Response {
   const leaders = new CurrentLeaders(context, LEADERS_SINCE);
   const topics = new Map<string, PartitionResponse[]>();
+  const responses: TopicResponse[] = [];
   for (const { topic, index, outcome } of results) {
     let partitions = topics.get(topic);
-    if (partitions === undefined) topics.set(topic, partitions = []);
+    if (partitions === undefined) {
+      topics.set(topic, partitions = []);
+      responses.push({ name: topic, partitionResponses: partitions });
+    }
     partitions.push(
       outcome.kind === "refused"
         ? refusal(context, { topic, index, error: outcome.error }, leaders)
@@ -269,10 +273,6 @@ function respond(
         },
     );
   }
-  const responses = Array.from(topics, ([name, partitionResponses]) => ({
-    name,
-    partitionResponses,
-  }));
   return { responses, ...leaders.endpoints() };
 }
 
