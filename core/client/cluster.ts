@@ -33,9 +33,12 @@ import { backoffMs, type ClientSettings } from "./client_settings.ts";
 import {
   type ClusterMetadata,
   type ClusterNode,
+  type CurrentLeader,
   decodeMetadata,
   EMPTY_METADATA,
   mergeMetadata,
+  type TopicPartition,
+  withLeader,
 } from "./metadata.ts";
 import {
   metadataAnswerOf,
@@ -297,6 +300,11 @@ export class Cluster {
       options.keep ?? (() => true),
     );
     return answer;
+  }
+
+  /** A broker has said who leads a partition in its place. */
+  noteLeader(partition: TopicPartition, leader: CurrentLeader): void {
+    this.#metadata = withLeader(this.#metadata, partition, leader);
   }
 
   /** Closes all connections; calls under way fail. */

@@ -39,6 +39,12 @@ export interface PartitionMetadata extends TopicPartition {
   readonly error: KafkaError | null;
 }
 
+/** Both -1 where a broker does not tell. */
+export interface CurrentLeader {
+  readonly leaderId: number;
+  readonly leaderEpoch: number;
+}
+
 export interface TopicMetadata {
   readonly name: string;
   /** `NO_TOPIC_ID` where the broker knows none. */
@@ -104,6 +110,24 @@ export function mergeMetadata(
     topics.set(name, newerTopic(known.topics.get(name), topic));
   }
   return { ...answer, topics };
+}
+
+/** Takes in the leader that a refusal names (KIP-951), where that is news. */
+export function withLeader(
+  known: ClusterMetadata,
+  { topic: name, partition }: TopicPartition,
+  { leaderId, leaderEpoch }: CurrentLeader,
+): ClusterMetadata {
+  const topic = known.topics.get(name);
+  const before = topic?.partitions[partition];
+  if (topic === undefined || before === undefined) return known;
+  if (leaderEpoch <= before.leaderEpoch || !known.nodes.has(leaderId)) {
+    return known;
+  }
+  const now = { ...before, leader: leaderId, leaderEpoch, error: null };
+  const partitions = topic.partitions.with(partition, now);
+  const topics = new Map(known.topics).set(name, { ...topic, partitions });
+  return { ...known, topics };
 }
 
 function newerTopic(

@@ -56,7 +56,7 @@ function numbers(count: number): string[] {
 }
 
 /** An answer that refuses all partitions of a produce request. */
-function refuse(errorCode: number): ScriptedAction {
+function refuse(errorCode: number, more = {}): ScriptedAction {
   return {
     answer: ({ body }) => ({
       // deno-lint-ignore no-explicit-any -- a decoded request
@@ -67,6 +67,7 @@ function refuse(errorCode: number): ScriptedAction {
           index: partition.index,
           errorCode,
           baseOffset: -1,
+          ...more,
         })),
       })),
     }),
@@ -246,6 +247,23 @@ Deno.test("Producer turns to a new leader as soon as it knows of it", async () =
     await p.send({ topic: "t", value: "0" });
     await sleep(sim.host.clock, 2000);
     fake.state.moveLeader("t", 0, 2);
+    const startMs = sim.host.clock.monotonicMs();
+    await p.send({ topic: "t", value: "1" });
+    ok(sim.host.clock.monotonicMs() - startMs < 100);
+  });
+});
+
+Deno.test("Producer turns to the leader that a refusal names, before any metadata does", async () => {
+  await scene({ brokers: 2 }, async ({ sim, fake, producer }) => {
+    fake.state.createTopic("t");
+    const p = producer({ "retry.backoff.ms": "1000" });
+    await p.send({ topic: "t", value: "0" });
+    fake.state.moveLeader("t", 0, 2);
+    const currentLeader = { leaderId: 2, leaderEpoch: 1 };
+    fake.broker(1).script(
+      apiKeys.Produce,
+      refuse(ErrorCode.NOT_LEADER_OR_FOLLOWER, { currentLeader }),
+    );
     const startMs = sim.host.clock.monotonicMs();
     await p.send({ topic: "t", value: "1" });
     ok(sim.host.clock.monotonicMs() - startMs < 100);

@@ -382,6 +382,7 @@ export class Sender {
     batch.failure = error;
     const queue = accumulator.queue(batch);
     queue.landed(batch);
+    if (answer !== null) cluster.noteLeader(batch, answer.currentLeader);
     if (isStaleLeader(error)) watch.requestRefresh();
     const nowMs = this.#nowMs();
     const outcome = decideOutcome({
