@@ -30,6 +30,8 @@ type TopicResponse = Response["responses"][number];
 type PartitionResponse = TopicResponse["partitions"][number];
 
 const LEADERS_SINCE = 16;
+/** The longest wait while followers are expected to ask for more. */
+const HURRIED_MS = 10;
 
 /** Errors of a follower that is ahead of this broker's news. */
 const AHEAD: ReadonlySet<number> = new Set([
@@ -75,6 +77,8 @@ class FollowerFetch {
   readonly #maxBytes: number;
   readonly #isFull: boolean;
   #found: Found[] = [];
+  /** True where it is answered before its time. */
+  #isHurried = false;
 
   constructor(
     open: OpenSession,
@@ -96,6 +100,7 @@ class FollowerFetch {
   answer(): Response | Promise<Response> {
     if (this.#look() || this.#request.maxWaitMs <= 0) return this.#respond();
     const { connection, broker: { purgatory } } = this.#context;
+    const { maxWaitMs } = this.#request;
     return new Promise((done, refuse) => {
       const finish = () => {
         try {
@@ -107,7 +112,9 @@ class FollowerFetch {
       purgatory.add(
         {
           wake: () => {
-            if (connection.isOpen && !this.#look()) return false;
+            if (connection.isOpen && !this.#look() && !this.#hurry()) {
+              return false;
+            }
             finish();
             return true;
           },
@@ -117,9 +124,15 @@ class FollowerFetch {
           },
         },
         [this.#open.waiting],
-        this.#request.maxWaitMs,
+        this.#hurry() ? Math.min(maxWaitMs, HURRIED_MS) : maxWaitMs,
       );
     });
+  }
+
+  /** @returns Whether it shall not wait long; a full answer could not leave out what is held. */
+  #hurry(): boolean {
+    return this.#isHurried ||= this.#context.broker.followerReads.isHurried &&
+      !(this.#isFull && this.#found.some(({ isHeld }) => isHeld));
   }
 
   /** Reads what is marked. @returns Whether there is something to answer now. */
@@ -242,6 +255,7 @@ class FollowerFetch {
 
   /** Whether it is held back for the first time: the next answer says what is wrong. */
   #isYoung(followed: Followed<Partition>): boolean {
+    if (this.#isHurried) return true;
     const isFirstTime = followed.toldHighWatermark !== HELD;
     followed.toldHighWatermark = HELD;
     return isFirstTime;

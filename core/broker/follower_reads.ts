@@ -32,6 +32,8 @@ export interface OpenSession {
   /** The fetch that waits, if one does. */
   readonly waiting: WaitList;
   isWaking: boolean;
+  /** When its last request came. */
+  askedMs: number;
   /** When it was answered last. */
   answeredMs: number;
   /** When the next request is due, and somewhat later. */
@@ -52,6 +54,7 @@ export class FollowerReads {
   readonly #options: FollowerReadsOptions;
   readonly #sessions = new Map<number, OpenSession>();
   readonly #heardMs = new Map<number, number>();
+  #hurriedUntilMs = -Infinity;
 
   constructor(options: FollowerReadsOptions) {
     this.#options = options;
@@ -78,6 +81,24 @@ export class FollowerReads {
       session.brokerId === brokerId && nowMs <= dueMs &&
       session.follows(partition, leaderEpoch)
     );
+  }
+
+  /**
+   * This broker leads a partition. Followers can ask for it only once their fetch that
+   * waits here is answered; so for a while none waits long, lest producers do.
+   */
+  expectFollowers(partition: Partition): void {
+    const { isr, leaderId } = partition.leadership;
+    if (isr.every((id) => id === leaderId || this.isFollowing(partition, id))) {
+      return;
+    }
+    this.#hurriedUntilMs = this.#options.clock.monotonicMs() + NEWS_MS;
+    for (const open of this.#sessions.values()) this.#wake(open);
+  }
+
+  /** Whether followers are expected to ask for more than they do. */
+  get isHurried(): boolean {
+    return this.#options.clock.monotonicMs() < this.#hurriedUntilMs;
   }
 
   /** A follower gets its answer now. */
@@ -113,10 +134,11 @@ export class FollowerReads {
     request: FetchRequest,
     apiVersion: number,
   ): OpenSession | number {
-    const { clock } = this.#options;
-    this.#heardMs.set(follower.brokerId, clock.monotonicMs());
+    const nowMs = this.#options.clock.monotonicMs();
+    this.#heardMs.set(follower.brokerId, nowMs);
     const open = this.#openFor(follower, request, apiVersion);
     if (typeof open === "number") return open;
+    open.askedMs = nowMs;
     // A request that this broker finds after a pause of its own may be as old as that:
     // it proves that the follower followed when it was answered last.
     open.dueMs = open.answeredMs + request.maxWaitMs + LATE_MS;
@@ -158,6 +180,7 @@ export class FollowerReads {
         session: new FollowerSession(id, brokerId, { usesTopicIds }),
         waiting: new WaitList(),
         isWaking: false,
+        askedMs: -Infinity,
         answeredMs: -Infinity,
         dueMs: -Infinity,
         brokerEpoch,
@@ -188,11 +211,11 @@ export class FollowerReads {
     return open;
   }
 
-  /** Forgets sessions of brokers that have not been heard of for long: they will open new ones. */
+  /** Forgets sessions that were not used for long: their brokers have others, or will open them. */
   #dropSilent(): void {
     const limitMs = this.#options.clock.monotonicMs() - SILENT_MS;
-    for (const [id, { session }] of this.#sessions) {
-      if (this.heardMs(session.brokerId) < limitMs) this.#sessions.delete(id);
+    for (const [id, { askedMs }] of this.#sessions) {
+      if (askedMs < limitMs) this.#sessions.delete(id);
     }
   }
 
@@ -227,6 +250,8 @@ export class FollowerReads {
   }
 }
 
+/** How much later than a leader its followers may hear that it leads. */
+const NEWS_MS = 500;
 /** How late a follower's next request may be. */
 const LATE_MS = 1000;
 /** A follower asks at least every `replica.fetch.wait.max.ms`. */

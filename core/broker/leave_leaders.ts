@@ -23,6 +23,8 @@ const CONTROLLED_SHUTDOWN = exchange(
 
 /** How long the news of the new leaders may take to come here. */
 const NEWS_MS = 1000;
+/** For so long it still tells clients who leads now: they go on without a pause. */
+const POINTING_MS = 200;
 const LOOK_MS = 5;
 /** How long a controller may take; without a coordinator it can decide nothing. */
 const LEAVE_MAX_MS = 5000;
@@ -50,6 +52,7 @@ export async function leaveLeaders(
     try {
       const rest = await inTime(clock, untilMs, ask(cluster, peers));
       await untilHeard(clock, handed.length - rest);
+      if (handed.length > rest) await sleep(clock, POINTING_MS);
       return;
     } catch (error) {
       if (tries >= triesMax || clock.monotonicMs() >= untilMs) {

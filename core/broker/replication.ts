@@ -96,6 +96,9 @@ export class Replication {
   /** A partition is as the cluster says now. */
   updated(partition: Partition): void {
     this.#fetchers.update(partition);
+    if (partition.isLeader) {
+      this.#options.followerReads.expectFollowers(partition);
+    }
   }
 
   /** The broker's configuration has changed. */

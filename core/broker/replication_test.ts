@@ -2,6 +2,7 @@
 // acknowledged, and what becomes of it when brokers end.
 
 import { deepEqual, equal, ok } from "node:assert/strict";
+import { sleep } from "../host/host.ts";
 import {
   batchOf,
   produceOne,
@@ -196,4 +197,24 @@ Deno.test("a follower whose log has parted from its leader's is not taken for fu
     equal(await asked(0), 0);
     world.machines[followerId - 1].restart();
     await world.start(followerId);
+  }));
+
+Deno.test("a new leader's first write does not wait for fetches that were asked before it led", () =>
+  withThree(async (world) => {
+    const [first] = world.brokers;
+    const { clock } = world.host(1);
+    const everywhere = { partitionCount: 3, replicationFactor: 3 };
+    await first.createTopic("still", everywhere);
+    for (const topic of ["a", "b", "c", "d"]) {
+      await sleep(clock, 2130);
+      await first.createTopic(topic, { replicationFactor: 3 });
+      const leader = world.brokers[stateOf(first, topic).leaderId - 1];
+      await until(world.host(1), () => logEnd(leader, topic) === 0);
+      const client = await leader.connect();
+      const startMs = clock.monotonicMs();
+      const { errorCode } = await produceOne(client, topic, batchOf(["x"]));
+      equal(errorCode, ErrorCode.NONE);
+      const tookMs = clock.monotonicMs() - startMs;
+      ok(tookMs < 100, `${tookMs} simulated ms`);
+    }
   }));
