@@ -63,6 +63,8 @@ export interface FoundBatch {
   readonly lastOffset: number;
 }
 
+const RECENT_BATCHES_MAX = 16;
+
 /** One segment of a log. */
 export class Segment {
   readonly baseOffset: number;
@@ -85,6 +87,8 @@ export class Segment {
   #offsetIndex: OffsetIndex | null = null;
   #timeIndex: TimeIndex | null = null;
   #sizeBytes: number | null = null;
+  /** The last that were appended: followers and most readers ask for one of them. */
+  #recent: FoundBatch[] = [];
   #bytesSinceEntry = 0;
   #largest: TimeEntry | null = null;
   #firstTimestampMs: Int64 | null = null;
@@ -215,7 +219,11 @@ export class Segment {
     this.log.writeAt(bytes, start);
     this.#sizeBytes = start + bytes.length;
     for (const batch of batches) {
-      this.noteBatch(batch, start + batch.position, config);
+      const { sizeBytes, baseOffset, lastOffset } = batch;
+      const position = start + batch.position;
+      if (this.#recent.length === RECENT_BATCHES_MAX) this.#recent.shift();
+      this.#recent.push({ position, sizeBytes, baseOffset, lastOffset });
+      this.noteBatch(batch, position, config);
     }
   }
 
@@ -252,6 +260,7 @@ export class Segment {
   cutBack(sizeBytes: number, endOffset: number): void {
     this.log.truncate(sizeBytes);
     this.#sizeBytes = sizeBytes;
+    this.#recent = [];
     this.truncateAt(sizeBytes, endOffset);
   }
 
@@ -276,6 +285,10 @@ export class Segment {
    * @throws {CorruptFileError} Where the log makes no sense on the way.
    */
   find(offset: number): FoundBatch | null {
+    const recent = this.#recent;
+    if (recent.length > 0 && recent[0].baseOffset <= offset) {
+      return recent.find(({ lastOffset }) => lastOffset >= offset) ?? null;
+    }
     const from = this.offsetIndex.floorPosition(offset);
     const scan = this.scan(from);
     for (let isFirst = from > 0;; isFirst = false) {
@@ -330,6 +343,7 @@ export class Segment {
     this.transactions.truncate(offset);
     this.log.truncate(position);
     this.#sizeBytes = position;
+    this.#recent = [];
     this.#bytesSinceEntry = 0;
     this.isDirty = true;
     this.#largest = null;
@@ -349,6 +363,7 @@ export class Segment {
 
   /** Ends the time of appending: the indexes get their last entry and their final size. */
   finish(): void {
+    this.#recent = [];
     const { timestampMs, offset } = this.largestTimestamp;
     this.timeIndex.maybeAppend(timestampMs, offset);
     this.transactions.flush();
