@@ -68,16 +68,12 @@ export class KilledProcess {
 }
 
 export class KqProcess extends KilledProcess {
-  /**
-   * @param args What follows `kq`.
-   * @param within A command that runs it, where it is not to run here.
-   */
+  /** @param args What follows `kq`. */
   constructor(
     args: readonly string[],
     files: { readonly out: string; readonly err: string },
-    within: readonly string[] = [],
   ) {
-    super([...within, ...denoCommand("main.ts"), ...args], files);
+    super([...denoCommand("main.ts"), ...args], files);
   }
 }
 
@@ -95,7 +91,7 @@ export class BrokerProcess {
   readonly #overrides: readonly string[];
   readonly #listeners: Listening[];
   readonly #within: readonly string[];
-  #process: KqProcess | null = null;
+  #process: KilledProcess | null = null;
 
   /**
    * @param overrides `key=value`, beside the port and the data.
@@ -137,20 +133,19 @@ export class BrokerProcess {
       `log.dirs=${this.#directory}/data`,
       ...this.#overrides,
     ];
-    const started = this.#process = new KqProcess(
+    const started = this.#process = new KilledProcess(
       [
-        "broker",
-        "start",
+        ...this.#within,
+        ...this.command(),
         ...overrides.flatMap((each) => ["--override", each]),
       ],
       {
         out: `${this.#directory}/broker.out`,
         err: `${this.#directory}/broker.err`,
       },
-      this.#within,
     );
     const [hostname, port] = this.address.split(":");
-    const untilMs = performance.now() + 30_000;
+    const untilMs = performance.now() + 120_000;
     for (;;) {
       try {
         (await Deno.connect({ hostname, port: Number(port) })).close();
@@ -160,6 +155,11 @@ export class BrokerProcess {
         await pause(10);
       }
     }
+  }
+
+  /** What starts it, and takes `--override`. */
+  protected command(): string[] {
+    return [...denoCommand("main.ts"), "broker", "start"];
   }
 
   /** Whether it has ended by itself. */

@@ -36,6 +36,8 @@ export interface ReplicaClientsOptions {
   readonly random: SimRandom;
   /** Of `KEPT`. */
   readonly partitionCount: number;
+  /** Whether some brokers are Apache Kafka's. */
+  readonly isMixed?: boolean;
   /** Told of what is acknowledged in `KEPT`. */
   readonly onAcknowledged: (partition: number) => void;
   readonly problem: (text: string) => void;
@@ -66,6 +68,7 @@ export class ReplicaClients {
       config,
       directory,
       random: random.fork(),
+      hasNewerGroups: options.isMixed !== true,
       problem,
     });
     this.#reader = new RecordedReader({

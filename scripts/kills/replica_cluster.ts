@@ -6,7 +6,9 @@ import {
   CONTROLLER,
   statePath,
 } from "../../core/controller/znode_layout.ts";
+import { toolArgs } from "../conformance/apache_kafka.ts";
 import { DEFAULT_SETTINGS, ServerProcess } from "./ensemble_process.ts";
+import { until } from "./java_programs.ts";
 import { BrokerProcess, pause } from "./kq_process.ts";
 import type { OwnNetwork } from "./own_network.ts";
 import { SmallDisk } from "./small_disk.ts";
@@ -15,6 +17,8 @@ import { RequestFailure, ZnodeSession } from "./znode_session.ts";
 export interface ReplicaClusterOptions {
   readonly directory: string;
   readonly brokerCount: number;
+  /** How many of them, the last ones, are Apache Kafka's; and where that lies. */
+  readonly apache?: { readonly count: number; readonly classPath: string };
   /** `key=value`, for each broker. */
   readonly overrides: readonly string[];
   /** Where each broker has a host and a disk of its own; `null`: all share this one. */
@@ -35,6 +39,12 @@ const START_MAX_MS = 60_000;
 
 /** One of its brokers. */
 export class ClusterBroker extends BrokerProcess {
+  /** `null` for one of kq. */
+  apache: {
+    readonly classPath: string;
+    readonly isRegistered: () => Promise<boolean>;
+  } | null = null;
+
   private constructor(
     readonly id: number,
     directory: string,
@@ -61,6 +71,21 @@ export class ClusterBroker extends BrokerProcess {
       host: network.hostOf(id),
       within: [...network.within(id), ...disk.within],
     });
+  }
+
+  override async start(): Promise<void> {
+    const { apache } = this;
+    if (apache !== null) {
+      // It would end at once.
+      await until(async () => !await apache.isRegistered(), "end of a session");
+    }
+    await super.start();
+  }
+
+  protected override command(): string[] {
+    if (this.apache === null) return super.command();
+    const args = toolArgs(this.apache.classPath, "kafka.Kafka", ["/dev/null"]);
+    return ["java", "-XX:TieredStopAtLevel=1", ...args];
   }
 }
 
@@ -114,6 +139,12 @@ export class ReplicaCluster {
       brokers.push(await ClusterBroker.make(id, own, all, network));
     }
     const cluster = new ReplicaCluster(options, coordinator, session, brokers);
+    const { count = 0, classPath = "" } = options.apache ?? {};
+    for (const broker of brokers.slice(brokerCount - count)) {
+      const path = `${BROKER_IDS}/${broker.id}`;
+      const isRegistered = async () => await cluster.read(path) !== null;
+      broker.apache = { classPath, isRegistered };
+    }
     try {
       await Promise.all(brokers.map((broker) => broker.start()));
       await cluster.#untilRegistered();

@@ -29,6 +29,7 @@ export interface ReplicaCopiesOptions {
   readonly config: { readonly [key: string]: string };
   readonly directory: string;
   readonly random: SimRandom;
+  readonly hasNewerGroups: boolean;
   readonly problem: (text: string) => void;
 }
 
@@ -67,7 +68,7 @@ export class ReplicaCopies {
       history: historyFile(directory, "ends"),
       intervalMs: 200,
     });
-    const isNewer = random.chance(0.5);
+    const isNewer = random.chance(0.5) && options.hasNewerGroups;
     this.#copiers = Array.from(
       { length: COPIERS },
       (_, index) =>

@@ -3,7 +3,7 @@
 // acks=all, and a group. Nothing that was acknowledged may be lost, none may be out of
 // order or there twice, no transaction torn; and how long do writes stand still?
 //
-//   deno run -A scripts/kills/replica_kills.ts --seed 7 --seconds 300
+//   deno run -A scripts/kills/replica_kills.ts --seed 7 --seconds 300 [--kafka 1]
 //
 // Links and disks take network namespaces, failing disks a C compiler: faults that the
 // machine has no means for are left out. Ends with 1 where something does not hold, and
@@ -13,6 +13,7 @@
 
 import { denoHost } from "../../core/host/deno_host.ts";
 import { SimRandom } from "../../core/testing/sim_random.ts";
+import { kafkaClassPath } from "../conformance/apache_kafka.ts";
 import { numberFlags, pause } from "./kq_process.ts";
 import { enterOwnNetwork, OwnNetwork } from "./own_network.ts";
 import { KEPT, ReplicaClients } from "./replica_clients.ts";
@@ -29,6 +30,8 @@ const flags = numberFlags(Deno.args, {
   longest: 30,
   partitions: 6,
   brokers: 3,
+  /** How many of them are Apache Kafka's. */
+  kafka: 0,
   /** `zookeeper.session.timeout.ms` of the brokers. */
   session: 6000,
   /** `replica.lag.time.max.ms`. */
@@ -47,6 +50,12 @@ const MAY_END = /Cannot reach ZooKeeper|disk|log directory/i;
 /** How long brokers may take until all are in sync again. */
 const IN_SYNC_MAX_MS = 90_000;
 
+// Fetched before the network is left.
+const classPath = flags.kafka === 0 ? "" : await kafkaClassPath();
+if (classPath === null) {
+  console.error("Apache Kafka cannot be had here: it takes Java and Maven");
+  Deno.exit(1);
+}
 await enterOwnNetwork(Deno.args);
 const network = await OwnNetwork.make(flags.brokers);
 const random = new SimRandom(flags.seed);
@@ -70,6 +79,7 @@ console.log(
 const cluster = await ReplicaCluster.start({
   directory: work,
   brokerCount: flags.brokers,
+  apache: { count: flags.kafka, classPath },
   overrides: [
     "default.replication.factor=3",
     "min.insync.replicas=2",
@@ -94,6 +104,7 @@ const clients = new ReplicaClients({
   directory: work,
   random: random.fork(),
   partitionCount: flags.partitions,
+  isMixed: flags.kafka > 0,
   onAcknowledged: (partition) => standstills.acknowledged(partition),
   problem,
 });
@@ -104,9 +115,11 @@ async function untilInSync(): Promise<void> {
     flags.partitions,
     {
       limitMs: IN_SYNC_MAX_MS,
-      onEnded: ({ id, lastWords }) => {
+      onEnded: ({ id, lastWords, apache }) => {
         say(`  broker ${id} has ended, and is started again: ${lastWords}`);
-        if (!MAY_END.test(lastWords)) problem(`broker ${id}: ${lastWords}`);
+        if (apache === null && !MAY_END.test(lastWords)) {
+          problem(`broker ${id}: ${lastWords}`);
+        }
       },
     },
   );
