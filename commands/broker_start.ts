@@ -1,6 +1,7 @@
 // kq broker start: a broker, and where nobody names an ensemble, the coordinator
 // that it needs inside the same process.
 
+import { WARN } from "../core/base/trace.ts";
 import { buildInfo } from "../core/cli/build_info.ts";
 import { command, type CommandContext } from "../core/cli/command.ts";
 import { coordinatorLogin, javaLogins } from "../core/cli/java_logins.ts";
@@ -12,6 +13,7 @@ import { dataDirectories } from "../core/config/broker_checks.ts";
 import type { BrokerConfig } from "../core/config/broker_config.ts";
 import type { LoadedBrokerConfig } from "../core/config/broker_config_load.ts";
 import { speedUpCrc32c } from "../core/base/crc32c.ts";
+import { BrokerLogger } from "../core/config/log_levels.ts";
 import { processorCrc32c } from "../core/host/deno_crc32c.ts";
 import { openEmbeddedCoordinator } from "../core/ensemble/embedded.ts";
 import type { Host } from "../core/host/host.ts";
@@ -23,6 +25,7 @@ import {
 import { configRemarks } from "./_config_remarks.ts";
 import { serve, serviceManager } from "./_serving.ts";
 import { startError } from "./_start_error.ts";
+import { thisProgram, withLog } from "./_watched_server.ts";
 
 /** The embedded coordinator's folder in a data directory. */
 const COORDINATOR_FOLDER = "coordinator";
@@ -57,17 +60,26 @@ export default command({
     "kq broker start --override broker.id=1 --override zookeeper.connect=zk1,zk2,zk3/kafka",
   ],
   finishesItself: true,
-  run: async (context, { flags, args }) => {
+  run: async (given, { flags, args }) => {
     const path = args[0] ?? flags.config;
     if (args[0] !== undefined && flags.config !== undefined) {
       throw new UsageError("the configuration file is given twice");
     }
-    const loaded = namedBrokerConfig(context, path, flags);
-    for (const line of configRemarks(loaded)) context.note(line);
+    const loaded = namedBrokerConfig(given, path, flags);
+    let brokerId = Math.max(
+      loaded.config["broker.id"],
+      loaded.config["node.id"],
+    );
+    const context = withLog(given, loaded.config["log.format"], {
+      logger: BrokerLogger.server,
+      identity: () => ({ broker: brokerId < 0 ? null : brokerId }),
+    });
+    for (const line of configRemarks(loaded)) context.note(line, WARN);
     speedUpCrc32c(processorCrc32c());
     const manager = await serviceManager(context);
     const { broker, close } = await start(context, loaded, manager);
-    for (const line of loaded.open) context.note(line);
+    brokerId = broker.broker.brokerId;
+    for (const line of loaded.open) context.note(line, WARN);
     const failure = await serve(context, manager, {
       readyLine: readyLine(broker, loaded.config),
       failed: broker.failed,
@@ -96,13 +108,13 @@ async function start(
       overrides: texts,
       jaas,
       // Only once the listeners are bound, so that a port in use leaves no trace.
-      connectZnodes: async () => {
+      connectZnodes: async (trace) => {
         if (config["zookeeper.connect"]) {
           const { brokerZnodes } = await import(
             "../core/client/zookeeper/broker_znodes.ts"
           );
           const login = coordinatorLogin(jaas);
-          return await brokerZnodes(host, config, note, login);
+          return await brokerZnodes(host, config, trace, login);
         }
         const coordinator = await openEmbeddedCoordinator(
           host,
@@ -114,6 +126,7 @@ async function start(
         });
       },
       trace: note,
+      program: thisProgram(context),
       onLoading: manager?.recovering.bind(manager),
     });
     return { broker, close: () => closeCoordinator() };

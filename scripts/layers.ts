@@ -64,6 +64,11 @@ export const layers: readonly Layer[] = [
     mayImport: ["host"],
   },
   {
+    name: "monitor",
+    is: "MBeans as Prometheus, Jolokia and JMX read them; logs",
+    mayImport: ["host", "config", "metrics", "wire", "http"],
+  },
+  {
     name: "replication",
     is: "one log, two commit rules",
     mayImport: [...UPWARD, "record", "log", "rpc"],
@@ -89,6 +94,7 @@ export const layers: readonly Layer[] = [
       "log",
       "rpc",
       "http",
+      "monitor",
       "replication",
       "security",
     ],
@@ -124,11 +130,6 @@ export const layers: readonly Layer[] = [
     name: "transactions",
     is: "producer ids, transaction state, markers",
     mayImport: [...UPWARD, "compress", "record", "log", "shards"],
-  },
-  {
-    name: "monitor",
-    is: "metrics for others, health, the console",
-    mayImport: ["host", "config", "metrics"],
   },
   {
     name: "broker",

@@ -58,6 +58,7 @@ import { offsetDelete } from "./handlers/offset_delete.ts";
 import { offsetFetch } from "./handlers/offset_fetch.ts";
 import { offsetForLeaderEpoch } from "./handlers/offset_for_leader_epoch.ts";
 import { produce } from "./handlers/produce.ts";
+import { readMbeans } from "./handlers/read_mbeans.ts";
 import { saslAuthenticate } from "./handlers/sasl_authenticate.ts";
 import { saslHandshake } from "./handlers/sasl_handshake.ts";
 import { stopReplica } from "./handlers/stop_replica.ts";
@@ -118,6 +119,7 @@ export const servedApis: readonly ServedApi[] = [
   compactPartitions,
   describeCompaction,
   movePartitions,
+  readMbeans,
   txnOffsetCommit,
   writeTxnMarkers,
   alterPartition,

@@ -1,6 +1,7 @@
 // What the parts of one broker share: the configuration, the cluster's picture,
 // the logs, the partitions it serves. Handlers find everything here.
 
+import type { Trace } from "../base/trace.ts";
 import type { BrokerConfig } from "../config/broker_config.ts";
 import type { BrokerConfigLayers } from "../config/broker_layers.ts";
 import type { Cluster } from "../controller/cluster.ts";
@@ -8,6 +9,7 @@ import type { Host } from "../host/host.ts";
 import type { LogDirs } from "../log/log_dirs.ts";
 import type { BrokerMetrics } from "../metrics/broker_metrics.ts";
 import type { GroupCoordinator } from "../groups/group_coordinator.ts";
+import type { ServerLog } from "../monitor/server_log.ts";
 import type { TransactionCoordinator } from "../transactions/transaction_coordinator.ts";
 import { AutoCreation } from "./auto_create.ts";
 import type { Configuration } from "./configuration.ts";
@@ -19,6 +21,7 @@ import {
   offsetsTopicPlan,
   transactionsTopicPlan,
 } from "./internal_topic.ts";
+import type { Monitoring } from "./monitor/monitoring.ts";
 import type { Partition } from "./partition.ts";
 import type { Partitions } from "./partitions.ts";
 import type { ProducerIds } from "./producer_ids.ts";
@@ -28,8 +31,7 @@ import type { Access } from "./rights.ts";
 import type { RemoteCoordinators } from "./remote_coordinators.ts";
 import type { LocalMarkers } from "./transaction_markers.ts";
 
-/** Diagnostics, one line each; `commands/` decides where they go. */
-export type Trace = (line: string) => void;
+export type { Trace };
 
 /** What the controller has a broker do with its replicas. */
 export interface ReplicaOrders {
@@ -75,6 +77,9 @@ export interface Broker {
   /** How large an answer may be now, given what all that are on their way hold. */
   readonly answerRoomBytes: () => number;
   readonly metrics: BrokerMetrics;
+  readonly monitoring: Monitoring;
+  /** Decides which lines of `trace` are told. */
+  readonly log: ServerLog;
   readonly trace: Trace;
 }
 

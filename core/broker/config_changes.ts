@@ -8,6 +8,7 @@
 // Observed: a broker answers for itself and for all brokers, not for another;
 // a wrong value is INVALID_CONFIG for a topic and INVALID_REQUEST for a broker.
 
+import { changeLoggers } from "./monitor/loggers.ts";
 import type { Rights } from "./rights.ts";
 import { invalidValueMessage } from "../config/broker_layers.ts";
 import { ConfigError } from "../config/config_error.ts";
@@ -51,11 +52,6 @@ export function configTarget(
       return topicTarget(broker, resourceName);
     case ResourceType.BROKER:
       return brokerTarget(broker, resourceName);
-    case ResourceType.BROKER_LOGGER:
-      throw new KafkaError(
-        "INVALID_REQUEST",
-        "This broker has no loggers to configure.",
-      );
     default:
       throw new KafkaError(
         "INVALID_REQUEST",
@@ -77,6 +73,19 @@ export function needConfigRight(
 ): void {
   if (resourceType !== ResourceType.TOPIC) rights.needCluster(operation);
   else rights.need(operation, "Topic", resourceName);
+}
+
+/** @throws {KafkaError} INVALID_REQUEST where it is of loggers, but not of this broker's. */
+export function isOfLoggers(
+  broker: Broker,
+  { resourceType, resourceName }: ConfigResource,
+): boolean {
+  if (resourceType !== ResourceType.BROKER_LOGGER) return false;
+  if (brokerTarget(broker, resourceName).kind === "thisBroker") return true;
+  throw new KafkaError(
+    "INVALID_REQUEST",
+    "Each broker has loggers of its own: name one.",
+  );
 }
 
 function topicTarget(broker: Broker, name: string): ConfigTarget {
@@ -169,6 +178,9 @@ export async function changeConfig(
   resource: ConfigResource,
   { decide, validateOnly }: ConfigChange,
 ): Promise<void> {
+  if (isOfLoggers(broker, resource)) {
+    return changeLoggers(broker.log, decide(broker.log.levels), validateOnly);
+  }
   const target = targetOfChange(broker, resource);
   const checked = (current: ConfigOverrides) => {
     const wanted = decide(current);

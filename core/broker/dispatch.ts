@@ -37,6 +37,7 @@ import { API_VERSIONS_KEY } from "./handlers/api_versions.ts";
 import type { ListenerTls } from "./listener_tls.ts";
 import { ANONYMOUS, type Login } from "./login.ts";
 import type { Logins } from "./logins.ts";
+import { RequestWatch } from "./monitor/request_watch.ts";
 import { Rights } from "./rights.ts";
 import { isLimited, isOfFollower, waitAfter } from "./throttle.ts";
 
@@ -89,6 +90,12 @@ class BrokerConnection implements ClientConnection {
   /** Whether answers may leave out what is sent from files. */
   get sendsFiles(): boolean {
     return this.#connection.sendsFiles;
+  }
+  get receivedMs(): number {
+    return this.#connection.receivedMs;
+  }
+  get beganMs(): number {
+    return this.#connection.beganMs;
   }
   get isOpen(): boolean {
     return this.#connection.isOpen;
@@ -146,6 +153,7 @@ class Call {
   readonly #api: ServedApi;
   readonly #context: RequestContext;
   readonly #reader: Reader;
+  readonly #watch: RequestWatch;
   /** When the work on it began, where it counts for somebody's quota. */
   readonly #beganMs: number | null;
   #busyMs = 0;
@@ -171,7 +179,6 @@ class Call {
     this.#beganMs = isLimited(api, options.broker.quotas)
       ? options.broker.host.clock.monotonicMs()
       : null;
-    this.#broker.metrics.countRequest(apiKey);
     this.#reader = new Reader(frame);
     const start = new DataView(frame.buffer, frame.byteOffset);
     const apiVersion = start.getInt16(2);
@@ -185,6 +192,12 @@ class Call {
       correlationId: start.getInt32(4),
       clientId: isKnown ? this.#readHeader() : null,
     };
+    this.#watch = new RequestWatch(
+      api,
+      this.#context,
+      connection,
+      frame.length,
+    );
   }
 
   run(): Outcome {
@@ -209,6 +222,7 @@ class Call {
         `a ${request.name} (key ${key}) that does not decode`,
       );
     }
+    this.#watch.decoded(body);
     return this.#serve(body);
   }
 
@@ -240,12 +254,15 @@ class Call {
     pending: Promise<unknown>,
     body: unknown,
   ): Promise<Answer | null> {
+    this.#watch.beginWaiting();
     try {
       const response = await pending;
       if (!this.#context.connection.isOpen) return null;
       return this.#answer(response, body);
     } catch (error) {
       return this.#fail(error, body);
+    } finally {
+      this.#watch.endWaiting();
     }
   }
 
@@ -257,7 +274,7 @@ class Call {
   /** The answer, with how long the client has to wait after it. */
   #answer(response: unknown, body: unknown): Answer | null {
     if (this.#beganMs === null || isOfFollower(this.#api, body)) {
-      return response === null ? null : this.#encode(response);
+      return response === null ? this.#noAnswer() : this.#encode(response);
     }
     if (this.#busyMs === 0) this.#noteBusy();
     const waitMs = waitAfter(this.#api, this.#context, {
@@ -269,7 +286,8 @@ class Call {
       busyMs: this.#busyMs,
     });
     if (waitMs > 0) this.#context.connection.quiet(waitMs);
-    if (response === null) return null;
+    this.#watch.throttleMs = waitMs;
+    if (response === null) return this.#noAnswer();
     return this.#encode(
       waitMs > 0 ? { ...response as object, throttleTimeMs: waitMs } : response,
     );
@@ -289,7 +307,6 @@ class Call {
   }
 
   #refuse(failure: Failure, body: unknown, reason: string): Answer | null {
-    this.#broker.metrics.countError(failure.errorCode);
     const response = this.#api.failure(failure, body, this.#context);
     if (response === null) throw new FrameError(reason);
     try {
@@ -344,6 +361,11 @@ class Call {
     return new FrameError(reason);
   }
 
+  #noAnswer(): null {
+    this.#watch.answered(null);
+    return null;
+  }
+
   #encode(response: unknown): Answer {
     const { key, response: schema } = this.#api;
     const { apiVersion, correlationId } = this.#context;
@@ -375,11 +397,13 @@ class Call {
       this.#pool.give(buffer);
       throw error;
     }
+    const watch = this.#watch;
+    watch.answered(response);
     if (bytes.buffer !== buffer.buffer) {
       this.#pool.give(buffer); // It was too small, and the writer has left it.
-      return { bytes, leftOut, release: () => {} };
+      return { bytes, leftOut, watch, release: () => {} };
     }
-    return { bytes, leftOut, release: () => this.#pool.give(buffer) };
+    return { bytes, leftOut, watch, release: () => this.#pool.give(buffer) };
   }
 }
 

@@ -53,6 +53,9 @@ class Bench {
     const broker = {
       cluster: { image: { brokers } },
       metrics: this.metrics,
+      host: { clock: { monotonicMs: () => 0 } },
+      log: { tells: () => false },
+      monitoring: {},
       quotas: { has: () => false },
       trace: (line: string) => this.lines.push(line),
     } as unknown as Broker;
@@ -134,7 +137,7 @@ Deno.test("dispatch gives the handler what the header says, and sends its answer
     bench.read(findCoordinatorResponse, 4, answer).coordinators,
     [],
   );
-  strictEqual(bench.metrics.requestsByApi().get(10), 1);
+  strictEqual(bench.metrics.request("FindCoordinator").bytes.count, 1);
 });
 
 Deno.test("dispatch answers a thrown KafkaError with its code, at once or later", async () => {
@@ -156,7 +159,10 @@ Deno.test("dispatch answers a thrown KafkaError with its code, at once or later"
     const { coordinators } = bench.read(findCoordinatorResponse, 4, answer);
     strictEqual(coordinators[0].errorCode, ErrorCode.COORDINATOR_NOT_AVAILABLE);
     strictEqual(coordinators[0].errorMessage, "not now");
-    strictEqual(bench.metrics.errorsByCode().get(15), 1);
+    strictEqual(
+      bench.metrics.request("FindCoordinator").byErrorCode.get(15)?.count,
+      1,
+    );
     deepStrictEqual(bench.lines, [], "a client's error is no news");
   }
 });

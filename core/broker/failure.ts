@@ -3,7 +3,6 @@
 import { AssertionError } from "../base/assert.ts";
 import { HostError } from "../host/host.ts";
 import { ErrorCode, KafkaError } from "../wire/kafka/errors.ts";
-import type { BrokerMetrics } from "../metrics/broker_metrics.ts";
 
 /** What a refusal puts into a response. */
 export interface Failure {
@@ -13,7 +12,6 @@ export interface Failure {
 
 /** Where failures are counted and traced. */
 export interface FailureNotes {
-  readonly metrics: BrokerMetrics;
   readonly trace: (line: string) => void;
 }
 
@@ -35,8 +33,8 @@ export function failureOf(error: unknown): Failure {
 }
 
 /**
- * What an exception says to a client about one part of its request. It is counted,
- * and traced where nobody expected it.
+ * What an exception says to a client about one part of its request. It is
+ * traced where nobody expected it.
  *
  * @param action What failed, such as `append to orders-0`.
  */
@@ -47,7 +45,6 @@ export function refusalOf(
 ): Failure {
   if (error instanceof AssertionError) throw error;
   const failure = failureOf(error);
-  broker.metrics.countError(failure.errorCode);
   if (failure.errorCode === ErrorCode.UNKNOWN_SERVER_ERROR) {
     broker.trace(`Failed to ${action}: ${describe(error)}`);
   } else if (failure.errorCode === ErrorCode.KAFKA_STORAGE_ERROR) {

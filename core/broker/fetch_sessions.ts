@@ -86,6 +86,7 @@ interface Session {
 
 export interface FetchSessionsOptions {
   readonly slotCount: number;
+  readonly onEvicted?: () => void;
   readonly randomBytes: (count: number) => Uint8Array;
 }
 
@@ -151,6 +152,7 @@ export class FetchSessions {
         return null;
       }
       this.#sessions.delete(oldest.id);
+      this.#options.onEvicted?.();
     }
     const session: Session = {
       id: this.#newId(),

@@ -233,6 +233,11 @@ class FollowerFetch {
       const { partition } = followed;
       if (partition !== null) {
         broker.followerReads.throttle.copied(partition, each.bytes);
+        broker.metrics.replication.copied(
+          "Out",
+          each.bytes,
+          partition.leadership.adding?.includes(this.#follower.brokerId),
+        );
       }
       partitions.push({
         ...fields,

@@ -10,6 +10,7 @@ import type { Cluster } from "../controller/cluster.ts";
 import type { IsrProposal } from "../controller/decide_isr_change.ts";
 import type { IsrOutcome } from "../controller/isr_changes.ts";
 import { type Clock, sleep } from "../host/host.ts";
+import type { ReplicationMetrics } from "../metrics/broker_metrics.ts";
 import { exchange } from "../rpc/exchange.ts";
 import { ErrorCode } from "../wire/kafka/errors.ts";
 import {
@@ -41,6 +42,7 @@ export interface IsrReportsOptions {
   readonly clock: Clock;
   readonly cluster: Cluster;
   readonly peers: Pick<PeerBrokers, "askInVersion">;
+  readonly metrics: ReplicationMetrics;
   readonly trace: (line: string) => void;
 }
 
@@ -84,12 +86,16 @@ export class IsrReports {
     const proposals = batch.map(([partition, isr]) =>
       proposalOf(partition, isr)
     );
+    const growths = batch.map(([{ leadership }, isr]) =>
+      isr.length - leadership.isr.length
+    );
     let outcomes: readonly IsrOutcome[];
     try {
       outcomes = await this.#ask(proposals);
     } catch {
       outcomes = [];
     }
+    this.#count(growths, outcomes);
     let isAgain = false;
     for (const [index, [partition, isr]] of batch.entries()) {
       if (partition.term?.proposed !== isr) continue;
@@ -115,6 +121,15 @@ export class IsrReports {
       }
     }
     if (isAgain) await sleep(this.#options.clock, RETRY_MS);
+  }
+
+  #count(growths: readonly number[], outcomes: readonly IsrOutcome[]): void {
+    const { failedIsrUpdates, isrExpands, isrShrinks } = this.#options.metrics;
+    for (const [index, growth] of growths.entries()) {
+      if (!outcomes[index]?.stored) failedIsrUpdates.count++;
+      else if (growth > 0) isrExpands.count++;
+      else if (growth < 0) isrShrinks.count++;
+    }
   }
 
   /** @throws Where the controller cannot be asked. */

@@ -132,7 +132,7 @@ Deno.test("a consumer with a rack reads there, and from the leader when that bro
     consumer.assign([{ topic: "t", partition: 0 }]);
     deepEqual(await take(consumer, 3), ["a", "b", "c"]);
     const sentBytes = (id: number) =>
-      world.broker(id).broker.metrics.fetchedBytes;
+      world.broker(id).broker.metrics.allTopics.bytesOut.count;
     equal(sentBytes(leaderId), 0);
     ok(sentBytes(followerId) > 0);
 

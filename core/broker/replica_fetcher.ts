@@ -15,6 +15,7 @@ import { isLoginFailure } from "../client/sasl_login.ts";
 import type { BrokerConfig } from "../config/broker_config.ts";
 import { type Host, HostError, sleep } from "../host/host.ts";
 import type { PartitionLog } from "../log/partition_log.ts";
+import type { ReplicationMetrics } from "../metrics/broker_metrics.ts";
 import { decideCut } from "../replication/decide_cut.ts";
 import {
   type FetchPosition,
@@ -57,6 +58,7 @@ export interface ReplicaFetcherOptions {
   readonly throttle: ReplicationThrottle;
   /** Of all leaders. */
   readonly holds: ReplicaHolds;
+  readonly metrics: ReplicationMetrics;
   readonly trace: (line: string) => void;
 }
 
@@ -204,6 +206,7 @@ export class ReplicaFetcher {
       return;
     }
     this.#session.answered(response.sessionId);
+    this.#options.metrics.fetched(this.leaderId);
     let copied: Uint8Array | null = null;
     for (const { topicId, partitions } of response.responses) {
       for (const data of partitions) {
@@ -251,13 +254,20 @@ export class ReplicaFetcher {
     log: PartitionLog,
     { records, highWatermark, logStartOffset }: PartitionData,
   ): void {
+    const { metrics, brokerId } = this.#options;
     if (records !== null && records.length > 0) {
       log.appendFollowing(records, {
         leaderEpoch: partition.leadership.leaderEpoch,
         nowMs: this.#options.host.clock.wallMs(),
       });
       this.#options.throttle.copied(partition, records.length);
+      metrics.copied(
+        "In",
+        records.length,
+        partition.leadership.adding?.includes(brokerId),
+      );
     }
+    metrics.lags.set(partition, highWatermark - log.logEndOffset);
     if (log.logEndOffset >= highWatermark) this.#upToDate.add(partition);
     else this.#upToDate.delete(partition);
     partition.followHighWatermark(Math.min(highWatermark, log.logEndOffset));

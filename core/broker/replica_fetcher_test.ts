@@ -4,6 +4,7 @@ import { deepStrictEqual, strictEqual } from "node:assert/strict";
 import { brokerConfig } from "../config/broker_config.ts";
 import { readConfig } from "../config/table.ts";
 import { sleep } from "../host/host.ts";
+import { ReplicationMetrics } from "../metrics/broker_metrics.ts";
 import { appendTest, testBatch, TOPIC_ID } from "../testing/log_fixture.ts";
 import {
   LEADING,
@@ -73,6 +74,7 @@ function withFollower(
     };
     const holds = new ReplicaHolds(() => fetcher.follow(partition));
     const fetcher = new ReplicaFetcher(2, {
+      metrics: new ReplicationMetrics(),
       host: sim.host,
       config: () => config,
       brokerId: 1,

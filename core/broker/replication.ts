@@ -4,6 +4,7 @@
 import type { BrokerConfig } from "../config/broker_config.ts";
 import type { Cluster } from "../controller/cluster.ts";
 import type { Host } from "../host/host.ts";
+import type { ReplicationMetrics } from "../metrics/broker_metrics.ts";
 import type { LinkSecurity } from "../rpc/client.ts";
 import type { FollowerReads } from "./follower_reads.ts";
 import { IsrReports } from "./isr_reports.ts";
@@ -21,6 +22,7 @@ export interface ReplicationOptions {
   readonly config: () => BrokerConfig;
   /** What connections to other brokers begin with. */
   readonly security: LinkSecurity;
+  readonly metrics: ReplicationMetrics;
   readonly trace: (line: string) => void;
 }
 
@@ -64,12 +66,14 @@ export class Replication {
         brokerId: cluster.brokerId,
         config,
       }),
+      metrics: options.metrics,
       trace,
     });
     const reports = this.#reports = new IsrReports({
       clock: host.clock,
       cluster,
       peers: this.#controller,
+      metrics: options.metrics,
       trace,
     });
     this.surroundings = {

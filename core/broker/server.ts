@@ -10,6 +10,7 @@ import { assert } from "../base/assert.ts";
 import type { BrokerConfig } from "../config/broker_config.ts";
 import { httpListeners } from "../config/http_listeners.ts";
 import { type BrokerListener, brokerListeners } from "../config/listeners.ts";
+import { BrokerLogger, logLevels } from "../config/log_levels.ts";
 import { topicConfigFromBroker } from "../config/topic_defaults.ts";
 import type { Cluster } from "../controller/cluster.ts";
 import type { BalanceSettings } from "../controller/leader_balance.ts";
@@ -18,6 +19,8 @@ import type { ZnodeClient } from "../coordination/znode_client.ts";
 import { OFFSETS_TOPIC } from "../groups/group_coordinator.ts";
 import type { Host } from "../host/host.ts";
 import type { HttpServer } from "../http/http_server.ts";
+import type { Program } from "../monitor/process_mbeans.ts";
+import { ServerLog } from "../monitor/server_log.ts";
 import { startMonitorServers } from "./monitor/monitor_server.ts";
 import { dataDirectories, superUsersOf } from "../config/broker_checks.ts";
 import { wantedReplicas } from "./internal_topic.ts";
@@ -36,7 +39,6 @@ import { type FrameHandler, PendingAnswer } from "../rpc/server_connection.ts";
 import { TRANSACTIONS_TOPIC } from "../transactions/transaction_coordinator.ts";
 import { startAdvertising } from "./advertising.ts";
 import { servedApis } from "./apis.ts";
-import { boundedTrace } from "./bounded_trace.ts";
 import {
   bindListeners,
   type BoundListener,
@@ -56,6 +58,8 @@ import {
   newGroupCoordinator,
   newTransactionCoordinator,
 } from "./coordinators.ts";
+import { Monitoring } from "./monitor/monitoring.ts";
+import { timedZnodes } from "./monitor/timed_znodes.ts";
 import type { Access } from "./rights.ts";
 import { FollowerReads } from "./follower_reads.ts";
 import { ImageFollower } from "./image_follower.ts";
@@ -87,8 +91,10 @@ export interface BrokerOptions {
   /** Sections of a file of logins in Java's form, by name. */
   readonly jaas?: JaasSections;
   /** Opens the broker's session with the coordinator. */
-  readonly connectZnodes: () => Promise<ZnodeClient>;
+  readonly connectZnodes: (trace: Trace) => Promise<ZnodeClient>;
   readonly trace: Trace;
+  /** What it tells of its process. */
+  readonly program?: Program;
   readonly onLoading?: LogDirsOptions["onLoading"];
 }
 
@@ -144,6 +150,8 @@ class Start {
   readonly #options: BrokerOptions;
   readonly #configuration: Configuration;
   readonly #metrics = new BrokerMetrics();
+  readonly #log: ServerLog;
+  readonly #monitoring: Monitoring;
   readonly #server: RpcServer;
   readonly #files: FilePool;
   readonly #ownName: OwnName;
@@ -175,7 +183,15 @@ class Start {
   #isBroken = false;
 
   constructor(given: BrokerOptions) {
-    const trace = boundedTrace(given.host.clock, given.trace);
+    const { clock } = given.host;
+    const levels = logLevels(given.config["log.level"], BrokerLogger);
+    this.#log = new ServerLog(clock, levels, given.trace);
+    this.#monitoring = new Monitoring({
+      program: given.program ?? null,
+      connections: () => this.#server.connections,
+      bufferedBytes: () => this.#server.pool.lentBytes,
+    });
+    const trace = this.#traceOf("server");
     const options = this.#options = { ...given, trace };
     this.#configuration = new Configuration(options.overrides, options.config);
     this.#quotas = new ClientQuotas({
@@ -197,6 +213,10 @@ class Start {
       () => this.#server.connectionCount,
     );
     this.#files = shared.files;
+    this.#files.onSync = () => {
+      const beganMs = clock.monotonicMs();
+      return () => this.#metrics.fsyncs.add(clock.monotonicMs() - beganMs);
+    };
     this.#server = new RpcServer({
       host: options.host,
       limits: new BrokerLimits(
@@ -206,7 +226,7 @@ class Start {
       ),
       counts: this.#metrics,
       handler: (frame, connection) => this.#serve(frame, connection),
-      trace: options.trace,
+      trace: this.#traceOf("network"),
       onFatal: (error) => this.#break("a fault of the broker", error),
     });
   }
@@ -234,10 +254,14 @@ class Start {
       this.#server,
       wanted,
       this.#ownName,
-      this.#listenerTls,
+      { open: (listener) => this.#openTls(listener) },
     );
     const identity = knownIdentity(host, config);
-    const znodes = this.#znodes = await connectZnodes();
+    const znodes = this.#znodes = timedZnodes(
+      await connectZnodes(this.#traceOf("session")),
+      host.clock,
+      this.#metrics.session,
+    );
     const cluster = await openCluster({
       host,
       znodes,
@@ -254,7 +278,7 @@ class Start {
       controlTimeoutMs: () =>
         this.#configuration.config["controller.socket.timeout.ms"],
       rack: config["broker.rack"],
-      trace,
+      trace: this.#traceOf("controller"),
       uncleanElectionDefault: () =>
         this.#configuration.config["unclean.leader.election.enable"],
       balance: () => balanceSettings(this.#configuration.config),
@@ -290,6 +314,17 @@ class Start {
       failed: this.#failed,
       shutdown: () => this.#stopped ??= this.#stop(),
     };
+  }
+
+  async #openTls(listener: BrokerListener) {
+    const keys = await this.#listenerTls.open(listener);
+    if (keys !== null) {
+      this.#monitoring.certificates.set(
+        listener.name,
+        () => keys().identity.chain,
+      );
+    }
+    return keys;
   }
 
   /** Nobody is served before the rules are known. */
@@ -340,6 +375,7 @@ class Start {
     this.#replication?.close();
     this.#peerWatch?.close();
     this.#tokens?.close();
+    this.#monitoring.close();
     this.#peers?.close();
     this.#logDirs?.abandon();
     await this.#cluster?.close().catch(() => {});
@@ -347,7 +383,7 @@ class Start {
   }
 
   async #openLogs(cluster: Cluster): Promise<void> {
-    const { host, config, trace } = this.#options;
+    const { host, config } = this.#options;
     this.#configuration.update(cluster.image, cluster.brokerId);
     this.#logDirs = await LogDirs.open({
       host,
@@ -362,7 +398,7 @@ class Start {
           cluster.image.topics.get(topic)?.config ?? new Map(),
         ),
       topicId: (topic) => cluster.image.topics.get(topic)?.topicId,
-      report: trace,
+      report: this.#traceOf("logs"),
       onLoading: this.#options.onLoading,
       onLogMoved: () => {
         this.#follower?.refresh();
@@ -418,7 +454,8 @@ class Start {
       followerReads,
       config: () => this.#configuration.config,
       security: this.#links,
-      trace,
+      metrics: this.#metrics.replication,
+      trace: this.#traceOf("replication"),
     });
     this.#tokens = new DelegationTokens({
       host,
@@ -431,9 +468,11 @@ class Start {
       host,
       cluster,
       config: () => this.#configuration.config,
-      trace,
     };
-    const groups = newGroupCoordinator(asCoordinator);
+    const groups = newGroupCoordinator({
+      ...asCoordinator,
+      trace: this.#traceOf("groups"),
+    });
     const markers = new LocalMarkers({
       host,
       partitions,
@@ -463,6 +502,7 @@ class Start {
     });
     const transactions = newTransactionCoordinator({
       ...asCoordinator,
+      trace: this.#traceOf("transactions"),
       producerIds,
       markers: new ClusterMarkers({
         cluster,
@@ -554,15 +594,20 @@ class Start {
       }),
       fetchSessions: new FetchSessions({
         slotCount: config["max.incremental.fetch.session.cache.slots"],
+        onEvicted: () => this.#metrics.sessionEvictions.count++,
         randomBytes: (count) => host.randomBytes(count),
       }),
       producerIds,
       delegationTokens: this.#tokens!,
       answerRoomBytes: () => this.#server.answerRoomBytes,
       metrics: this.#metrics,
+      monitoring: this.#monitoring,
+      log: this.#log,
       trace,
     });
     this.#broker = broker;
+    this.#monitoring.start(broker);
+    for (const { listener } of bound) this.#metrics.listener(listener);
     this.#handler = dispatcher({
       broker,
       apis: servedApis,
@@ -581,6 +626,11 @@ class Start {
       return outcome instanceof PendingAnswer ? outcome.answer : outcome;
     });
     return new PendingAnswer(answer, false);
+  }
+
+  /** A broker seldom speaks unless something is amiss: lines that name no level are warnings. */
+  #traceOf(part: keyof typeof BrokerLogger): Trace {
+    return this.#log.trace(BrokerLogger[part], "warn");
   }
 
   #refreshShards(): void {
@@ -611,6 +661,7 @@ class Start {
   }
 
   async #stop(): Promise<boolean> {
+    this.#monitoring.isStopping = true;
     if (!this.#isBroken) await this.#leaveLeaders();
     this.#server.stopAccepting();
     this.#broker?.purgatory.expireAll();
@@ -624,6 +675,7 @@ class Start {
     this.#replication?.close();
     this.#peerWatch?.close();
     this.#tokens?.close();
+    this.#monitoring.close();
     this.#peers?.close();
     const cluster = this.#cluster!;
     const logDirs = this.#logDirs!;

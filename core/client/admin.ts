@@ -12,6 +12,7 @@ import type {
   QuotaEntityPart,
 } from "./admin_access.ts";
 import type { CompactionDescription } from "./admin_compaction.ts";
+import type { MbeanValues } from "./admin_mbeans.ts";
 import type { ChangeOptions } from "./admin_topics.ts";
 import type { DescribeConfigsOptions } from "./admin_configs.ts";
 import type { RecordsToDelete } from "./admin_partitions.ts";
@@ -305,6 +306,21 @@ export class Admin {
     return await compactPartitions(
       this.cluster,
       partitions,
+      this.#timed(options),
+    );
+  }
+
+  /** What a broker counts and measures: its MBeans that fit one of JMX's patterns. A broker of kq only. */
+  async readMbeans(
+    brokerId: number,
+    patterns: readonly string[],
+    options: TimeoutOption = {},
+  ): Promise<MbeanValues[]> {
+    const { readMbeans } = await import("./admin_mbeans.ts");
+    return await readMbeans(
+      this.cluster,
+      brokerId,
+      patterns,
       this.#timed(options),
     );
   }

@@ -50,6 +50,8 @@ const NOT_SHOWN_THERE = [
   "follower.replication.throttled.rate",
   "group.consumer.migration.policy",
   "http.listeners",
+  "log.format",
+  "log.level",
   "http.metrics.open",
   "leader.replication.throttled.rate",
   "log.initial.task.delay.ms",

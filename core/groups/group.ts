@@ -39,6 +39,7 @@ export interface Group {
   readonly stateName: string;
   /** `consumer`, `connect`…; `""` where only offsets were ever stored. */
   readonly protocolType: string;
+  readonly members: { readonly size: number };
   /** Whether it has no members; some may be about to join. */
   readonly isEmpty: boolean;
   /**

@@ -25,6 +25,12 @@ const NO_TOPICS: ReadonlyMap<string, ReadonlyMap<number, CommittedOffset>> =
 
 export class GroupOffsets {
   readonly #groups = new Map<string, TopicOffsets>();
+  readonly #commitCounts = new Map<string, number>();
+
+  /** How often an offset of a group was set, since it last had none. */
+  commitCountOf(groupId: string): number {
+    return this.#commitCounts.get(groupId) ?? 0;
+  }
 
   /** Offsets by topic and partition; empty for a group without. */
   of(
@@ -58,6 +64,7 @@ export class GroupOffsets {
     partition: number,
     offset: CommittedOffset,
   ): void {
+    this.#commitCounts.set(groupId, this.commitCountOf(groupId) + 1);
     let topics = this.#groups.get(groupId);
     if (topics === undefined) this.#groups.set(groupId, topics = new Map());
     let partitions = topics.get(topic);
@@ -80,7 +87,9 @@ export class GroupOffsets {
     if (topics === undefined || !partitions?.delete(partition)) return;
     if (partitions.size > 0) return;
     topics.delete(topic);
-    if (topics.size === 0) this.#groups.delete(groupId);
+    if (topics.size > 0) return;
+    this.#groups.delete(groupId);
+    this.#commitCounts.delete(groupId);
   }
 
   /** Ids of the groups that have offsets. */

@@ -17,6 +17,8 @@ export interface Place {
 /** The open files of one node's logs. */
 export class FilePool {
   readonly disk: Disk;
+  /** Called when an fsync begins; what it gives, when that has ended. */
+  onSync: (() => () => void) | null = null;
   readonly #capacity: () => number;
   /** Lower where the system has refused more. */
   #most = Infinity;
@@ -138,9 +140,11 @@ export class PooledFile {
   async sync(): Promise<void> {
     const file = this.#opened();
     this.#syncsUnderWay++;
+    const ended = this.#pool.onSync?.();
     try {
       await finalSync(() => file.sync());
     } finally {
+      ended?.();
       this.#syncsUnderWay--;
       if (this.#closeAfterSync && this.#syncsUnderWay === 0) this.close();
     }

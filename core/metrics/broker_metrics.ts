@@ -1,6 +1,74 @@
 // What a broker counts. Plain number fields, since the hot path adds to them;
 // whoever shows them does the formatting.
 
+import { Histogram } from "./histogram.ts";
+import { Meter, type Tick, tickFields } from "./meter.ts";
+import { RequestMetrics } from "./request_metrics.ts";
+
+/** What clients do with one topic, or with all. Requests count once for each partition. */
+export class TopicMetrics {
+  readonly messagesIn = new Meter();
+  readonly bytesIn = new Meter();
+  readonly bytesOut = new Meter();
+  readonly bytesRejected = new Meter();
+  readonly produces = new Meter();
+  readonly failedProduces = new Meter();
+  readonly fetches = new Meter();
+  readonly failedFetches = new Meter();
+
+  constructor(readonly name: string) {}
+}
+
+/** What passes through one listener. */
+export class ListenerMetrics {
+  readonly opened = new Meter();
+  readonly closed = new Meter();
+  readonly requests = new Meter();
+  readonly bytesIn = new Meter();
+  readonly responses = new Meter();
+  readonly bytesOut = new Meter();
+  readonly logins = new Meter();
+  readonly failedLogins = new Meter();
+
+  constructor(readonly name: string) {}
+}
+
+/** What is copied between brokers. */
+export class ReplicationMetrics {
+  readonly bytesIn = new Meter();
+  readonly bytesOut = new Meter();
+  /** The part of them that is for replicas which a move adds. */
+  readonly movedBytesIn = new Meter();
+  readonly movedBytesOut = new Meter();
+  readonly isrShrinks = new Meter();
+  readonly isrExpands = new Meter();
+  readonly failedIsrUpdates = new Meter();
+  /** By the broker that has answered them. */
+  readonly fetches = new Map<number, Meter>();
+  /** By partition: the records that it lacked after its last fetch. */
+  readonly lags = new WeakMap<object, number>();
+
+  /** @param isMoved Whether they are for a replica that a move adds. */
+  copied(way: "In" | "Out", sizeBytes: number, isMoved = false): void {
+    (way === "In" ? this.bytesIn : this.bytesOut).count += sizeBytes;
+    if (isMoved) this[`movedBytes${way}`].count += sizeBytes;
+  }
+
+  fetched(leaderId: number): void {
+    entryOf(this.fetches, leaderId, Meter).count++;
+  }
+}
+
+/** Of the session with the coordinator. */
+export class SessionMetrics {
+  readonly latency = new Histogram();
+  readonly connects = new Meter();
+  readonly disconnects = new Meter();
+  readonly expiries = new Meter();
+  readonly authFailures = new Meter();
+  isConnected = false;
+}
+
 /** Totals since the broker started. */
 export class BrokerMetrics {
   connectionsAccepted = 0;
@@ -10,30 +78,78 @@ export class BrokerMetrics {
   bytesSent = 0;
   /** Frames or bodies that could not be decoded. */
   malformedRequests = 0;
-  producedBatches = 0;
-  producedBytes = 0;
-  fetchedBytes = 0;
-  /** Fetches that found too little and waited. */
-  delayedFetches = 0;
-  readonly #requests = new Map<number, number>();
-  readonly #errors = new Map<number, number>();
+  readonly allTopics = new TopicMetrics("");
+  readonly replication = new ReplicationMetrics();
+  readonly session = new SessionMetrics();
+  /** Of the files of segments. */
+  readonly fsyncs = new Histogram();
+  /** Seconds that the event loop has worked. */
+  readonly busy = new Meter();
+  readonly uncleanElections = new Meter();
+  readonly sessionEvictions = new Meter();
+  /** Records that came, or went, in a format before that of Kafka 0.11. */
+  readonly produceConversions = new Meter();
+  readonly fetchConversions = new Meter();
+  readonly topics = new Map<string, TopicMetrics>();
+  readonly listeners = new Map<string, ListenerMetrics>();
+  readonly requests = new Map<string, RequestMetrics>();
 
-  countRequest(apiKey: number): void {
-    this.#requests.set(apiKey, (this.#requests.get(apiKey) ?? 0) + 1);
+  listener(name: string): ListenerMetrics {
+    return entryOf(this.listeners, name, ListenerMetrics);
   }
 
-  /** @param errorCode Kafka's number; 0 is not an error. */
-  countError(errorCode: number): void {
-    this.#errors.set(errorCode, (this.#errors.get(errorCode) ?? 0) + 1);
+  request(name: string): RequestMetrics {
+    return entryOf(this.requests, name, RequestMetrics);
   }
 
-  /** Requests by API key, those with none left out. */
-  requestsByApi(): ReadonlyMap<number, number> {
-    return this.#requests;
+  /** Topics here and below are such as exist: no client can make up more. */
+  produced(topic: string, recordCount: number, sizeBytes: number): void {
+    const one = entryOf(this.topics, topic, TopicMetrics);
+    const all = this.allTopics;
+    one.produces.count++;
+    all.produces.count++;
+    one.messagesIn.count += recordCount;
+    all.messagesIn.count += recordCount;
+    one.bytesIn.count += sizeBytes;
+    all.bytesIn.count += sizeBytes;
   }
 
-  /** Refused requests and partitions by error code. */
-  errorsByCode(): ReadonlyMap<number, number> {
-    return this.#errors;
+  fetched(topic: string, sizeBytes: number): void {
+    const one = entryOf(this.topics, topic, TopicMetrics);
+    const all = this.allTopics;
+    one.fetches.count++;
+    all.fetches.count++;
+    one.bytesOut.count += sizeBytes;
+    all.bytesOut.count += sizeBytes;
   }
+
+  /** For what is rare. */
+  add(
+    topic: string,
+    what: Exclude<keyof TopicMetrics, "name">,
+    amount = 1,
+  ): void {
+    entryOf(this.topics, topic, TopicMetrics)[what].count += amount;
+    this.allTopics[what].count += amount;
+  }
+
+  tick(tick: Tick): void {
+    const { allTopics, replication, session, topics, listeners } = this;
+    const owners = [this, allTopics, replication, session];
+    for (const each of [...owners, ...topics.values(), ...listeners.values()]) {
+      tickFields(each, tick);
+    }
+    for (const each of this.requests.values()) each.tick(tick);
+    for (const each of replication.fetches.values()) each.tick(tick);
+  }
+}
+
+function entryOf<K, T>(
+  entries: Map<K, T>,
+  key: K,
+  Entry: new (key: K) => T,
+): T {
+  let entry = entries.get(key);
+  if (entry === undefined) entries.set(key, entry = new Entry(key));
+  return entry;
 }

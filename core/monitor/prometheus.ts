@@ -1,81 +1,167 @@
-// Values as Prometheus reads them.
+// Values as Prometheus reads them, written while they are sent.
 //
-// MBeans have the names that jmx_exporter gives them by the rules which Strimzi
-// and most public dashboards use:
-//
-//   kafka.server:type=BrokerTopicMetrics,name=BytesInPerSec,topic=T
-//     ─► kafka_server_brokertopicmetrics_bytesin_total{topic="T"}
-//   …,name=RequestHandlerAvgIdlePercent
-//     ─► kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent
-//
-// Source: Prometheus documentation, "Exposition formats"; jmx_exporter's example
-// for Kafka 2.0 and later.
+// Source: Prometheus documentation, "Exposition formats".
 
-import type { Mbean } from "./mbean.ts";
+import type { HttpAnswer } from "../http/http_answer.ts";
+import type { Attribute, MbeanRow, Subjects } from "./mbean.ts";
+import { type Keys, keysText } from "./object_name.ts";
+import type { Pace } from "./pace.ts";
 
-/** One value with its labels. */
-export interface Sample {
+/** What samples are called. */
+export interface SeriesName {
   /** Of letters, digits and `_`. */
   readonly name: string;
-  readonly kind: "gauge" | "counter";
-  readonly labels?: Readonly<Record<string, string>>;
-  readonly value: number;
+  readonly kind: "gauge" | "counter" | "summary" | "untyped";
+  /** `_count` or `_sum`, of a summary. */
+  readonly suffix?: string;
+  /** Those that are the same for all subjects. */
+  readonly labels?: Keys;
 }
 
-/** What Prometheus wants to be told as the type of the text. */
-export const METRICS_TYPE = "text/plain; version=0.0.4; charset=utf-8";
-
-const SUFFIXES: readonly (readonly [end: RegExp, instead: string])[] = [
-  [/PerSec$/, "_total"],
-  [/Percent$/, "_percent"],
-];
-
-/** An MBean as of now. */
-export function sampleOf(mbean: Mbean): Sample {
-  const { domain, type, name, tags, kind } = mbean;
-  const [end, instead] = SUFFIXES.find(([end]) => end.test(name)) ?? [/$/, ""];
-  return {
-    name: `${domain}_${type}_${name.replace(end, instead)}`.toLowerCase()
-      .replace(/[^a-z0-9_]/g, "_"),
-    kind: kind === "meter" ? "counter" : "gauge",
-    ...(tags === undefined ? {} : { labels: tags }),
-    value: mbean.read(),
-  };
+/** A sample for each subject, with its tags as labels. */
+export interface Series<T = unknown> extends SeriesName {
+  readonly help: string;
+  readonly subjects: Subjects<T>;
+  /** `null` where it is not known. */
+  read(subject: T): number | null;
 }
 
-/** The text of all samples; those of one name stand together, as the format wants it. */
-export function metricsText(samples: Iterable<Sample>): string {
-  const byName = new Map<string, Sample[]>();
-  for (const sample of samples) {
-    const same = byName.get(sample.name);
-    if (same === undefined) byName.set(sample.name, [sample]);
-    else same.push(sample);
-  }
-  const lines: string[] = [];
-  for (const [name, same] of byName) {
-    lines.push(`# TYPE ${name} ${same[0].kind}`);
-    for (const { labels, value } of same) {
-      lines.push(`${name}${labelText(labels)} ${valueText(value)}`);
+/** Under which names an attribute that is a number is told; often none. */
+export type Naming = (
+  row: MbeanRow,
+  attribute: Attribute,
+) => readonly SeriesName[];
+
+const METRICS_TYPE = "text/plain; version=0.0.4; charset=utf-8";
+const NUMBERS: ReadonlySet<string> = new Set(["int", "long", "double"]);
+/** After so many the clock is looked at. */
+const SUBJECTS_AT_ONCE = 64;
+
+/** The series of MBeans; their help says where each is from. */
+export function mbeanSeries(
+  rows: readonly MbeanRow[],
+  naming: Naming,
+): Series[] {
+  return rows.flatMap((row) =>
+    row.attributes.filter(({ type }) => NUMBERS.has(type)).flatMap((
+      attribute,
+    ) =>
+      naming(row, attribute).map((named) => ({
+        ...named,
+        help: `${row.domain}:${keysText(row.keys)}`,
+        subjects: row.subjects,
+        read: attribute.read as Series["read"],
+      }))
+    )
+  );
+}
+
+/** Series about the same, by the rest of their names; one that ends in `_total` only rises. */
+export function seriesOf<T>(
+  prefix: string,
+  subjects: Subjects<T>,
+  reads: Readonly<
+    Record<string, readonly [help: string, read: Series<T>["read"]]>
+  >,
+): Series[] {
+  return Object.entries(reads).map(([name, [help, read]]): Series<T> => ({
+    name: prefix + name,
+    kind: name.endsWith("_total") ? "counter" : "gauge",
+    help,
+    subjects,
+    read,
+  }));
+}
+
+/** The answer to a scrape. */
+export function metricsAnswer(texts: Iterable<string>, pace: Pace): HttpAnswer {
+  return { status: 200, type: METRICS_TYPE, body: pace.pieces(texts) };
+}
+
+/**
+ * The text, in short parts; samples of one name stand together, as the format wants it.
+ *
+ * @param labelOf What a tag is called.
+ */
+export function* metricsText(
+  all: readonly Series[],
+  labelOf: (tag: string) => string = (tag) => tag,
+): Generator<string> {
+  const lists = new Map<Subjects, Labelled[]>();
+  for (const [name, same] of Map.groupBy(all, ({ name }) => name)) {
+    let head = `# HELP ${name} ${same[0].help}\n# TYPE ${name} ${
+      same[0].kind
+    }\n`;
+    for (const series of same) {
+      const list = lists.get(series.subjects) ??
+        (yield* labelled(series.subjects, labelOf));
+      lists.set(series.subjects, list);
+      for (let at = 0; at < list.length; at += SUBJECTS_AT_ONCE) {
+        const lines = linesOf(series, list.slice(at, at + SUBJECTS_AT_ONCE));
+        if (lines === "") continue;
+        yield head + lines;
+        head = "";
+      }
     }
   }
-  return lines.join("\n") + "\n";
 }
 
-function labelText(labels: Sample["labels"]): string {
-  if (labels === undefined) return "";
-  const texts = Object.entries(labels).map(([label, value]) =>
-    `${label}="${value.replace(/[\\"\n]/g, (letter) => ESCAPES[letter])}"`
+interface Labelled {
+  readonly subject: unknown;
+  /** Without braces. */
+  readonly labels: string;
+}
+
+/** Yields empty texts meanwhile, so that others get their turn. */
+function* labelled(
+  subjects: Subjects,
+  labelOf: (tag: string) => string,
+): Generator<string, Labelled[]> {
+  const names = subjects.tags.map(labelOf);
+  const list: Labelled[] = [];
+  for (const subject of subjects.all()) {
+    list.push({
+      subject,
+      labels: labelText(names, subjects.valuesOf(subject)),
+    });
+    if (list.length % SUBJECTS_AT_ONCE === 0) yield "";
+  }
+  return list;
+}
+
+function linesOf(series: Series, list: readonly Labelled[]): string {
+  const { name, suffix = "", labels: common = {}, subjects } = series;
+  const last = labelText(Object.keys(common), Object.values(common));
+  const hasTags = subjects.tags.length > 0;
+  const hasBraces = hasTags || last !== "";
+  // Joined, they are flat: what `+` makes would be walked again for each line.
+  const start = [name, suffix, hasBraces ? "{" : ""].join("");
+  const end = [hasTags && last ? "," : "", last, hasBraces ? "} " : " "].join(
+    "",
   );
-  return `{${texts.join()}}`;
+  let lines = "";
+  for (const { subject, labels } of list) {
+    const value = series.read(subject);
+    if (value !== null) {
+      lines += start + labels + (end + valueText(value) + "\n");
+    }
+  }
+  return lines;
 }
 
-const ESCAPES: Readonly<Record<string, string>> = {
-  "\\": "\\\\",
-  '"': '\\"',
-  "\n": "\\n",
-};
+function labelText(
+  names: readonly string[],
+  values: readonly string[],
+): string {
+  return names.map((name, at) => `${name}="${escaped(values[at])}"`).join();
+}
+
+function escaped(value: string): string {
+  if (!/[\\"\n]/.test(value)) return value;
+  return value.replace(/[\\"]/g, "\\$&").replaceAll("\n", "\\n");
+}
 
 function valueText(value: number): string {
-  if (Number.isFinite(value)) return String(value);
+  if (Number.isFinite(value)) return `${value}`;
   return Number.isNaN(value) ? "NaN" : value > 0 ? "+Inf" : "-Inf";
 }

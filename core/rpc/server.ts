@@ -38,6 +38,7 @@ export interface ServerCounts {
   connectionsOpen: number;
   bytesReceived: number;
   bytesSent: number;
+  listener?(name: string): Record<"opened" | "closed", { count: number }>;
 }
 
 export interface ServerOptions {
@@ -102,6 +103,10 @@ export class RpcServer {
       counts,
       onFatal: options.onFatal,
     };
+  }
+
+  get connections(): Iterable<ServerConnection> {
+    return this.#connections;
   }
 
   /** How many connections are open. */
@@ -216,7 +221,7 @@ export class RpcServer {
     }
     this.#countHost(connection.peerHost, 1);
     this.#connections.add(connection);
-    counts.connectionsOpen = this.#connections.size;
+    this.#count(connection, "opened");
     this.#scheduleCheck();
     const { peerHost } = connection;
     const waitMs = limits.newConnectionWaitMs(peerHost);
@@ -252,6 +257,12 @@ export class RpcServer {
     this.#options.trace(`Refused ${peer}: ${reason}`);
   }
 
+  #count({ listenerName }: ServerConnection, what: "opened" | "closed"): void {
+    const { counts } = this.#options;
+    counts.connectionsOpen = this.#connections.size;
+    if (counts.listener) counts.listener(listenerName)[what].count++;
+  }
+
   #countHost(host: string, change: 1 | -1): void {
     const count = (this.#countByHost.get(host) ?? 0) + change;
     if (count === 0) this.#countByHost.delete(host);
@@ -280,7 +291,7 @@ export class RpcServer {
 
   #forget(connection: ServerConnection): void {
     this.#connections.delete(connection);
-    this.#options.counts.connectionsOpen = this.#connections.size;
+    this.#count(connection, "closed");
     this.#countHost(connection.peerHost, -1);
     if (connection.closeReason !== null && !this.#isClosing) {
       this.#options.trace(

@@ -24,7 +24,13 @@ export interface Answer {
   readonly bytes: Uint8Array;
   /** What belongs between them and is sent from files; only where the connection does that. */
   readonly leftOut?: readonly LeftOut[];
+  readonly watch?: SendWatch;
   release(): void;
+}
+
+/** Told when an answer has gone, and when it began to. */
+export interface SendWatch {
+  sent(sizeBytes: number, sendingMs: number, sentMs: number): void;
 }
 
 /** An answer that takes time. */
@@ -103,6 +109,9 @@ export class ServerConnection {
   readonly closed: Promise<void>;
   /** What the layer above keeps with the connection. */
   attachment: unknown = null;
+  /** Of the request that was begun last: when its last byte was read, and when its turn came. */
+  receivedMs = 0;
+  beganMs = 0;
   readonly #io: Connection;
   readonly #shared: ServerShared;
   readonly #handler: FrameHandler;
@@ -163,6 +172,11 @@ export class ServerConnection {
   /** Requests read and not yet answered. */
   get inFlightCount(): number {
     return this.#slots.length;
+  }
+
+  /** Answers that wait for those before them. */
+  get queuedAnswerCount(): number {
+    return this.#slots.filter(({ isReady }) => isReady).length;
   }
 
   /** Why this side ended the connection; `null` where the client did. */
@@ -257,14 +271,14 @@ export class ServerConnection {
         frame = this.#reader.next()
       ) {
         this.#frameBeganMs = null;
-        this.#movedMs = this.#shared.nowMs();
+        this.beganMs = this.#movedMs = this.#shared.nowMs();
         const pending = this.#serve(frame);
         if (pending !== null) {
           this.#flush();
           await pending;
         }
         while (this.#isReading && this.#isFull()) await this.#pause();
-        while (this.#isReading) {
+        while (this.#isReading && this.#quietUntilMs > this.beganMs) {
           const quietMs = this.#quietUntilMs - this.#shared.nowMs();
           if (quietMs <= 0) break;
           await this.#pause(quietMs);
@@ -278,8 +292,9 @@ export class ServerConnection {
       if (count === null) return;
       this.#shared.counts.bytesReceived += count;
       this.#reader.received(count);
+      this.receivedMs = this.#shared.nowMs();
       if (this.#reader.isInsideFrame) {
-        this.#frameBeganMs ??= this.#shared.nowMs();
+        this.#frameBeganMs ??= this.receivedMs;
       }
     }
   }
@@ -381,9 +396,10 @@ export class ServerConnection {
     if (answers.length === 0) return this.#goOn();
     this.#isWriting = true;
     const piece = this.#join(answers);
+    const sendingMs = this.#shared.nowMs();
     this.#write(piece).then(
-      () => this.#written(piece, null),
-      (error) => this.#written(piece, error),
+      () => this.#written(piece, null, answers, sendingMs),
+      (error) => this.#written(piece, error, answers, sendingMs),
     );
   }
 
@@ -399,11 +415,19 @@ export class ServerConnection {
     return this.#io.writePieces!(pieces);
   }
 
-  #written(piece: Answer, error: unknown): void {
+  #written(
+    piece: Answer,
+    error: unknown,
+    answers: readonly Answer[],
+    sendingMs: number,
+  ): void {
     try {
       if (error === null) {
         this.#shared.counts.bytesSent += sizeOf(piece);
         this.#movedMs = this.#shared.nowMs();
+        for (const answer of answers) {
+          answer.watch?.sent(sizeOf(answer), sendingMs, this.#movedMs);
+        }
       } else if (error instanceof HostError) this.close();
       else this.#shared.onFatal(error);
       this.#unsentBytes -= sizeOf(piece);

@@ -55,6 +55,7 @@ export const apiPurposes: { readonly [name in ApiName]?: string } = {
   StreamsGroupDescribe: "describe streams groups",
   CompactPartitions: "compact partitions on demand",
   DescribeCompaction: "tell how compaction stands",
+  ReadMbeans: "tell its metrics to a client",
   MovePartitions: "move partitions with a throttle that ends by itself",
 };
 

@@ -42,6 +42,8 @@ export interface ShardOptions<S, R> {
 type Phase = "loading" | "active" | "failed" | "unloaded";
 
 export class Shard<S, R> {
+  /** How long it took to load; 0 until then. */
+  loadMs = 0;
   readonly partition: number;
   /** Complete once `assertActive` passes. */
   readonly state: S;
@@ -95,12 +97,12 @@ export class Shard<S, R> {
       if (this.#phase !== "loading") return;
       this.#phase = "active";
       this.#options.onLoaded(this);
+      this.loadMs = Math.round(host.clock.monotonicMs() - startMs);
       if (recordCount > 0) {
-        const tookMs = Math.round(host.clock.monotonicMs() - startMs);
         trace(
           `Loaded ${
             content.count(this.state)
-          } ${content.name} from ${recordCount} records of ${log.name} in ${tookMs} ms`,
+          } ${content.name} from ${recordCount} records of ${log.name} in ${this.loadMs} ms`,
         );
       }
     } catch (error) {

@@ -318,6 +318,7 @@ export const newerRequests: readonly AccessRequest[] = [
   request("CompactPartitions", 0, { topics: indexes }),
   request("DescribeCompaction", 0, { topics: indexes }),
   request("MovePartitions", 0, { topics: [] }),
+  request("ReadMbeans", 0, { patterns: [] }),
 ];
 
 /** Those that are for users who have logged in, whatever their rights. */

@@ -2,11 +2,19 @@
 // in which a simulation's virtual time would run on.
 
 const ROOT = new URL("../../", import.meta.url);
-const FOLDERS = ["commands", "core/cli", "core/client", "core/broker/monitor"];
+const FOLDERS = [
+  "commands",
+  "core/cli",
+  "core/client",
+  "core/broker",
+  "core/broker/handlers",
+  "core/broker/monitor",
+  "core/broker/monitor",
+];
 
 let loading: Promise<void> | undefined;
 
-/** Loads all that commands and clients import late, once for each process. */
+/** Loads all that commands, clients and brokers import late, once for each process. */
 export function loadLazyModules(): Promise<void> {
   return loading ??= loadAll();
 }

@@ -109,6 +109,11 @@ export class TransactionCoordinator {
     return this.#shards.partitionOf(transactionalId);
   }
 
+  /** Those that this broker leads. */
+  shards(): Iterable<{ readonly loadMs: number }> {
+    return this.#shards.all();
+  }
+
   /** Takes over a partition; resolves when its log was loaded, or could not be. */
   lead(log: ShardLog): Promise<void> {
     this.#housekeeping.start();

@@ -204,7 +204,7 @@ Deno.test("DescribeConfigs refuses what has no configuration", async () => {
     [TOPIC, "", "INVALID_TOPIC_EXCEPTION", /empty/],
     [BROKER, "9", "INVALID_REQUEST", /broker 1, asked for 9/],
     [BROKER, "x", "INVALID_REQUEST", /integer.*x/],
-    [8, "1", "INVALID_REQUEST", /loggers/],
+    [8, "", "INVALID_REQUEST", /loggers/],
     [3, "1", "INVALID_REQUEST", /resource type 3/],
     [16, "m", "INVALID_REQUEST", /resource type 16/],
   ];
@@ -328,7 +328,7 @@ Deno.test("what cannot be set is refused, by both ways of altering", async () =>
       "INVALID_REQUEST",
       /listeners/,
     ],
-    [[8, "1"], "root", "INFO", "INVALID_REQUEST", /loggers/],
+    [[8, ""], "root", "INFO", "INVALID_REQUEST", /loggers/],
     [[3, "1"], "root", "INFO", "INVALID_REQUEST", /type 3/],
   ];
   await withBroker(async (client, { broker }) => {

@@ -22,12 +22,14 @@ import type { InferInput } from "../../wire/kafka/schema.ts";
 import type { Broker } from "../broker.ts";
 import {
   configTarget,
+  isOfLoggers,
   needConfigRight,
   overridesOf,
 } from "../config_changes.ts";
 import { type RequestContext, serve } from "../context.ts";
 import { type Failure } from "../failure.ts";
 import { refusalOf } from "../failure.ts";
+import { describeLoggers } from "../monitor/loggers.ts";
 
 type ResourceRequest = DescribeConfigsRequest["resources"][number];
 type Response = InferInput<typeof describeConfigsResponse>;
@@ -90,6 +92,7 @@ function describeOne(
 
 /** @throws {KafkaError} Where there is no such resource. */
 function entriesOf(broker: Broker, resource: ResourceRequest): ConfigEntry[] {
+  if (isOfLoggers(broker, resource)) return describeLoggers(broker.log);
   const target = configTarget(broker, resource);
   switch (target.kind) {
     case "topic":

@@ -26,6 +26,7 @@ import {
 import type { InferInput } from "../../wire/kafka/schema.ts";
 import type { Broker } from "../broker.ts";
 import { type RequestContext, serve } from "../context.ts";
+import { countRead } from "../monitor/traffic.ts";
 import { quotaUserOf } from "../throttle.ts";
 import { CurrentLeaders } from "../current_leaders.ts";
 import { refusalOf } from "../failure.ts";
@@ -80,7 +81,6 @@ export const fetch = serve(fetchRequest, fetchResponse, {
       broker.host.clock.monotonicMs(),
     );
     if (plan.errorCode !== ErrorCode.NONE) {
-      broker.metrics.countError(plan.errorCode);
       return { errorCode: plan.errorCode, responses: [] };
     }
     const fetch = new Fetch(request, context, plan);
@@ -168,7 +168,6 @@ class Fetch {
   /** Answers when there is enough, or the time is up. */
   wait(): Promise<Response> {
     const { broker, connection } = this.#context;
-    broker.metrics.delayedFetches++;
     const lists = this.#found.flatMap(({ partition }) =>
       partition === undefined ? [] : [partition.readers]
     );
@@ -204,7 +203,9 @@ class Fetch {
     const usesTopicIds = this.#context.apiVersion >= TOPIC_IDS_SINCE;
     for (const { wanted, partition, read } of this.#found) {
       if (!this.#plan.includes(wanted, read)) continue;
-      this.#context.broker.metrics.fetchedBytes += read.recordBytes;
+      if (partition !== undefined) {
+        countRead(this.#context.broker.metrics, partition.topic, read);
+      }
       let topic = topics.get(wanted.topicKey);
       if (topic === undefined) {
         topic = usesTopicIds

@@ -27,6 +27,7 @@ import type { InferInput } from "../../wire/kafka/schema.ts";
 import { type RequestContext, serve } from "../context.ts";
 import { CurrentLeaders } from "../current_leaders.ts";
 import { failureOf, refusalOf } from "../failure.ts";
+import { countAppended, countRefused } from "../monitor/traffic.ts";
 import type { Appended, Partition } from "../partition.ts";
 import {
   type ProducedTransaction,
@@ -188,10 +189,12 @@ function appendOne(
         ? options
         : { ...options, verification: transaction.guardOf(position) },
     );
-    broker.metrics.producedBatches++;
-    broker.metrics.producedBytes += records?.length ?? 0;
+    countAppended(broker.metrics, topic, records ?? NO_RECORDS, appended);
     return { kind: "appended", partition, appended };
   } catch (error) {
+    if (broker.partitions.find(topic, index) !== undefined) {
+      countRefused(broker.metrics, topic, records ?? NO_RECORDS, error);
+    }
     return { kind: "refused", error };
   }
 }

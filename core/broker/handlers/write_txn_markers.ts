@@ -37,16 +37,16 @@ export const writeTxnMarkers = serve(
       }
       const codes = markers.map((marker) => writeOne(marker, context));
       return codes.some((each) => each instanceof Promise)
-        ? Promise.all(codes).then((all) => answer(markers, all, context))
-        : answer(markers, codes as Codes[], context);
+        ? Promise.all(codes).then((all) => answer(markers, all))
+        : answer(markers, codes as Codes[]);
     },
-    failure: ({ errorCode }, request, context) => {
+    failure: ({ errorCode }, request) => {
       if (request === null) return null;
       const { markers } = request;
       const codes = markers.map((marker) =>
         partitionsOf(marker).map(() => errorCode)
       );
-      return answer(markers, codes, context);
+      return answer(markers, codes);
     },
   },
 );
@@ -87,14 +87,12 @@ function writeOne(
 function answer(
   markers: readonly Marker[],
   codes: readonly Codes[],
-  { broker }: RequestContext,
 ): Response {
   const producers = new Map<number, Map<string, Map<number, number>>>();
   markers.forEach((marker, i) => {
     const topics = entryOf(producers, marker.producerId);
     partitionsOf(marker).forEach(({ topic, partition }, j) => {
       const errorCode = codes[i][j];
-      broker.metrics.countError(errorCode);
       entryOf(topics, topic).set(partition, errorCode);
     });
   });

@@ -1,144 +1,114 @@
-// What a broker tells of itself, by the names of Apache Kafka's MBeans. What people
-// are paged for comes first: partitions without leader or with too few replicas in
-// sync, the controller, failed directories.
-//
-// One walk over the partitions serves all their rows; each call makes a new one.
+// The table of a broker's MBeans, and its rows about the server as a whole. Names are
+// Apache Kafka's; what that has no name for is in the domain `kq`.
 //
 // Source: Kafka documentation, "Monitoring".
 
-import { NO_LEADER } from "../../controller/cluster_image.ts";
-import { type Mbean, mbeansOf } from "../../monitor/mbean.ts";
-import { apiByKey } from "../../wire/kafka/api_keys.ts";
+import { type MbeanRow, only, Rows, subjects } from "../../monitor/mbean.ts";
+import { MbeanTable } from "../../monitor/mbean_table.ts";
+import { processRows, type Program } from "../../monitor/process_mbeans.ts";
 import type { Broker } from "../broker.ts";
-import type { Leadership, Partition } from "../partition.ts";
+import { certificateRows } from "./certificate_mbeans.ts";
+import { groupRows } from "./group_mbeans.ts";
+import { logRows } from "./log_mbeans.ts";
+import { networkRows } from "./network_mbeans.ts";
+import { replicaRows } from "./replica_mbeans.ts";
+import { requestRows } from "./request_mbeans.ts";
 
-/** All of a broker's rows, as of now. */
-export function brokerMbeans(broker: Broker): Mbean[] {
+/** Kafka's numbers. */
+const BrokerState = { RUNNING: 3, PENDING_CONTROLLED_SHUTDOWN: 6 };
+
+const tables = new WeakMap<Broker, MbeanTable>();
+
+/** Made at the first call; its values are always those of now. */
+export function brokerMbeans(broker: Broker): MbeanTable {
+  if (!tables.has(broker)) tables.set(broker, new MbeanTable(allRows(broker)));
+  return tables.get(broker)!;
+}
+
+function allRows(broker: Broker): MbeanRow[] {
+  const { program } = broker.monitoring.parts;
   return [
-    ...controllerMbeans(broker),
-    ...replicaMbeans(broker),
-    ...logMbeans(broker),
-    ...trafficMbeans(broker),
-    ...groupMbeans(broker),
+    ...replicaRows(broker),
+    ...requestRows(broker),
+    ...networkRows(broker),
+    ...logRows(broker),
+    ...groupRows(broker),
+    ...serverRows(broker),
+    ...sessionRows(broker),
+    ...certificateRows(broker),
+    ...program === null ? [] : programRows(broker, program),
   ];
 }
 
-/** As Apache Kafka, only the controller counts; all others say 0. */
-function controllerMbeans({ cluster, brokerId }: Broker): Mbean[] {
-  const { image } = cluster;
-  const isController = image.controllerId === brokerId;
-  let partitionCount = 0;
-  let offlineCount = 0;
-  let notPreferredCount = 0;
-  for (const { partitions } of isController ? image.topics.values() : []) {
-    for (const { leader, replicas } of partitions) {
-      partitionCount++;
-      if (leader === NO_LEADER || !image.brokers.has(leader)) offlineCount++;
-      else if (leader !== replicas[0]) notPreferredCount++;
-    }
-  }
-  return mbeansOf("kafka.controller", "KafkaController", "gauge", {
-    ActiveControllerCount: () => isController ? 1 : 0,
-    OfflinePartitionsCount: () => offlineCount,
-    PreferredReplicaImbalanceCount: () => notPreferredCount,
-    GlobalTopicCount: () => isController ? image.topics.size : 0,
-    GlobalPartitionCount: () => partitionCount,
-    ActiveBrokerCount: () => isController ? image.brokers.size : 0,
-  });
-}
-
-function replicaMbeans({ partitions }: Broker): Mbean[] {
-  const held = [...partitions].filter(({ isReplica }) => isReplica);
-  const led = held.filter(({ isLeader }) => isLeader);
-  const count = (test: (partition: Partition) => boolean) => () =>
-    led.reduce((sum, partition) => sum + (test(partition) ? 1 : 0), 0);
-  return mbeansOf("kafka.server", "ReplicaManager", "gauge", {
-    PartitionCount: () => held.length,
-    LeaderCount: () => led.length,
-    OfflineReplicaCount: () => held.filter(({ log }) => log === null).length,
-    UnderReplicatedPartitions: count(({ leadership }) =>
-      isUnderReplicated(leadership)
-    ),
-    UnderMinIsrPartitionCount: count((each) => inSyncBeyondMin(each) < 0),
-    AtMinIsrPartitionCount: count((each) => inSyncBeyondMin(each) === 0),
-    ReassigningPartitions: count(({ leadership }) =>
-      (leadership.adding?.length ?? 0) > 0
-    ),
-  });
-}
-
-/** Replicas that a move adds do not count until they are in sync. */
-export function isUnderReplicated(
-  { replicas, adding = [], isr }: Leadership,
-): boolean {
-  return isr.length < replicas.length - adding.length;
-}
-
-/** As Apache Kafka, not more is asked for than there are replicas. */
-function inSyncBeyondMin({ leadership, log }: Partition): number {
-  const wanted = log?.config["min.insync.replicas"] ?? 1;
-  return leadership.isr.length - Math.min(wanted, leadership.replicas.length);
-}
-
-function logMbeans({ logDirs }: Broker): Mbean[] {
-  const { directories } = logDirs;
+function serverRows(
+  { host, cluster, clusterId, metrics, monitoring }: Broker,
+): MbeanRow[] {
+  const vitals = monitoring.parts.program?.vitals;
   return [
-    ...mbeansOf("kafka.log", "LogManager", "gauge", {
-      OfflineLogDirectoryCount: () =>
-        directories.filter(({ state }) => !state.isOnline).length,
+    ...new Rows("kafka.server:type=KafkaServer", only(null)).gauges({
+      int: {
+        BrokerState: () =>
+          monitoring.isStopping
+            ? BrokerState.PENDING_CONTROLLED_SHUTDOWN
+            : BrokerState.RUNNING,
+      },
+      string: { ClusterId: () => clusterId },
     }),
-    ...directories.flatMap(({ path, state }) =>
-      mbeansOf("kafka.log", "LogManager", "gauge", {
-        LogDirectoryOffline: () => state.isOnline ? 0 : 1,
-      }, { logDirectory: `"${path}"` })
-    ),
-    ...[...logDirs.logs()].flatMap((log) =>
-      mbeansOf("kafka.log", "Log", "gauge", {
-        Size: () => log.sizeBytes,
-        LogStartOffset: () => log.logStartOffset,
-        LogEndOffset: () => log.logEndOffset,
-      }, { topic: log.topic, partition: String(log.partition) })
-    ),
-  ];
-}
-
-function trafficMbeans({ metrics, purgatory }: Broker): Mbean[] {
-  return [
-    ...mbeansOf("kafka.server", "BrokerTopicMetrics", "meter", {
-      BytesInPerSec: () => metrics.producedBytes,
-      BytesOutPerSec: () => metrics.fetchedBytes,
+    ...new Rows("kafka.server:type=MetadataLoader", only(null)).gauges({
+      int: { CurrentControllerId: () => cluster.image.controllerId },
     }),
-    ...[...metrics.requestsByApi()].flatMap(([key, count]) =>
-      mbeansOf("kafka.network", "RequestMetrics", "meter", {
-        RequestsPerSec: () => count,
-      }, { request: apiByKey(key)?.name ?? String(key) })
-    ),
-    ...mbeansOf("kafka.server", "DelayedOperationPurgatory", "gauge", {
-      NumDelayedOperations: () => purgatory.waitingCount,
+    ...new Rows("kq:type=Process", only(null)).plain({
+      long: {
+        WallClockMs: () => host.clock.wallMs(),
+        ...vitals && { ResidentBytes: vitals.residentBytes },
+      },
+      double: {
+        LoopBusyShare: () => Math.min(1, metrics.busy.oneMinuteRate),
+        LoopBusySeconds: () => vitals?.loopBusySeconds() ?? 0,
+      },
     }),
   ];
 }
 
-function groupMbeans({ groups }: Broker): Mbean[] {
-  let groupCount = 0;
-  let offsetCount = 0;
-  const byState = new Map<string, number>();
-  for (const shard of groups.shards()) {
-    if (!shard.isActive) continue;
-    for (const { groupId, stateName } of shard.state.groups.values()) {
-      groupCount++;
-      offsetCount += shard.state.offsets.countOf(groupId);
-      byState.set(stateName, (byState.get(stateName) ?? 0) + 1);
-    }
-  }
-  const inState = (state: string) => () => byState.get(state) ?? 0;
-  return mbeansOf("kafka.coordinator.group", "GroupMetadataManager", "gauge", {
-    NumGroups: () => groupCount,
-    NumOffsets: () => offsetCount,
-    NumGroupsPreparingRebalance: inState("PreparingRebalance"),
-    NumGroupsCompletingRebalance: inState("CompletingRebalance"),
-    NumGroupsStable: inState("Stable"),
-    NumGroupsEmpty: inState("Empty"),
-    NumGroupsDead: inState("Dead"),
-  });
+function sessionRows({ metrics: { session } }: Broker): MbeanRow[] {
+  return [
+    ...new Rows("kafka.server:type=SessionExpireListener", only(null))
+      .gauges({
+        string: {
+          SessionState: () => session.isConnected ? "CONNECTED" : "CONNECTING",
+        },
+      })
+      .meters("events", {
+        ZooKeeperSyncConnectsPerSec: () => session.connects,
+        ZooKeeperDisconnectsPerSec: () => session.disconnects,
+        ZooKeeperExpiresPerSec: () => session.expiries,
+        ZooKeeperAuthFailuresPerSec: () => session.authFailures,
+      }),
+    ...new Rows("kafka.server:type=ZooKeeperClientMetrics", only(null))
+      .histograms({ ZooKeeperRequestLatencyMs: () => session.latency }),
+  ];
+}
+
+function programRows({ host, brokerId }: Broker, program: Program): MbeanRow[] {
+  const { version, commit, startedMs, vitals } = program;
+  return [
+    ...processRows(program, host.clock),
+    ...new Rows(
+      "kafka.server:type=app-info",
+      subjects(() => [brokerId], { id: (id) => id }),
+    ).plain({
+      string: { Version: () => version, CommitId: () => commit },
+      long: { StartTimeMs: () => startedMs },
+    }),
+    ...new Rows("kafka.server:type=app-info", only(null)).plain({
+      string: { "version": () => version, "commit-id": () => commit },
+      long: { "start-time-ms": () => startedMs },
+    }),
+    ...new Rows("kafka.server:type=KafkaServer", only(null)).gauges({
+      long: {
+        "linux-disk-read-bytes": () => vitals.diskBytes("read") || 0,
+        "linux-disk-write-bytes": () => vitals.diskBytes("write") || 0,
+      },
+    }),
+  ];
 }

@@ -14,6 +14,8 @@ import type { PeerBrokers } from "../peer_brokers.ts";
 
 const LIST_OFFSETS = exchange(listOffsetsRequest, listOffsetsResponse);
 const KEPT_MS = 10_000;
+/** A broker that hangs must not make the scrapes of all others time out. */
+const PATIENCE_MS = 1000;
 /** As ListOffsets says "one past the last record". */
 const LATEST = -1;
 const NOT_A_REPLICA = -1;
@@ -47,11 +49,15 @@ export class EndOffsets {
     if (nowMs - this.#askedMs < KEPT_MS) return;
     this.#askedMs = nowMs;
     const ends = new Map<string, number>();
-    await Promise.all(
+    const asked = Promise.all(
       [...this.#byLeader(wanted)].map(([leader, topics]) =>
         this.#ask(leader, topics, ends)
       ),
     );
+    await new Promise<unknown>((done, fail) => {
+      const stop = this.#broker.host.clock.after(PATIENCE_MS, () => done(null));
+      asked.then(done, fail).finally(stop);
+    });
     this.#ends = ends;
   }
 
@@ -65,7 +71,8 @@ export class EndOffsets {
         if (leader === brokerId || !cluster.image.brokers.has(leader)) continue;
         const topics = byLeader.get(leader) ?? new Map<string, number[]>();
         byLeader.set(leader, topics);
-        topics.set(topic, [...topics.get(topic) ?? [], index]);
+        if (!topics.has(topic)) topics.set(topic, []);
+        topics.get(topic)!.push(index);
       }
     }
     return byLeader;

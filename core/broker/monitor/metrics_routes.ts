@@ -1,18 +1,33 @@
 // What a broker answers at /metrics and below /jolokia.
+//
+//   /metrics?names=strimzi|confluent|kminion &case=lower|keep|snake &partitions=some|all
 
-import { plainAnswer } from "../../http/http_answer.ts";
-import { expectMethod } from "../../http/http_request.ts";
+import { HttpRefusal } from "../../http/http_answer.ts";
+import { expectMethod, type HttpRequest } from "../../http/http_request.ts";
 import type { HttpRoute } from "../../http/http_server.ts";
+import { jolokiaRoute } from "../../monitor/jolokia.ts";
 import {
-  METRICS_TYPE,
+  confluent,
+  type Dialect,
+  strimzi,
+  strimziKeepingCase,
+  strimziLinted,
+} from "../../monitor/kafka_names.ts";
+import { Pace } from "../../monitor/pace.ts";
+import { processSeries } from "../../monitor/process_mbeans.ts";
+import {
+  mbeanSeries,
+  metricsAnswer,
   metricsText,
-  sampleOf,
+  type Series,
 } from "../../monitor/prometheus.ts";
 import type { Broker } from "../broker.ts";
 import type { PeerBrokers } from "../peer_brokers.ts";
 import { brokerMbeans } from "./broker_mbeans.ts";
-import { groupSamples, topicSamples } from "./cluster_samples.ts";
+import { clusterShare } from "./cluster_share.ts";
 import { EndOffsets } from "./end_offsets.ts";
+import { exporterSeries } from "./exporter_series.ts";
+import { kminionSeries } from "./kminion_series.ts";
 
 /** What is told of once the broker serves. */
 export interface Monitored {
@@ -20,19 +35,72 @@ export interface Monitored {
   readonly peers: PeerBrokers;
 }
 
+/** Of an exporter's, about single partitions. */
+const SAMPLES_MAX = 20_000;
+
 /** Made once, at the first request; who may ask has been seen to. */
-export function metricsRoutes({ broker, peers }: Monitored): HttpRoute {
+export function metricsRoutes(monitored: Monitored): HttpRoute {
+  const { broker } = monitored;
+  const jolokia = jolokiaRoute(brokerMbeans(broker), broker.host.clock);
+  const metrics = metricsRoute(monitored);
+  return (request) =>
+    request.path === "/metrics" ? metrics(request) : jolokia(request);
+}
+
+function metricsRoute({ broker, peers }: Monitored): HttpRoute {
   const ends = new EndOffsets(broker, peers);
+  const named = new Map<Dialect, Series[]>();
   return async (request) => {
-    if (request.path !== "/metrics") {
-      return plainAnswer(404, "Nothing is here.");
-    }
     expectMethod(request, "GET");
-    const samples = [
-      ...brokerMbeans(broker).map(sampleOf),
-      ...topicSamples(broker),
-      ...await groupSamples(broker, ends),
+    const dialect = chosen(request, "names", {
+      strimzi: chosen(request, "case", {
+        lower: strimzi,
+        keep: strimziKeepingCase,
+        snake: strimziLinted,
+      }),
+      confluent,
+      kminion: null,
+    });
+    const samplesMax = chosen(request, "partitions", {
+      some: SAMPLES_MAX,
+      all: Infinity,
+    });
+    const pace = new Pace(broker.host.clock);
+    const share = await clusterShare(broker, ends, pace);
+    if (dialect === null) {
+      return metricsAnswer(
+        metricsText(kminionSeries(broker, share, samplesMax)),
+        pace,
+      );
+    }
+    if (!named.has(dialect)) named.set(dialect, ownSeries(broker, dialect));
+    const series = [
+      ...named.get(dialect)!,
+      ...exporterSeries(broker, share, samplesMax),
     ];
-    return { status: 200, type: METRICS_TYPE, body: metricsText(samples) };
+    return metricsAnswer(metricsText(series, dialect.labelOf), pace);
   };
+}
+
+function ownSeries(broker: Broker, { naming }: Dialect): Series[] {
+  const { program } = broker.monitoring.parts;
+  return [
+    ...mbeanSeries(brokerMbeans(broker).rows, naming),
+    ...program === null ? [] : processSeries(program),
+  ];
+}
+
+/** @param choices The first is for who does not say. */
+function chosen<T>(
+  { query }: HttpRequest,
+  key: string,
+  choices: Readonly<Record<string, T>>,
+): T {
+  const words = Object.keys(choices);
+  const word = query.get(key) ?? words[0];
+  if (words.includes(word)) return choices[word];
+  throw new HttpRefusal(
+    400,
+    `${key}: expected one of ${words.join(", ")}, got ${JSON.stringify(word)}`,
+  );
 }

@@ -359,6 +359,10 @@ import {
   movePartitionsRequest,
   movePartitionsResponse,
 } from "./messages/move_partitions.ts";
+import {
+  readMbeansRequest,
+  readMbeansResponse,
+} from "./messages/read_mbeans.ts";
 import type { MessageSchema } from "./schema.ts";
 
 export { apiKeys, type ApiName } from "./api_keys.ts";
@@ -821,6 +825,11 @@ const messages: readonly {
     name: "MovePartitions",
     request: movePartitionsRequest,
     response: movePartitionsResponse,
+  },
+  {
+    name: "ReadMbeans",
+    request: readMbeansRequest,
+    response: readMbeansResponse,
   },
 ];
 

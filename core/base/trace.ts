@@ -1,0 +1,21 @@
+// How any part of a server tells its operator something.
+
+export type Level = "error" | "warn" | "info" | "debug";
+
+/** What a line says of itself; what it leaves out is decided by whoever gave the trace. */
+export interface LineFacts {
+  readonly level?: Level;
+  readonly logger?: string;
+  /** For programs that read the log. */
+  readonly fields?: Readonly<Record<string, string | number | null>>;
+}
+
+/** Diagnostics, one line each; `commands/` decides where they go. */
+export type Trace = (line: string, facts?: LineFacts) => void;
+
+/** Somebody has to act. */
+export const ERROR: LineFacts = { level: "error" };
+/** Something went wrong, and the server copes. */
+export const WARN: LineFacts = { level: "warn" };
+/** All is as it should be. */
+export const INFO: LineFacts = { level: "info" };

@@ -1,0 +1,249 @@
+// Brokers, topics and groups by the names of KMinion, for its dashboards.
+//
+// Source: KMinion's documentation, "Exported Metrics".
+
+import { decodeAssignment } from "../../client/consumer_protocol.ts";
+import { ClassicGroup } from "../../groups/classic/classic_group.ts";
+import { ConsumerGroup } from "../../groups/consumer/consumer_group.ts";
+import type { Group } from "../../groups/group.ts";
+import { subjects, sumOf } from "../../monitor/mbean.ts";
+import { type Series, seriesOf } from "../../monitor/prometheus.ts";
+import type { Broker } from "../broker.ts";
+import type { Partition } from "../partition.ts";
+import {
+  type ClusterShare,
+  type Detail,
+  type Position,
+  positionSums,
+  withinLimit,
+} from "./cluster_share.ts";
+import { PARTITION_TAGS } from "./replica_mbeans.ts";
+
+const KAFKA = "kminion_kafka_";
+const GROUP = "kminion_kafka_consumer_group_";
+const TAGS = {
+  topic_name: PARTITION_TAGS.topic,
+  partition_id: PARTITION_TAGS.partition,
+};
+
+/** @param samplesMax Of single partitions. */
+export function kminionSeries(
+  broker: Broker,
+  share: ClusterShare,
+  samplesMax: number,
+): Series[] {
+  return [
+    ...clusterSeries(broker, share),
+    ...brokerSeries(broker),
+    ...topicSeries(broker, share),
+    ...groupSeries(broker, share),
+    ...assignedSeries(broker, share),
+    ...withinLimit(details(share), samplesMax),
+  ];
+}
+
+function clusterSeries(
+  { cluster, monitoring }: Broker,
+  { groups }: ClusterShare,
+): Series[] {
+  const version = () => `kq ${monitoring.parts.program?.version ?? ""}`;
+  const whole = subjects(() => cluster.isController ? [cluster.image] : [], {
+    broker_count: ({ brokers }) => brokers.size,
+    cluster_id: ({ clusterId }) => clusterId,
+    cluster_version: version,
+    controller_id: ({ controllerId }) => controllerId,
+  });
+  return [
+    ...seriesOf(KAFKA, whole, {
+      cluster_info: ["Told by the controller.", () => 1],
+    }),
+    ...seriesOf("kminion_exporter_", subjects(() => [null], { version }), {
+      up: ["The broker answers.", () => 1],
+      offset_consumer_records_consumed_total: [
+        "Offsets that its groups have committed.",
+        () => sumOf(groups, ({ commitCount }) => commitCount),
+      ],
+    }),
+  ];
+}
+
+function brokerSeries({ cluster, brokerId, logDirs }: Broker): Series[] {
+  const own = cluster.image.brokers.get(brokerId);
+  if (own === undefined) return [];
+  const tags = {
+    address: () => own.endpoints[0].host,
+    broker_id: () => brokerId,
+    port: () => own.endpoints[0].port,
+    rack_id: () => own.rack ?? "",
+  };
+  const withRole = { ...tags, is_controller: () => `${cluster.isController}` };
+  return [
+    ...seriesOf(KAFKA, subjects(() => [own], withRole), {
+      broker_info: ["Where this broker is.", () => 1],
+    }),
+    ...seriesOf(KAFKA, subjects(() => [own], tags), {
+      broker_log_dir_size_total_bytes: [
+        "Of all its logs.",
+        () => sumOf(logDirs.logs(), (log) => log.sizeBytes),
+      ],
+    }),
+  ];
+}
+
+const startOf = ({ log }: Partition) => log?.logStartOffset ?? 0;
+const endOf = ({ log }: Partition) => log?.highWatermark ?? 0;
+
+function byTopic<T extends { readonly topic: string }>(all: () => Iterable<T>) {
+  return subjects(() => Map.groupBy(all(), TAGS.topic_name).values(), {
+    topic_name: ([first]) => first.topic,
+  });
+}
+
+function topicSeries(
+  { config, logDirs }: Broker,
+  share: ClusterShare,
+): Series[] {
+  const topics = subjects(() => share.topics, {
+    cleanup_policy: (topic) =>
+      topic.config.get("cleanup.policy") ?? config["log.cleanup.policy"].join(),
+    partition_count: ({ partitions }) => partitions.length,
+    replication_factor: ({ partitions }) => partitions[0]?.replicas.length ?? 0,
+    topic_name: ({ name }) => name,
+  });
+  return [
+    ...seriesOf(KAFKA, topics, {
+      topic_info: ["What a topic is like.", () => 1],
+    }),
+    ...seriesOf(KAFKA, byTopic(() => logDirs.logs()), {
+      topic_log_dir_size_total_bytes: [
+        "Of its logs on this broker.",
+        (logs) => sumOf(logs, (log) => log.sizeBytes),
+      ],
+    }),
+    ...seriesOf(KAFKA, byTopic(() => share.partitions), {
+      topic_low_water_mark_sum: [
+        "Of the starts of partitions led here.",
+        (led) => sumOf(led, startOf),
+      ],
+      topic_high_water_mark_sum: [
+        "Of the ends of partitions led here.",
+        (led) => sumOf(led, endOf),
+      ],
+    }),
+  ];
+}
+
+function groupSeries(broker: Broker, share: ClusterShare): Series[] {
+  const groups = subjects(() => share.groups, {
+    group_id: ({ group }) => group.groupId,
+  });
+  const described = subjects(() => share.groups.map(({ group }) => group), {
+    coordinator_id: () => broker.brokerId,
+    group_id: ({ groupId }) => groupId,
+    protocol: (group) =>
+      group instanceof ClassicGroup ? group.protocolName ?? "" : "",
+    protocol_type: ({ protocolType }) => protocolType,
+    state: ({ stateName }) => stateName,
+  });
+  const readings = subjects(() => share.positions, {
+    group_id: ([first]) => first.groupId,
+    topic_name: ([first]) => first.topic,
+  });
+  const sums = positionSums(share);
+  return [
+    ...seriesOf(GROUP, described, {
+      info: [
+        "1 where a group is stable.",
+        ({ stateName }) => Number(stateName === "Stable"),
+      ],
+    }),
+    ...seriesOf(GROUP, groups, {
+      members: ["How many a group has.", ({ group }) => group.members.size],
+      empty_members: [
+        "Members without a partition.",
+        ({ group }) =>
+          sumOf(assignments(broker, group), ({ length }) => length === 0),
+      ],
+      offset_commits_total: [
+        "Offsets that it has committed.",
+        ({ commitCount }) => commitCount,
+      ],
+    }),
+    ...seriesOf(GROUP, readings, {
+      topic_offset_sum: sums.offset,
+      topic_lag: sums.lag,
+    }),
+  ];
+}
+
+function assignedSeries(broker: Broker, { groups }: ClusterShare): Series[] {
+  const all = () =>
+    groups.values().flatMap(({ group }) =>
+      Map.groupBy(assignments(broker, group).flat(), ({ topic }) => topic)
+        .entries()
+        .map(([topic, held]) => ({ group, topic, held }))
+    );
+  const assigned = subjects(all, {
+    group_id: ({ group }) => group.groupId,
+    topic_name: ({ topic }) => topic,
+  });
+  return seriesOf(GROUP, assigned, {
+    topic_members: ["Members that read a topic.", ({ held }) => held.length],
+    topic_assigned_partitions: [
+      "Partitions that they hold.",
+      ({ held }) => sumOf(held, ({ count }) => count),
+    ],
+  });
+}
+
+/** For each member that is known to consume, how many partitions it holds of which topic. */
+function assignments(
+  { cluster }: Broker,
+  group: Group,
+): { topic: string; count: number }[][] {
+  if (group instanceof ConsumerGroup) {
+    return Array.from(
+      group.members.values(),
+      ({ assigned }) =>
+        Array.from(assigned, ([id, partitions]) => ({
+          topic: cluster.image.topicsById.get(id)?.name ?? id,
+          count: [...partitions].length,
+        })),
+    );
+  }
+  if (!(group instanceof ClassicGroup) || group.protocolType !== "consumer") {
+    return [];
+  }
+  try {
+    return Array.from(group.members.values(), ({ assignment }) =>
+      Array.from(
+        Map.groupBy(decodeAssignment(assignment), TAGS.topic_name),
+        ([topic, { length }]) => ({ topic, count: length }),
+      ));
+  } catch {
+    // Members may hand each other any bytes, of any version.
+    return [];
+  }
+}
+
+function details({ positions, partitions, lagOf }: ClusterShare): Detail[] {
+  const each = subjects<Position>(
+    () => positions.values().flatMap((all) => all),
+    {
+      group_id: ({ groupId }) => groupId,
+      ...TAGS,
+    },
+  );
+  return [{
+    subjectCount: sumOf(positions, ({ length }) => length),
+    series: seriesOf(GROUP, each, {
+      topic_partition_lag: ["Records not yet read.", lagOf],
+    }),
+  }, {
+    subjectCount: partitions.length,
+    series: seriesOf(KAFKA, subjects<Partition>(() => partitions, TAGS), {
+      topic_partition_low_water_mark: ["Where it begins.", startOf],
+      topic_partition_high_water_mark: ["Where it ends for readers.", endOf],
+    }),
+  }];
+}

@@ -1,0 +1,75 @@
+// The MBeans that a client of Kafka's protocol asks for, and may see.
+
+import type { Mbean } from "../../monitor/mbean_table.ts";
+import {
+  type Keys,
+  MalformedNameError,
+  type NamePattern,
+  parseName,
+} from "../../monitor/object_name.ts";
+import { Pace } from "../../monitor/pace.ts";
+import { CLUSTER_NAME } from "../../security/acl/rule.ts";
+import { KafkaError } from "../../wire/kafka/errors.ts";
+import type { RequestContext } from "../context.ts";
+import type { Rights } from "../rights.ts";
+import { brokerMbeans } from "./broker_mbeans.ts";
+
+const PATTERNS_MAX = 100;
+
+/** @throws {KafkaError} INVALID_REQUEST. */
+export async function mbeanValues(
+  patterns: readonly string[],
+  { broker, rights }: RequestContext,
+) {
+  const pace = new Pace(broker.host.clock);
+  const byName = new Map<string, ReturnType<typeof valuesOf>>();
+  for (const pattern of parsed(patterns)) {
+    for (const mbean of await brokerMbeans(broker).query(pattern, pace)) {
+      if (isSeen(mbean.keys, rights)) byName.set(mbean.name, valuesOf(mbean));
+      if (pace.isDue) await pace.rest();
+    }
+  }
+  return [...byName.values()];
+}
+
+function parsed(patterns: readonly string[]): NamePattern[] {
+  if (patterns.length > PATTERNS_MAX) {
+    throw new KafkaError(
+      "INVALID_REQUEST",
+      `Ask for ${PATTERNS_MAX} patterns at most, not ${patterns.length}.`,
+    );
+  }
+  try {
+    return patterns.map(parseName);
+  } catch (error) {
+    if (!(error instanceof MalformedNameError)) throw error;
+    throw new KafkaError("INVALID_REQUEST", error.message);
+  }
+}
+
+/** Names of topics, and of those who have quotas, take the rights that they take elsewhere. */
+function isSeen(keys: Keys, rights: Rights): boolean {
+  if ("topic" in keys) return rights.sees("Describe", "Topic", keys.topic);
+  return !("user" in keys || "client-id" in keys) ||
+    rights.sees("DescribeConfigs", "Cluster", CLUSTER_NAME);
+}
+
+function valuesOf(mbean: Mbean) {
+  const numbers: { name: string; value: number }[] = [];
+  const texts: { name: string; value: string }[] = [];
+  for (const attribute of mbean.row.attributes) {
+    const { name } = attribute;
+    const value = mbean.read(attribute);
+    if (typeof value === "number") numbers.push({ name, value });
+    else if (typeof value === "string") texts.push({ name, value });
+    else numbers.push(...listOf(value, `${name}.`));
+  }
+  return { domain: mbean.row.domain, keys: listOf(mbean.keys), numbers, texts };
+}
+
+function listOf<T>(values: Readonly<Record<string, T>>, prefix = "") {
+  return Object.entries(values).map(([name, value]) => ({
+    name: prefix + name,
+    value,
+  }));
+}

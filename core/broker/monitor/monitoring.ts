@@ -1,0 +1,119 @@
+// What a broker does for those who watch it, whether or not anybody does: it lets its
+// meters tick, counts unclean elections and notes how its disks fill. All else is loaded
+// when somebody asks.
+
+import type { Cluster } from "../../controller/cluster.ts";
+import {
+  type ClusterImage,
+  NO_LEADER,
+  topicsDelta,
+} from "../../controller/cluster_image.ts";
+import { type Host, HostError } from "../../host/host.ts";
+import type { LogDirs } from "../../log/log_dirs.ts";
+import type { BrokerMetrics } from "../../metrics/broker_metrics.ts";
+import { DiskTrend } from "../../metrics/disk_trend.ts";
+import { Tick, TICK_MS } from "../../metrics/meter.ts";
+import type { EndedRequest } from "../../metrics/request_metrics.ts";
+import type { Program } from "../../monitor/process_mbeans.ts";
+import type { ServerConnection } from "../../rpc/server_connection.ts";
+
+const TICKS_PER_DISK_LOOK = 12;
+
+/** Of a broker. */
+interface Watched {
+  readonly host: Host;
+  readonly cluster: Cluster;
+  readonly logDirs: LogDirs;
+  readonly metrics: BrokerMetrics;
+}
+
+/** What is told of beside that which handlers see. */
+export interface MonitoredParts {
+  /** `null` under simulation. */
+  readonly program: Program | null;
+  readonly connections: () => Iterable<ServerConnection>;
+  /** Of requests and answers under way. */
+  readonly bufferedBytes: () => number;
+}
+
+/** See the file's header. */
+export class Monitoring {
+  /** By the path of the log directory. */
+  readonly diskTrends = new Map<string, DiskTrend>();
+  /** By listener: the certificates that it shows now, as PEM. */
+  readonly certificates = new Map<string, () => string>();
+  /** Told of each request that is over, where traces are wanted. */
+  onRequest: ((request: EndedRequest) => void) | null = null;
+  /** Whether the broker hands over what it leads. */
+  isStopping = false;
+  #stopTicking: () => void = () => {};
+
+  constructor(readonly parts: MonitoredParts) {}
+
+  start(broker: Watched): void {
+    const { host: { clock }, metrics } = broker;
+    const busySeconds = () => this.parts.program?.vitals.loopBusySeconds() ?? 0;
+    const busyBefore = busySeconds();
+    const tickLater = (number: number, beforeMs: number) => {
+      this.#stopTicking = clock.after(TICK_MS, () => {
+        const nowMs = clock.monotonicMs();
+        metrics.busy.count = busySeconds() - busyBefore;
+        metrics.tick(new Tick(nowMs - beforeMs));
+        forgetDeletedTopics(broker);
+        if (number % TICKS_PER_DISK_LOOK === 0) {
+          this.#lookAtDisks(broker, nowMs);
+        }
+        tickLater(number + 1, nowMs);
+      });
+    };
+    tickLater(0, clock.monotonicMs());
+    broker.cluster.onChange((after, before) => {
+      if (before.controllerId !== broker.cluster.brokerId) return;
+      metrics.uncleanElections.count += uncleanElectionCount(before, after);
+    });
+  }
+
+  close(): void {
+    this.#stopTicking();
+  }
+
+  #lookAtDisks(broker: Watched, nowMs: number): void {
+    for (const { path, state } of broker.logDirs.directories) {
+      const freeBytes = state.isOnline ? spaceOf(broker, path).freeBytes : -1;
+      if (freeBytes < 0) continue;
+      if (!this.diskTrends.has(path)) {
+        this.diskTrends.set(path, new DiskTrend());
+      }
+      this.diskTrends.get(path)!.note(nowMs, freeBytes);
+    }
+  }
+}
+
+/** Both are -1 where the disk does not answer. */
+export function spaceOf({ host }: Watched, path: string) {
+  try {
+    return host.disk.space(path);
+  } catch (error) {
+    if (error instanceof HostError) return { totalBytes: -1, freeBytes: -1 };
+    throw error;
+  }
+}
+
+/** A controller decides by an image that it has seen: a leader that was not in sync there was chosen uncleanly. */
+function uncleanElectionCount(
+  before: ClusterImage,
+  after: ClusterImage,
+): number {
+  return topicsDelta(before, after).changed.flatMap((topic) =>
+    topic.before.partitions.filter(({ index, isr }) => {
+      const leader = topic.after.partitions[index]?.leader ?? NO_LEADER;
+      return leader !== NO_LEADER && isr.length > 0 && !isr.includes(leader);
+    })
+  ).length;
+}
+
+function forgetDeletedTopics({ metrics, cluster }: Watched): void {
+  for (const name of metrics.topics.keys()) {
+    if (!cluster.image.topics.has(name)) metrics.topics.delete(name);
+  }
+}

@@ -1,0 +1,137 @@
+// A broker's connections, and how busy it is. One event loop does the work of Kafka's
+// acceptors, network threads and handlers: it is their only processor, number 0.
+//
+// Source: Kafka documentation, "Monitoring"; KIP-511 (clients' software).
+
+import type { ListenerMetrics } from "../../metrics/broker_metrics.ts";
+import { Meter } from "../../metrics/meter.ts";
+import {
+  type MbeanRow,
+  only,
+  type Rates,
+  Rows,
+  subjects,
+  sumOf,
+} from "../../monitor/mbean.ts";
+import { quotedIfOdd } from "../../monitor/object_name.ts";
+import type { Broker } from "../broker.ts";
+import type { ClientConnection } from "../context.ts";
+
+const SOCKETS = "kafka.server:type=socket-server-metrics";
+
+/** Each is told as `…-total` and as `…-rate`. */
+const LISTENER_METERS = Object.entries(
+  {
+    "connection-creation": "opened",
+    "connection-close": "closed",
+    "request": "requests",
+    "response": "responses",
+    "incoming-byte": "bytesIn",
+    "outgoing-byte": "bytesOut",
+    "successful-authentication": "logins",
+    "failed-authentication": "failedLogins",
+  } as const,
+);
+
+export function networkRows(broker: Broker): MbeanRow[] {
+  return [
+    ...loopRows(broker),
+    ...listenerRows(broker),
+    ...softwareRows(broker),
+  ];
+}
+
+function loopRows({ metrics, monitoring: { parts } }: Broker): MbeanRow[] {
+  const idleShare = () => idleOf(metrics.busy).oneMinuteRate;
+  return [
+    ...new Rows("kafka.server:type=KafkaRequestHandlerPool", only(metrics.busy))
+      .meters("percent", { RequestHandlerAvgIdlePercent: idleOf }),
+    ...new Rows("kafka.network:type=SocketServer", only(null)).gauges({
+      double: { NetworkProcessorAvgIdlePercent: idleShare },
+      long: { MemoryPoolUsed: parts.bufferedBytes },
+    }),
+    ...new Rows(
+      "kafka.network:type=Processor",
+      subjects(() => [0], { networkProcessor: Number }),
+    )
+      .gauges({ double: { IdlePercent: idleShare } }),
+    ...new Rows("kafka.network:type=RequestChannel", only(null)).gauges({
+      int: {
+        // Requests are served as they are read.
+        RequestQueueSize: () => 0,
+        ResponseQueueSize: () =>
+          sumOf(parts.connections(), (each) => each.queuedAnswerCount),
+      },
+    }),
+    ...new Rows("kq:type=Network", only(null)).plain({
+      long: {
+        RefusedConnectionsTotal: () => metrics.connectionsRefused,
+        MalformedRequestsTotal: () => metrics.malformedRequests,
+      },
+    }),
+  ];
+}
+
+/** Counts nanoseconds, as Kafka's does. Alerts read the mean: it is of the last minute too. */
+function idleOf(busy: Meter): Rates {
+  const rest = (share: number) => Math.max(0, 1 - share);
+  return {
+    count: Math.round(Math.max(0, busy.seconds - busy.count) * 1e9),
+    meanRate: rest(busy.oneMinuteRate),
+    oneMinuteRate: rest(busy.oneMinuteRate),
+    fiveMinuteRate: rest(busy.fiveMinuteRate),
+    fifteenMinuteRate: rest(busy.fifteenMinuteRate),
+  };
+}
+
+function listenerRows({ metrics }: Broker): MbeanRow[] {
+  const all = () => metrics.listeners.values();
+  const listener = ({ name }: ListenerMetrics) => name;
+  const meters = LISTENER_METERS.flatMap(([name, field]) => [
+    [`${name}-total`, (each: ListenerMetrics) => each[field].count] as const,
+    [
+      `${name}-rate`,
+      (each: ListenerMetrics) => each[field].oneMinuteRate,
+    ] as const,
+  ]);
+  // A connection that is too many is refused: accepting never waits.
+  const never = new Meter();
+  return [
+    ...new Rows(SOCKETS, subjects(all, { listener, networkProcessor: () => 0 }))
+      .plain({
+        double: {
+          "connection-count": ({ opened, closed }) =>
+            opened.count - closed.count,
+          ...Object.fromEntries(meters),
+        },
+      }),
+    ...new Rows("kafka.network:type=Acceptor", subjects(all, { listener }))
+      .meters("blocked time", { AcceptorBlockedPercent: () => never }),
+  ];
+}
+
+function softwareRows({ monitoring: { parts } }: Broker): Iterable<MbeanRow> {
+  const all = () => {
+    const kinds = Array.from(
+      parts.connections(),
+      ({ attachment, listenerName }) => {
+        const client = attachment as ClientConnection | null;
+        return [
+          client?.clientSoftwareName || "unknown",
+          client?.clientSoftwareVersion || "unknown",
+          listenerName,
+        ];
+      },
+    );
+    return Map.groupBy(kinds, (kind) => kind.join()).values();
+  };
+  return new Rows(
+    SOCKETS,
+    subjects(all, {
+      clientSoftwareName: ([[name]]) => quotedIfOdd(name),
+      clientSoftwareVersion: ([[, version]]) => quotedIfOdd(version),
+      listener: ([[, , listener]]) => listener,
+      networkProcessor: () => 0,
+    }),
+  ).plain({ int: { connections: (same) => same.length } });
+}

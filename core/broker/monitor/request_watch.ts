@@ -1,0 +1,143 @@
+// Follows one request from its last byte to that of its answer, and counts it.
+
+import { BrokerLogger } from "../../config/log_levels.ts";
+import type { ListenerMetrics } from "../../metrics/broker_metrics.ts";
+import {
+  type EndedRequest,
+  phasesOf,
+  type RequestMetrics,
+  type RequestTimes,
+} from "../../metrics/request_metrics.ts";
+import type { SendWatch } from "../../rpc/server_connection.ts";
+import { apiByKey, apiKeys } from "../../wire/kafka/api_keys.ts";
+import { errorByCode } from "../../wire/kafka/errors.ts";
+import type { RequestContext, ServedApi } from "../context.ts";
+import { isOfFollower } from "../throttle.ts";
+import { errorWalkOf } from "./error_walk.ts";
+
+/** What a connection knows of the request that it has just begun. */
+type Arrival = Pick<RequestTimes, "receivedMs" | "beganMs">;
+
+/** See the file's header. */
+export class RequestWatch implements EndedRequest, SendWatch {
+  readonly receivedMs: number;
+  readonly beganMs: number;
+  handledMs = NaN;
+  answeredMs = NaN;
+  sendingMs = NaN;
+  sentMs = NaN;
+  throttleMs = 0;
+  answerBytes = 0;
+  /** The first in its answer. */
+  errorCode = 0;
+  readonly #api: ServedApi;
+  readonly #listener: ListenerMetrics;
+  readonly #kind: RequestMetrics;
+  /** A fetch counts once more, as a consumer's or a follower's. */
+  #subKind: RequestMetrics | null = null;
+
+  constructor(
+    api: ServedApi,
+    readonly context: RequestContext,
+    arrival: Arrival,
+    readonly requestBytes: number,
+  ) {
+    const { broker: { metrics }, connection } = context;
+    this.receivedMs = arrival.receivedMs;
+    this.beganMs = arrival.beganMs;
+    this.#api = api;
+    this.#kind = metrics.request(apiByKey(api.key)!.name);
+    this.#listener = metrics.listener(connection.listenerName);
+    this.#listener.requests.count++;
+    this.#listener.bytesIn.count += requestBytes;
+  }
+
+  get name(): string {
+    return (this.#subKind ?? this.#kind).name;
+  }
+
+  get facts(): EndedRequest["facts"] {
+    const { connection, apiVersion, clientId, correlationId } = this.context;
+    return {
+      request: this.name,
+      version: apiVersion,
+      correlationId,
+      clientId: clientId ?? "",
+      peer: connection.peer,
+      principal: connection.principal,
+      error: errorByCode(this.errorCode).name,
+      requestBytes: this.requestBytes,
+      responseBytes: this.answerBytes,
+    };
+  }
+
+  /** Its version is one that is served: no client can make up more. */
+  decoded(body: unknown): void {
+    const { broker: { metrics }, apiKey, apiVersion } = this.context;
+    this.#kind.countRequest(apiVersion, this.requestBytes);
+    if (apiKey !== apiKeys.Fetch) return;
+    this.#subKind = metrics.request(
+      isOfFollower(this.#api, body) ? "FetchFollower" : "FetchConsumer",
+    );
+    this.#subKind.countRequest(apiVersion, this.requestBytes);
+  }
+
+  beginWaiting(): void {
+    this.handledMs = this.#nowMs();
+    this.#kind.waitingCount++;
+  }
+
+  endWaiting(): void {
+    this.#kind.waitingCount--;
+  }
+
+  /** @param response `null` where it gets none, and so is over. */
+  answered(response: unknown): void {
+    this.answeredMs = this.#nowMs();
+    if (Number.isNaN(this.handledMs)) this.handledMs = this.answeredMs;
+    if (response === null) this.#end(this.answeredMs, this.answeredMs);
+    else errorWalkOf(this.#api.response)(response, this);
+  }
+
+  countError(errorCode: number): void {
+    this.errorCode ||= errorCode;
+    this.#kind.countError(errorCode);
+  }
+
+  sent(sizeBytes: number, sendingMs: number, sentMs: number): void {
+    this.answerBytes = sizeBytes;
+    this.#listener.responses.count++;
+    this.#listener.bytesOut.count += sizeBytes;
+    this.#end(sendingMs, sentMs);
+  }
+
+  #end(sendingMs: number, sentMs: number): void {
+    this.sendingMs = sendingMs;
+    this.sentMs = sentMs;
+    this.#kind.addTimes(this, this.throttleMs);
+    this.#subKind?.addTimes(this, this.throttleMs);
+    const { log, monitoring } = this.context.broker;
+    monitoring.onRequest?.(this);
+    if (log.tells(BrokerLogger.requests, "debug")) tell(this);
+  }
+
+  #nowMs(): number {
+    return this.context.broker.host.clock.monotonicMs();
+  }
+}
+
+function tell(request: RequestWatch): void {
+  const times = [
+    ["total", request.receivedMs, request.sentMs] as const,
+    ...phasesOf(request),
+  ]
+    .map((
+      [name, fromMs, toMs],
+    ) => [`${name}TimeMs`, Number((toMs - fromMs).toFixed(3))]);
+  const fields = { ...request.facts, ...Object.fromEntries(times) };
+  request.context.broker.trace(`Completed request: ${JSON.stringify(fields)}`, {
+    logger: BrokerLogger.requests,
+    level: "debug",
+    fields,
+  });
+}

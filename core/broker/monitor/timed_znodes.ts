@@ -1,0 +1,52 @@
+// A session with the coordinator whose calls are timed, and whose breaks are counted.
+
+import type { ZnodeClient } from "../../coordination/znode_client.ts";
+import type { Clock } from "../../host/host.ts";
+import type { SessionMetrics } from "../../metrics/broker_metrics.ts";
+import { isZkError } from "../../wire/zookeeper/errors.ts";
+
+/** @param znodes Is connected. */
+export function timedZnodes(
+  znodes: ZnodeClient,
+  clock: Clock,
+  metrics: SessionMetrics,
+): ZnodeClient {
+  countStates(znodes, metrics);
+  const timed = <T>(call: Promise<T>) => {
+    const beganMs = clock.monotonicMs();
+    const end = (outcome: unknown) => {
+      metrics.latency.add(clock.monotonicMs() - beganMs);
+      if (isZkError(outcome, "AUTH_FAILED")) metrics.authFailures.count++;
+    };
+    call.then(end, end);
+    return call;
+  };
+  return {
+    get sessionId() {
+      return znodes.sessionId;
+    },
+    get livesUntilMs() {
+      return znodes.livesUntilMs;
+    },
+    create: (...given) => timed(znodes.create(...given)),
+    get: (...given) => timed(znodes.get(...given)),
+    exists: (...given) => timed(znodes.exists(...given)),
+    set: (...given) => timed(znodes.set(...given)),
+    children: (...given) => timed(znodes.children(...given)),
+    delete: (...given) => timed(znodes.delete(...given)),
+    multi: (...given) => timed(znodes.multi(...given)),
+    onState: (run) => znodes.onState(run),
+    close: () => znodes.close(),
+  };
+}
+
+function countStates(znodes: ZnodeClient, metrics: SessionMetrics): void {
+  metrics.isConnected = true;
+  metrics.connects.count++;
+  znodes.onState((state) => {
+    metrics.isConnected = state === "connected";
+    if (state === "connected") metrics.connects.count++;
+    if (state === "disconnected") metrics.disconnects.count++;
+    if (state === "expired") metrics.expiries.count++;
+  });
+}

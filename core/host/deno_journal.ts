@@ -1,0 +1,14 @@
+// Whether standard error leads into systemd's journal.
+//
+// Source: systemd.exec(5), $JOURNAL_STREAM.
+
+/** @param stream `DEVICE:INODE`. Programs inherit it whose output goes elsewhere, so it is compared. */
+export function isJournal(stream: string | undefined): boolean {
+  if (!stream) return false;
+  try {
+    const { dev, ino } = Deno.statSync("/proc/self/fd/2");
+    return stream === `${dev}:${ino}`;
+  } catch {
+    return false;
+  }
+}

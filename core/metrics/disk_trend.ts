@@ -1,0 +1,34 @@
+// When a disk will be full, if it goes on as in the last hour.
+
+const SPAN_MS = 3_600_000;
+/** Less says nothing: retention frees room in steps, every five minutes. */
+const SPAN_MIN_MS = 600_000;
+
+/** See the file's header. */
+export class DiskTrend {
+  readonly #seen: { readonly atMs: number; readonly freeBytes: number }[] = [];
+
+  note(atMs: number, freeBytes: number): void {
+    this.#seen.push({ atMs, freeBytes });
+    while (this.#seen[0].atMs < atMs - SPAN_MS) this.#seen.shift();
+  }
+
+  /** By the straight line that fits best; infinite where that does not fall. */
+  get fullInSeconds(): number {
+    const seen = this.#seen;
+    const last = seen.at(-1);
+    if (last?.freeBytes === 0) return 0;
+    if (last === undefined || last.atMs - seen[0].atMs < SPAN_MIN_MS) {
+      return Infinity;
+    }
+    const middleMs = seen.reduce((sum, { atMs }) => sum + atMs, 0) /
+      seen.length;
+    let fall = 0;
+    let run = 0;
+    for (const { atMs, freeBytes } of seen) {
+      fall += (atMs - middleMs) * (last.freeBytes - freeBytes);
+      run += (atMs - middleMs) ** 2;
+    }
+    return fall > 0 ? Math.round(last.freeBytes * run / fall / 1000) : Infinity;
+  }
+}

@@ -1,0 +1,89 @@
+// How values are spread, without keeping any: 64 counters, each for values up to √2
+// times as large as those of the one before.
+//
+// Counters fade at each tick, so that quantiles tell of the last minutes, as Kafka's
+// do; count, mean and extremes are of all time, as Kafka's are.
+
+import { Meter, type Tick } from "./meter.ts";
+
+const COUNTER_COUNT = 64;
+const STEPS_MAX = 2 ** 31;
+/** The least value of each counter, in steps; the first is for what is below one. */
+const STARTS = Float64Array.from(
+  { length: COUNTER_COUNT + 1 },
+  (_, index) => index === 0 ? 0 : 2 ** ((index - 1) / 2),
+);
+/** What has faded so far stays, to be told until there is something new. */
+const WEIGHT_MIN = 1e-6;
+
+/** See the file's header; as a meter it counts its values. */
+export class Histogram extends Meter {
+  sum = 0;
+  max = 0;
+  #min = Infinity;
+  #squares = 0;
+  readonly #counters = new Float64Array(COUNTER_COUNT);
+  readonly #steps: number;
+
+  /** @param steps Into how many a unit is divided: microseconds of milliseconds. */
+  constructor(steps = 1000) {
+    super();
+    this.#steps = steps;
+  }
+
+  get min(): number {
+    return this.count === 0 ? 0 : this.#min;
+  }
+
+  get mean(): number {
+    return this.count === 0 ? 0 : this.sum / this.count;
+  }
+
+  get deviation(): number {
+    if (this.count < 2) return 0;
+    const spread = Math.max(0, this.#squares - this.sum * this.mean);
+    return Math.sqrt(spread / (this.count - 1));
+  }
+
+  /** @param value Not below 0. */
+  add(value: number): void {
+    this.count++;
+    this.sum += value;
+    this.#squares += value * value;
+    if (value > this.max) this.max = value;
+    if (value < this.#min) this.#min = value;
+    const steps = Math.min(value * this.#steps, STEPS_MAX);
+    const upper = 2 * (32 - Math.clz32(steps));
+    this.#counters[steps < STARTS[upper] ? upper - 1 : upper]++;
+  }
+
+  /** The value that `share` of the recent ones do not exceed, to a factor of √2. */
+  quantile(share: number): number {
+    let left = share * this.#weight();
+    for (let index = 0; index < COUNTER_COUNT; index++) {
+      const here = this.#counters[index];
+      if (here > 0 && left <= here) {
+        const value = STARTS[index] * Math.SQRT2 ** (left / here) / this.#steps;
+        return Math.min(this.max, Math.max(this.#min, value));
+      }
+      left -= here;
+    }
+    return this.max;
+  }
+
+  override tick(tick: Tick): void {
+    super.tick(tick);
+    if (this.#weight() < WEIGHT_MIN) return;
+    for (let index = 0; index < COUNTER_COUNT; index++) {
+      this.#counters[index] *= 1 - tick.weights[0];
+    }
+  }
+
+  #weight(): number {
+    let weight = 0;
+    for (let index = 0; index < COUNTER_COUNT; index++) {
+      weight += this.#counters[index];
+    }
+    return weight;
+  }
+}

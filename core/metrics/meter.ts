@@ -1,0 +1,53 @@
+// A total, and how fast it has grown of late. The hot path adds to a field; rates are
+// worked out at each tick, as moving averages like those of a machine's load.
+
+/** From one tick to the next. */
+export const TICK_MS = 5000;
+
+/** What time has passed since the tick before, worked out once for all meters. */
+export class Tick {
+  readonly seconds: number;
+  /** How much the new counts, in the averages of 1, 5 and 15 minutes. */
+  readonly weights: readonly number[];
+
+  constructor(elapsedMs: number) {
+    this.seconds = Math.max(1, elapsedMs) / 1000;
+    this.weights = [60, 300, 900].map((span) =>
+      1 - Math.exp(-this.seconds / span)
+    );
+  }
+}
+
+/** See the file's header. Rates are per second. */
+export class Meter {
+  count = 0;
+  oneMinuteRate = 0;
+  fiveMinuteRate = 0;
+  fifteenMinuteRate = 0;
+  /** From its beginning to the last tick. */
+  seconds = 0;
+  #tickedCount = 0;
+
+  get meanRate(): number {
+    return this.seconds === 0 ? 0 : this.#tickedCount / this.seconds;
+  }
+
+  tick({ seconds, weights }: Tick): void {
+    const rate = (this.count - this.#tickedCount) / seconds;
+    if (this.seconds === 0) {
+      this.oneMinuteRate = this.fiveMinuteRate = this.fifteenMinuteRate = rate;
+    }
+    this.oneMinuteRate += weights[0] * (rate - this.oneMinuteRate);
+    this.fiveMinuteRate += weights[1] * (rate - this.fiveMinuteRate);
+    this.fifteenMinuteRate += weights[2] * (rate - this.fifteenMinuteRate);
+    this.#tickedCount = this.count;
+    this.seconds += seconds;
+  }
+}
+
+/** Ticks every field of `owner` that is a meter. */
+export function tickFields(owner: object, tick: Tick): void {
+  for (const field of Object.values(owner)) {
+    if (field instanceof Meter) field.tick(tick);
+  }
+}

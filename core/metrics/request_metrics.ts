@@ -1,0 +1,91 @@
+// What is counted of the requests of one kind.
+
+import { Histogram } from "./histogram.ts";
+import { Meter, type Tick, tickFields } from "./meter.ts";
+
+/** The way of one request, on the monotonic clock. */
+export interface RequestTimes {
+  /** Its last byte was read. */
+  readonly receivedMs: number;
+  /** Those before it on its connection have made way. */
+  readonly beganMs: number;
+  /** All is done that needs no waiting for records, replicas, disks or members. */
+  readonly handledMs: number;
+  /** Its answer is there. */
+  readonly answeredMs: number;
+  /** The answers before it have gone. */
+  readonly sendingMs: number;
+  /** The system has taken the answer's last byte. */
+  readonly sentMs: number;
+}
+
+/** A request that is over. */
+export interface EndedRequest extends RequestTimes {
+  readonly name: string;
+  /** Who asked, and what came of it; nothing of its body, which may hold records and passwords. */
+  readonly facts: Readonly<Record<string, string | number>>;
+}
+
+/** The parts of a request's time, by Kafka's names for them. */
+export function phasesOf(
+  times: RequestTimes,
+): [name: string, fromMs: number, toMs: number][] {
+  return [
+    ["requestQueue", times.receivedMs, times.beganMs],
+    ["local", times.beganMs, times.handledMs],
+    ["remote", times.handledMs, times.answeredMs],
+    ["responseQueue", times.answeredMs, times.sendingMs],
+    ["send", times.sendingMs, times.sentMs],
+  ];
+}
+
+/** Times are in milliseconds. */
+export class RequestMetrics {
+  readonly total = new Histogram();
+  readonly requestQueue = new Histogram();
+  readonly local = new Histogram();
+  readonly remote = new Histogram();
+  readonly responseQueue = new Histogram();
+  readonly responseSend = new Histogram();
+  readonly throttle = new Histogram();
+  readonly bytes = new Histogram(1);
+  readonly byVersion = new Map<number, Meter>();
+  /** Of all parts of answers; 0 is for those without an error. */
+  readonly byErrorCode = new Map<number, Meter>();
+  /** Begun, and not answered yet. */
+  waitingCount = 0;
+
+  /** @param name Of the API, or `FetchConsumer`, `FetchFollower`. */
+  constructor(readonly name: string) {}
+
+  countRequest(version: number, sizeBytes: number): void {
+    meterOf(this.byVersion, version).count++;
+    this.bytes.add(sizeBytes);
+  }
+
+  countError(errorCode: number): void {
+    meterOf(this.byErrorCode, errorCode).count++;
+  }
+
+  addTimes(times: RequestTimes, throttleMs: number): void {
+    this.total.add(times.sentMs - times.receivedMs);
+    this.requestQueue.add(times.beganMs - times.receivedMs);
+    this.local.add(times.handledMs - times.beganMs);
+    this.remote.add(times.answeredMs - times.handledMs);
+    this.responseQueue.add(times.sendingMs - times.answeredMs);
+    this.responseSend.add(times.sentMs - times.sendingMs);
+    this.throttle.add(throttleMs);
+  }
+
+  tick(tick: Tick): void {
+    tickFields(this, tick);
+    for (const meter of this.byVersion.values()) meter.tick(tick);
+    for (const meter of this.byErrorCode.values()) meter.tick(tick);
+  }
+}
+
+function meterOf(meters: Map<number, Meter>, key: number): Meter {
+  let meter = meters.get(key);
+  if (meter === undefined) meters.set(key, meter = new Meter());
+  return meter;
+}

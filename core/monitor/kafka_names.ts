@@ -1,0 +1,158 @@
+// What a broker's MBeans are called in Prometheus. Dashboards go by the rules that their
+// makers give jmx_exporter, and there are two common sets:
+//
+//   kafka.server:type=BrokerTopicMetrics,name=BytesInPerSec,topic=T
+//     strimzi    ─► kafka_server_brokertopicmetrics_bytesin_total{topic="T"}
+//     confluent  ─► kafka_server_brokertopicmetrics_bytesinpersec{topic="T"}
+//
+// What a set has no rule for is named in its manner.
+//
+// Source: observed, jmx_exporter 1.0.1 with its own example for Kafka 2.0, with that of
+// Strimzi, and with that of Confluent's jmx-monitoring-stacks.
+
+import { type Attribute, type MbeanRow, QUANTILES } from "./mbean.ts";
+import type { Naming, SeriesName } from "./prometheus.ts";
+
+export interface Dialect {
+  readonly naming: Naming;
+  readonly labelOf: (tag: string) => string;
+}
+
+const SOCKETS = "socket-server-metrics";
+const SOCKET_TAGS = /^(clientSoftware|networkProcessor)/;
+const IDLE = "RequestHandlerAvgIdlePercent";
+const DEPRECATED = "DeprecatedRequestsPerSec";
+
+export const strimzi: Dialect = {
+  naming: spelt(strimziNames, lowerCase),
+  labelOf: safe,
+};
+
+/** For older dashboards: `kafka_server_BrokerTopicMetrics_BytesIn_total`. */
+export const strimziKeepingCase: Dialect = {
+  naming: spelt(strimziNames, safe),
+  labelOf: safe,
+};
+
+/** Departs from Kafka's spelling where Prometheus' linter minds it. */
+export const strimziLinted: Dialect = {
+  naming: (row, attribute) =>
+    strimzi.naming(row, attribute).map((named) => ({
+      ...named,
+      name: named.name.replace(/_ms$/, "ms"),
+    })),
+  labelOf: snakeCase,
+};
+
+export const confluent: Dialect = {
+  naming: spelt(confluentNames, lowerCase),
+  labelOf: (tag) => SOCKET_TAGS.test(tag) ? snakeCase(tag) : lowerCase(tag),
+};
+
+function spelt(naming: Naming, spell: (name: string) => string): Naming {
+  return (row, attribute) => {
+    if (row.domain === "kq") {
+      return [plain(snakeCase(`kq_${row.keys.type}_${attribute.name}`))];
+    }
+    if (!row.domain.startsWith("kafka.") || row.keys.type === "app-info") {
+      return [];
+    }
+    return naming(row, attribute).map((named) => ({
+      ...named,
+      name: spell(named.name),
+    }));
+  };
+}
+
+function strimziNames(row: MbeanRow, attribute: Attribute): SeriesName[] {
+  const name = wholeName(row, attribute);
+  const asPercent = plain(name.replace(/Percent$/, "_percent"));
+  switch (row.kind) {
+    case "plain":
+      return [
+        plain(attribute.name === "connections" ? `${name}_software` : name),
+      ];
+    case "gauge":
+      // The second is that of jmx_exporter's own example.
+      return name.endsWith("Percent")
+        ? [asPercent, plain(name)]
+        : [plain(name)];
+    case "meter":
+      if (row.keys.name === IDLE && attribute.name === "MeanRate") {
+        return [asPercent];
+      }
+      if (attribute.name !== "Count") return [];
+      return [
+        plain(
+          name.replace(/PerSec$/, "_total").replace(/Percent$/, "$&_count"),
+        ),
+      ];
+    default:
+      return attribute.name === "Count"
+        ? [{ name, kind: "summary", suffix: "_count" }]
+        : quantile(name, "summary", attribute);
+  }
+}
+
+function confluentNames(row: MbeanRow, attribute: Attribute): SeriesName[] {
+  const name = wholeName(row, attribute).replace(
+    SOCKETS,
+    SOCKETS.replaceAll("-", ""),
+  );
+  if (row.kind === "plain" || row.kind === "gauge") return [plain(name)];
+  if (attribute.name.endsWith("MinuteRate")) {
+    return confluentRate(row, `${name}_${attribute.name}`);
+  }
+  if (attribute.name !== "Count") return quantile(name, "untyped", attribute);
+  return [{
+    name: row.keys.name === DEPRECATED ? `${name}_count` : name,
+    kind: "untyped",
+  }];
+}
+
+function confluentRate(
+  { keys, subjects }: MbeanRow,
+  name: string,
+): SeriesName[] {
+  const isTraffic = /^(MessagesIn|BytesIn|BytesOut)PerSec$/.test(keys.name);
+  if (subjects.tags.length === 0 && isTraffic) {
+    return [plain(`${name}_alltopics`)];
+  }
+  const isTold = isTraffic ||
+    [IDLE, DEPRECATED, "RequestsPerSec"].includes(keys.name) ||
+    (keys.name.startsWith("Total") && subjects.tags.length > 0);
+  return isTold ? [plain(name)] : [];
+}
+
+function wholeName({ domain, keys }: MbeanRow, attribute: Attribute): string {
+  return `${domain}_${keys.type}_${keys.name ?? attribute.name}`;
+}
+
+function quantile(
+  name: string,
+  kind: SeriesName["kind"],
+  attribute: Attribute,
+): SeriesName[] {
+  const share = QUANTILES[attribute.name];
+  return share === undefined
+    ? []
+    : [{ name, kind, labels: { quantile: share } }];
+}
+
+/** Prometheus keeps `_total` for counters, and `_count` for summaries. */
+function plain(name: string): SeriesName {
+  if (/[-_]count$/.test(name)) return { name, kind: "untyped" };
+  return { name, kind: /[-_]total$/.test(name) ? "counter" : "gauge" };
+}
+
+function safe(name: string): string {
+  return name.replace(/\W/g, "_");
+}
+
+function lowerCase(name: string): string {
+  return safe(name).toLowerCase();
+}
+
+function snakeCase(name: string): string {
+  return lowerCase(name.replace(/([a-z])([A-Z])/g, "$1_$2"));
+}

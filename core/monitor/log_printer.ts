@@ -1,0 +1,59 @@
+// A server's lines as they are printed: as text or as JSON, and with their priority where
+// systemd's journal takes them. The same complaint is printed once a minute.
+//
+// Source: sd-daemon(3), for the prefixes.
+
+import type { LineFacts, Trace } from "../base/trace.ts";
+import type { Clock } from "../host/host.ts";
+import { oneLine } from "./server_log.ts";
+
+export interface PrinterOptions {
+  readonly clock: Clock;
+  readonly isJson: boolean;
+  readonly isJournal: boolean;
+  /** Of lines that name none. */
+  readonly logger: string;
+  /** What each object says of the server. */
+  readonly identity: () => LineFacts["fields"];
+  readonly print: (line: string) => void;
+}
+
+const PRIORITIES = { error: "<3>", warn: "<4>", info: "<6>", debug: "<7>" };
+const AGAIN_MS = 60_000;
+const COMPLAINTS_MAX = 1000;
+
+/** See the file's header. */
+export function logPrinter(options: PrinterOptions): Trace {
+  const { clock, isJson, isJournal, identity, print } = options;
+  const complaints = new Complaints();
+  return (line, { level = "info", logger = options.logger, fields } = {}) => {
+    const isComplaint = level === "error" || level === "warn";
+    const message = isComplaint
+      ? complaints.told(line, clock.monotonicMs())
+      : line;
+    if (message === null) return;
+    const prefix = isJournal ? PRIORITIES[level] : "";
+    if (!isJson) return print(prefix + message);
+    const time = new Date(clock.wallMs()).toISOString();
+    const whole = { time, level, logger, message, ...identity(), ...fields };
+    print(prefix + oneLine(JSON.stringify(whole)));
+  };
+}
+
+class Complaints {
+  readonly #printed = new Map<string, { atMs: number; heldCount: number }>();
+
+  /** What to print of it now, if anything. */
+  told(line: string, nowMs: number): string | null {
+    const before = this.#printed.get(line);
+    if (before !== undefined && nowMs - before.atMs < AGAIN_MS) {
+      before.heldCount++;
+      return null;
+    }
+    if (this.#printed.size >= COMPLAINTS_MAX) this.#printed.clear();
+    this.#printed.set(line, { atMs: nowMs, heldCount: 0 });
+    return before?.heldCount
+      ? `${line} (${before.heldCount + 1} times since it was last told)`
+      : line;
+  }
+}

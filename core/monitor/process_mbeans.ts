@@ -1,0 +1,134 @@
+// What every server tells of its process: to JMX as a JVM does, as far as there is such a
+// thing, and to Prometheus as its own clients do.
+//
+// Source: Java's documentation of java.lang.management; Prometheus documentation,
+// "Writing client libraries".
+
+import type { Clock } from "../host/host.ts";
+import type { Vitals } from "../host/vitals.ts";
+import { type MbeanRow, only, Rows, subjects } from "./mbean.ts";
+import { type Series, seriesOf } from "./prometheus.ts";
+
+/** The program that a server runs in. */
+export interface Program {
+  readonly version: string;
+  readonly commit: string;
+  /** Milliseconds since 1970 UTC. */
+  readonly startedMs: number;
+  readonly vitals: Vitals;
+}
+
+/** Java's word for a number that is not known is -1. */
+const known = (value: number) => Number.isNaN(value) ? -1 : Math.round(value);
+
+export function processRows(program: Program, clock: Clock): MbeanRow[] {
+  const { vitals, version, startedMs } = program;
+  const rows = (start: string) => new Rows(start, only(null));
+  return [
+    ...rows("JMImplementation:type=MBeanServerDelegate").plain({
+      string: {
+        MBeanServerId: () => `kq_${startedMs}`,
+        ImplementationName: () => "kq",
+        ImplementationVersion: () => version,
+      },
+    }),
+    ...rows("java.lang:type=Runtime").plain({
+      string: {
+        Name: () => "kq",
+        VmName: () => "kq",
+        VmVersion: () => version,
+      },
+      long: {
+        StartTime: () => startedMs,
+        Uptime: () => clock.wallMs() - startedMs,
+      },
+    }),
+    ...rows("java.lang:type=OperatingSystem").plain({
+      int: { AvailableProcessors: vitals.processorCount },
+      long: {
+        OpenFileDescriptorCount: () => known(vitals.openFileCount()),
+        MaxFileDescriptorCount: () => known(vitals.openFilesMax()),
+        ProcessCpuTime: () => known(vitals.processorSeconds() * 1e9),
+      },
+      double: { SystemLoadAverage: vitals.loadAverage },
+    }),
+    ...rows("java.lang:type=Memory").plain({
+      memory: {
+        HeapMemoryUsage: () => usageOf("heap", vitals),
+        NonHeapMemoryUsage: () => usageOf("nonheap", vitals),
+      },
+    }),
+  ];
+}
+
+function usageOf(area: string, vitals: Vitals) {
+  const { usedBytes, takenBytes, externalBytes } = vitals.heap();
+  return area === "heap"
+    ? {
+      committed: takenBytes,
+      init: -1,
+      max: vitals.heapMaxBytes(),
+      used: usedBytes,
+    }
+    : { committed: externalBytes, init: -1, max: -1, used: externalBytes };
+}
+
+export function processSeries(program: Program): Series[] {
+  const { vitals, version, commit, startedMs } = program;
+  const build = subjects(() => [null], {
+    version: () => version,
+    commit: () => commit,
+  });
+  return [
+    ...seriesOf("kq_", build, { build_info: ["Which kq this is.", () => 1] }),
+    ...seriesOf("process_", only(null), {
+      cpu_seconds_total: ["Processor time used.", vitals.processorSeconds],
+      start_time_seconds: [
+        "When it began, since 1970.",
+        () => startedMs / 1000,
+      ],
+      open_fds: ["Open files and connections.", vitals.openFileCount],
+      max_fds: ["How many may be open.", vitals.openFilesMax],
+      resident_memory_bytes: ["Memory in use.", vitals.residentBytes],
+      virtual_memory_bytes: ["Addresses reserved.", vitals.virtualBytes],
+    }),
+    ...runtimeSeries(vitals),
+  ];
+}
+
+/** Under the names of a JVM's, so that the panels of dashboards are not empty. */
+function runtimeSeries(vitals: Vitals): Series[] {
+  const areas = subjects(() => ["heap", "nonheap"], { area: (area) => area });
+  const memory = (["used", "committed", "max"] as const).flatMap((part) => {
+    const told = [
+      "Of V8's heap, and of the buffers beside it.",
+      (area: string) => usageOf(area, vitals)[part],
+    ] as const;
+    // The second is the name before jmx_exporter 1.0.
+    return seriesOf("jvm_memory_", areas, {
+      [`${part}_bytes`]: told,
+      [`bytes_${part}`]: told,
+    });
+  });
+  const help = "Runs of V8's garbage collector since the first scrape.";
+  const collections = seriesOf(
+    "_",
+    subjects(vitals.collections, { gc: ({ kind }) => kind }),
+    {
+      count: [help, ({ count }) => count],
+      sum: [help, ({ seconds }) => seconds],
+    },
+  ).map((series): Series => ({
+    ...series,
+    name: "jvm_gc_collection_seconds",
+    kind: "summary",
+    suffix: series.name,
+  }));
+  return [
+    ...memory,
+    ...collections,
+    ...seriesOf("jvm_", only(null), {
+      threads_current: ["Threads of the process.", vitals.threadCount],
+    }),
+  ];
+}

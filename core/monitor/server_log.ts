@@ -1,0 +1,106 @@
+// The log of a server: which lines are told, by logger and level, and bounds that nobody
+// outside can break. Text from clients cannot make lines of its own, and a flood of one
+// logger's lines is cut to so many a second.
+
+import type { Level, LineFacts, Trace } from "../base/trace.ts";
+import { SECOND_MS } from "../base/units.ts";
+import {
+  ROOT_LOGGER,
+  type Threshold,
+  THRESHOLDS,
+} from "../config/log_levels.ts";
+import type { Clock } from "../host/host.ts";
+
+/** Of one logger and level; what is over is counted, not written. */
+const LINES_PER_SECOND_MAX = { error: 50, warn: 50, info: 50, debug: 5000 };
+
+/** See the file's header. */
+export class ServerLog {
+  readonly #clock: Clock;
+  readonly #write: Trace;
+  readonly #seconds = new Map<string, { startMs: number; lineCount: number }>();
+  /** Of each logger that was asked for, the levels that it tells. */
+  readonly #told = new Map<string, ReadonlySet<string>>();
+  #levels: ReadonlyMap<string, Threshold>;
+
+  /** @param write Gets each line with its level and its logger. */
+  constructor(
+    clock: Clock,
+    levels: ReadonlyMap<string, Threshold>,
+    write: Trace,
+  ) {
+    this.#clock = clock;
+    this.#levels = levels;
+    this.#write = write;
+  }
+
+  /** Of the loggers that have one of their own. */
+  get levels(): ReadonlyMap<string, Threshold> {
+    return this.#levels;
+  }
+
+  set levels(levels: ReadonlyMap<string, Threshold>) {
+    this.#levels = levels;
+    this.#told.clear();
+  }
+
+  /** Its own, or that of the nearest above it: `kafka` is above `kafka.log`. */
+  levelOf(logger: string): Threshold {
+    for (const parts = logger.split("."); parts.length > 0; parts.pop()) {
+      const own = this.#levels.get(parts.join("."));
+      if (own !== undefined) return own;
+    }
+    return this.#levels.get(ROOT_LOGGER) ?? "INFO";
+  }
+
+  /** Cheap enough to be asked for each request. */
+  tells(logger: string, level: Level): boolean {
+    let told = this.#told.get(logger);
+    if (told === undefined) {
+      const upTo = THRESHOLDS.slice(
+        0,
+        THRESHOLDS.indexOf(this.levelOf(logger)) + 1,
+      );
+      told = new Set(upTo.map((each) => each.toLowerCase()));
+      this.#told.set(logger, told);
+    }
+    return told.has(level);
+  }
+
+  /** A trace whose lines are of this logger and level, unless they say otherwise. */
+  trace(logger: string, level: Level): Trace {
+    return (line, own) => {
+      const facts = { logger, level, ...own };
+      if (this.tells(facts.logger, facts.level)) this.#bounded(line, facts);
+    };
+  }
+
+  #bounded(
+    line: string,
+    facts: LineFacts & { logger: string; level: Level },
+  ): void {
+    const { logger, level } = facts;
+    const nowMs = this.#clock.monotonicMs();
+    const key = `${logger} ${level}`;
+    const countMax = LINES_PER_SECOND_MAX[level];
+    let second = this.#seconds.get(key);
+    if (second === undefined || nowMs - second.startMs >= SECOND_MS) {
+      const leftOut = (second?.lineCount ?? 0) - countMax;
+      if (leftOut > 0) {
+        this.#write(`${leftOut} more lines were left out`, { logger, level });
+      }
+      this.#seconds.set(key, second = { startMs: nowMs, lineCount: 0 });
+    }
+    if (++second.lineCount <= countMax) this.#write(oneLine(line), facts);
+  }
+}
+
+/** Joins the lines of a stack, and shows control characters by their numbers. */
+export function oneLine(text: string): string {
+  return text.replace(/\r?\n\s*/g, " | ").replace(
+    // deno-lint-ignore no-control-regex
+    /[\x00-\x1f\x7f-\x9f\u2028\u2029]/g,
+    (character) =>
+      `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,
+  );
+}

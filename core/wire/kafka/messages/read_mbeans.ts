@@ -1,0 +1,35 @@
+// ReadMbeans (key 15003): what a broker counts and measures, by the names of its MBeans.
+// An API of kq's own, which only kq's clients are told of.
+
+import { message } from "../schema.ts";
+
+export const readMbeansRequest = message({
+  key: 15003,
+  name: "ReadMbeansRequest",
+  versions: [0, 0],
+  flexibleSince: 0,
+  fields: {
+    /** As in JMX. */
+    patterns: { array: "string" },
+  },
+});
+
+export const readMbeansResponse = message({
+  key: 15003,
+  name: "ReadMbeansResponse",
+  versions: [0, 0],
+  flexibleSince: 0,
+  fields: {
+    throttleTimeMs: "int32",
+    errorCode: "int16",
+    errorMessage: { type: "string", nullableSince: 0, default: null },
+    mbeans: {
+      array: {
+        domain: "string",
+        keys: { array: { name: "string", value: "string" } },
+        numbers: { array: { name: "string", value: "float64" } },
+        texts: { array: { name: "string", value: "string" } },
+      },
+    },
+  },
+});
