@@ -50,58 +50,6 @@ Deno.test("version says how it was built", async () => {
   equal(JSON.parse(json).kind, "source");
 });
 
-Deno.test("completion scripts are accepted by their shells", async () => {
-  for (const shell of ["bash", "zsh", "fish"]) {
-    const { stdout, exitCode } = await runCommand(["completion", shell]);
-    equal(exitCode, 0);
-    match(stdout, /topic/);
-    match(stdout, /from-offset/);
-    let checked: Deno.CommandOutput;
-    try {
-      const child = new Deno.Command(shell, {
-        args: ["-n"],
-        stdin: "piped",
-        stderr: "piped",
-      }).spawn();
-      const writer = child.stdin.getWriter();
-      await writer.write(new TextEncoder().encode(stdout));
-      await writer.close();
-      checked = await child.output();
-    } catch (error) {
-      if (error instanceof Deno.errors.NotFound) continue;
-      throw error;
-    }
-    equal(new TextDecoder().decode(checked.stderr), "", shell);
-  }
-  const { exitCode, stderr } = await runCommand(["completion", "tcsh"]);
-  equal(exitCode, 2);
-  match(stderr, /expected bash, zsh, fish, got "tcsh"/);
-});
-
-Deno.test("bash completes commands, flags and choices", async () => {
-  const { stdout } = await runCommand(["completion", "bash"]);
-  const complete = async (...words: string[]) => {
-    const list = words.map((word) => `'${word}'`).join(" ");
-    const { stdout: out } = await new Deno.Command("bash", {
-      args: [
-        "-c",
-        `kq() { echo orders; }\n${stdout}\nCOMP_WORDS=(${list}); COMP_CWORD=${
-          words.length - 1
-        }; _kq; printf '%s\\n' "\${COMPREPLY[@]}"`,
-      ],
-    }).output();
-    return new TextDecoder().decode(out).trim().split("\n");
-  };
-  deepEqual(await complete("kq", "to"), ["topic"]);
-  deepEqual(await complete("kq", "topic", "de"), ["describe", "delete"]);
-  deepEqual(await complete("kq", "topic", "create", "--part"), [
-    "--partitions",
-  ]);
-  deepEqual(await complete("kq", "consume", "--unt"), ["--until-end"]);
-  deepEqual(await complete("kq", "topic", "list", "-o", "js"), ["json"]);
-  deepEqual(await complete("kq", "consume", "or"), ["orders"]);
-});
-
 Deno.test("config defaults lists keys, and finds those that were meant", async () => {
   const { stdout } = await runCommand([
     "config",

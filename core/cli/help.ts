@@ -8,31 +8,34 @@ export function commandHelp(
   { name, summary }: CommandEntry,
   command: AnyCommand,
 ): string {
-  const args = command.args.map((row) => {
-    const word = row.many ? `${row.name}...` : row.name;
-    return row.optional ? `[${word}]` : word;
-  });
-  const sections = [
-    summary,
-    `Usage:\n  ${["kq", name, ...args, "[flags]"].join(" ")}`,
-  ];
+  const { usage, args, flags } = helpParts(name, command);
+  const sections = [summary, `Usage:\n  ${usage}`];
   if (command.details !== undefined) sections.push(command.details);
-  if (command.args.length > 0) {
-    const rows = command.args.map(({ name, doc, flag }) =>
-      [name, flag === undefined ? doc : `${doc} (also --${flag})`] as const
-    );
-    sections.push(`Arguments:\n${twoColumns(rows)}`);
-  }
-  const flags: FlagRows = { ...command.flags, ...generalFlags };
-  const rows = Object.entries(flags).map(([flag, row]) =>
-    [flagHeading(flag, row), flagText(row)] as const
-  );
-  sections.push(`Flags:\n${twoColumns(rows)}`);
+  if (args.length > 0) sections.push(`Arguments:\n${twoColumns(args)}`);
+  sections.push(`Flags:\n${twoColumns(flags)}`);
   const title = command.examples.length === 1 ? "Example" : "Examples";
   sections.push(
     `${title}:\n${command.examples.map((line) => `  ${line}`).join("\n")}`,
   );
   return `${sections.join("\n\n")}\n`;
+}
+
+/** How a command is called, and what each argument and flag means: also for manual pages. */
+export function helpParts(name: string, command: AnyCommand) {
+  const words = command.args.map((row) => {
+    const word = row.many ? `${row.name}...` : row.name;
+    return row.optional ? `[${word}]` : word;
+  });
+  const flags: FlagRows = { ...command.flags, ...generalFlags };
+  return {
+    usage: ["kq", name, ...words, "[flags]"].join(" "),
+    args: command.args.map(({ name, doc, flag }) =>
+      [name, flag === undefined ? doc : `${doc} (also --${flag})`] as const
+    ),
+    flags: Object.entries(flags).map(([flag, row]) =>
+      [flagHeading(flag, row), flagText(row)] as const
+    ),
+  };
 }
 
 /** The help of all commands, or of those that begin with a word. */

@@ -1,0 +1,83 @@
+// The shells' side of completion. Each script hands the line to kq, and takes what
+// comes back for words and never for code: anybody may name a group `$(…)`.
+
+import type { Candidate } from "./completion.ts";
+
+export const SHELLS = ["bash", "zsh", "fish"] as const;
+export type Shell = typeof SHELLS[number];
+
+export const SCRIPTS: Readonly<Record<Shell, string>> = {
+  bash: `# bash completion of kq: source <(kq completion bash)
+_kq() {
+  local word
+  COMPREPLY=()
+  while IFS= read -r word; do COMPREPLY+=("$word"); done < <(
+    "\${1/#\\~/$HOME}" completion bash --line="\${COMP_LINE:0:COMP_POINT}" --word="$2" 2>/dev/null
+  )
+}
+complete -o default -F _kq kq
+`,
+  zsh: `#compdef kq
+# zsh completion of kq: source <(kq completion zsh)
+_kq() {
+  local line="\${(j: :)words[1,CURRENT-1]} $QIPREFIX$PREFIX"
+  local -a found
+  found=(\${(f)"$(\${~words[1]} completion zsh --line="$line" 2>/dev/null)"})
+  _describe kq found || _files
+}
+if [ "$funcstack[1]" = _kq ]; then _kq; else compdef _kq kq; fi
+`,
+  fish: `# fish completion of kq: kq completion fish | source
+function __kq_complete
+    set -l program (commandline -opc)[1]
+    set -l line (commandline -cp)
+    $program completion fish --line="$line" 2>/dev/null | string match '?*'
+    or __fish_complete_path (commandline -ct)
+end
+complete -c kq -f -a '(__kq_complete)'
+`,
+};
+
+/** The words of a line that may end anywhere, and the quote that is open there. */
+export function splitLine(line: string): { words: string[]; quote: string } {
+  const words = [""];
+  let quote = "";
+  let isBetween = true;
+  for (let i = 0; i < line.length; i++) {
+    const character = line[i];
+    const wasBetween = isBetween;
+    isBetween = quote === "" && /\s/.test(character);
+    if (isBetween) {
+      if (!wasBetween) words.push("");
+    } else if (character === quote) quote = "";
+    else if (quote === "" && /['"]/.test(character)) quote = character;
+    else {
+      const isEscape = character === "\\" && quote !== "'";
+      words[words.length - 1] += isEscape ? line[++i] ?? "" : character;
+    }
+  }
+  return { words, quote };
+}
+
+/**
+ * A candidate as a shell's script reads it.
+ *
+ * @param kept The line up to where bash replaces it, which is also after `:` and `=`.
+ */
+export function candidateLine(
+  shell: Shell,
+  { word, doc }: Candidate,
+  kept: string,
+): string {
+  if (shell === "fish") return `${word}\t${doc}`;
+  if (shell === "zsh") {
+    return word.replaceAll(/[\\:]/g, "\\$&") + (doc === "" ? "" : `:${doc}`);
+  }
+  // Bash puts it into the line as it is.
+  const { words, quote } = splitLine(kept);
+  const rest = word.slice(words.at(-1)!.length);
+  if (quote === "'") return rest.replaceAll("'", "'\\''");
+  return quote === ""
+    ? rest.replaceAll(/[^\p{L}\p{N}_.,/+-]/gu, "\\$&")
+    : rest.replaceAll(/["$`\\]/g, "\\$&").replaceAll("!", '"\\!"');
+}
