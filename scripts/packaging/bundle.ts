@@ -4,8 +4,10 @@
 export async function run(
   command: string,
   args: readonly string[],
+  options: Pick<Deno.CommandOptions, "cwd" | "env"> = {},
 ): Promise<string> {
   const { success, stdout, stderr } = await new Deno.Command(command, {
+    ...options,
     args: [...args],
     stdout: "piped",
     stderr: "piped",
@@ -15,22 +17,34 @@ export async function run(
   throw new Error(`${command} ${args[0]}: ${text(stderr)}`);
 }
 
-/** Bundles a module of the project, without a change. */
-export async function bundle(entry: string, output: string): Promise<void> {
+/** A library's folder in Deno's cache, as the bundler names it; then its name and version. */
+const LIBRARY =
+  /(?<=^\/\/ |^ +")[^"\n]*\/npm\/[^/\n]+\/((?:@[\w.-]+\/)?[\w.-]+\/\d[^/\n]*)/gm;
+
+/**
+ * Bundles a module of the project, without paths of this machine.
+ *
+ * @returns The folders of the libraries that are in it.
+ */
+export async function bundle(entry: string, output: string): Promise<string[]> {
   const args = ["bundle", "--quiet", "--platform", "deno", "-o", output, entry];
   await run(Deno.execPath(), args);
+  const text = await Deno.readTextFile(output);
+  await Deno.writeTextFile(output, text.replaceAll(LIBRARY, "npm/$1"));
+  return [...new Set(text.match(LIBRARY))].sort();
 }
 
 /**
  * Bundles kq itself, with what `kq version` prints set before its first line.
  *
  * @param kind How it is packed, in the words of `kq version`.
+ * @returns The folders of the libraries that are in it.
  */
 export async function bundleProgram(
   kind: string,
   output: string,
-): Promise<void> {
-  await bundle("main.ts", output);
+): Promise<string[]> {
+  const libraries = await bundle("main.ts", output);
   const commit = await run("git", ["describe", "--always", "--dirty"])
     .catch(() => "unknown");
   const build = { kind, commit, deno: Deno.version.deno };
@@ -40,6 +54,7 @@ export async function bundleProgram(
     output,
     `globalThis.KQ_BUILD=${JSON.stringify(build)};\n${program}`,
   );
+  return libraries;
 }
 
 /**

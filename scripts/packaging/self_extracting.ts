@@ -1,12 +1,7 @@
 // A self-extracting file: the shell header of self_extracting_header.sh, then a
 // gzipped tar of `deno` and `kq.js`.
 
-import { createHash } from "node:crypto";
-import { fileURLToPath } from "node:url";
-
-const HEADER = fileURLToPath(
-  new URL("./self_extracting_header.sh", import.meta.url),
-);
+import { ownText, sha256 } from "./tree.ts";
 
 /**
  * Packs a directory that holds `deno` and `kq.js`; the same input gives the same
@@ -37,8 +32,8 @@ export async function writeSelfExtracting(
   path: string,
   payload: Uint8Array,
 ): Promise<void> {
-  const id = createHash("sha256").update(payload).digest("hex").slice(0, 32);
-  const template = await Deno.readTextFile(HEADER);
+  const id = sha256(payload).slice(0, 32);
+  const template = ownText("self_extracting_header.sh") + ownText("launch.sh");
   const lineCount = template.trimEnd().split("\n").length;
   const header = template.replace("@ID@", id)
     .replace("@LINES@", String(lineCount + 1));

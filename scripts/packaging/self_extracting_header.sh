@@ -21,11 +21,5 @@ if [ ! -e "$home/kq.js" ]; then
   rm -rf "$work"
   trap - EXIT INT TERM
 fi
-flags=
-if [ "${1:-} ${2:-}" = "coordinator start" ]; then
-  # It stands beside others for months: it gives memory back rather than keep it for the next burst. Not less than 8 MB
-  # for what is new, though: requests under way would be taken for old, and all znodes looked through again and again.
-  flags=--v8-flags=--max-semi-space-size=8,--heap-growing-percent=50
-  export MALLOC_ARENA_MAX=1 MALLOC_MMAP_THRESHOLD_=65536 MALLOC_TRIM_THRESHOLD_=1048576
-fi
-DENO_DIR=$home/dir DENO_NO_UPDATE_CHECK=1 exec "$home/deno" run $flags --quiet --no-prompt --no-config --no-lock --no-remote --no-npm -A "$home/kq.js" "$@"
+deno=$home/deno program=$home/kq.js
+export DENO_DIR="$home/dir"

@@ -1,0 +1,55 @@
+// Makes the packages: see scripts/package.
+
+import { VERSION } from "../../core/cli/build_info.ts";
+import { bundleProgram, run } from "./bundle.ts";
+import { makeDeb } from "./deb.ts";
+import { makeImage } from "./image.ts";
+import { sha256 } from "./tree.ts";
+
+/** Each makes one file in an empty folder, and gives its name. */
+const PACKAGES = new Map<string, (work: string) => Promise<string>>([
+  ["executable", async (work) => {
+    await run("scripts/build", []);
+    await Deno.copyFile("dist/kq", `${work}/kq`);
+    return "kq";
+  }],
+  ["npm", async (work) => {
+    await run("npm", ["pack", "--pack-destination", work]);
+    return `kq-${VERSION}.tgz`;
+  }],
+  ["script", async (work) => {
+    await bundleProgram("script", `${work}/kq.js`);
+    return "kq.js";
+  }],
+  ["deb", makeDeb],
+  ["image", makeImage],
+]);
+
+async function make(kind: string): Promise<void> {
+  const work = await Deno.makeTempDir({ dir: "dist", prefix: "work-" });
+  try {
+    const name = await PACKAGES.get(kind)!(await Deno.realPath(work));
+    await Deno.rename(`${work}/${name}`, `dist/${name}`);
+    const { size } = await Deno.stat(`dist/${name}`);
+    console.log(`dist/${name}  ${(size / 2 ** 20).toFixed(1)} MiB`);
+  } catch (error) {
+    console.error(`package: no ${kind}: ${(error as Error).message}`);
+    Deno.exitCode = 1;
+  } finally {
+    await Deno.remove(work, { recursive: true });
+  }
+}
+
+const kinds = [...PACKAGES.keys()];
+const unknown = Deno.args.find((kind) => !PACKAGES.has(kind));
+if (unknown !== undefined) {
+  console.error(`package: expected ${kinds.join(", ")}, got ${unknown}`);
+  Deno.exit(2);
+}
+await Deno.mkdir("dist", { recursive: true });
+for (const kind of Deno.args.length > 0 ? Deno.args : kinds) await make(kind);
+const sums = [...Deno.readDirSync("dist")]
+  .filter(({ name, isFile }) => isFile && name.startsWith("kq"))
+  .map(({ name }) => name).sort()
+  .map((name) => `${sha256(Deno.readFileSync(`dist/${name}`))}  ${name}\n`);
+await Deno.writeTextFile("dist/SHA256SUMS", sums.join(""));

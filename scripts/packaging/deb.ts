@@ -1,0 +1,106 @@
+// The package for Debian and its kin: kq, two units, manual pages and completion.
+
+import { gzipSync } from "node:zlib";
+import { commands } from "../../commands/mod.ts";
+import { VERSION } from "../../core/cli/build_info.ts";
+import { SCRIPTS } from "../../core/cli/completion_shells.ts";
+import { run } from "./bundle.ts";
+import { manPages } from "./man_pages.ts";
+import {
+  ARCHITECTURE,
+  ownText,
+  put,
+  putProgram,
+  sourceDate,
+  SUMMARY,
+} from "./tree.ts";
+
+const MAINTAINER = `${Deno.env.get("DEBFULLNAME") ?? "The kq authors"} <${
+  Deno.env.get("DEBEMAIL") ?? "maintainers@kq.invalid"
+}>`;
+
+const SERVICES = [
+  { unit: "kq", server: "broker", file: "server.properties" },
+  { unit: "kq-coordinator", server: "coordinator", file: "zoo.cfg" },
+];
+
+/** @returns The name of the file in `work`. */
+export async function makeDeb(work: string): Promise<string> {
+  const root = `${work}/root`;
+  const date = await sourceDate();
+  await putProgram(root, "deb");
+  putServices(root);
+  await putShared(`${root}/usr/share`, date);
+  await putControl(root);
+  const name = `kq_${VERSION}_${ARCHITECTURE}.deb`;
+  const flags = ["--root-owner-group", "-Zxz", "-z1", "--build"];
+  await run("dpkg-deb", [...flags, root, `${work}/${name}`], {
+    env: { SOURCE_DATE_EPOCH: String(date.getTime() / 1000) },
+  });
+  return name;
+}
+
+function putServices(root: string): void {
+  for (const { unit, server, file } of SERVICES) {
+    put(`${root}/etc/kq/${file}`, ownText(`debian/${file}`));
+    const before = server === "broker" ? " kq-coordinator.service" : "";
+    put(
+      `${root}/lib/systemd/system/${unit}.service`,
+      ownText("debian/unit.service").replaceAll("@UNIT@", unit)
+        .replaceAll("@SERVER@", server).replace("@FILE@", file)
+        .replace("@AFTER@", before),
+    );
+  }
+}
+
+async function putShared(share: string, date: Date): Promise<void> {
+  const putPacked = (path: string, text: string) =>
+    put(`${share}/${path}.gz`, gzipSync(text, { level: 9 }));
+  for (const [name, text] of await manPages(commands, date)) {
+    putPacked(`man/man1/${name}`, text);
+  }
+  for (const { name, isFile } of Deno.readDirSync("docs")) {
+    if (!isFile) continue;
+    put(`${share}/doc/kq/${name}`, Deno.readFileSync(`docs/${name}`));
+  }
+  putPacked(
+    "doc/kq/changelog",
+    `kq (${VERSION}) unstable; urgency=medium\n\n` +
+      "  * What differs from earlier versions is in upgrading.md.\n\n" +
+      ` -- ${MAINTAINER}  ${date.toUTCString().replace("GMT", "+0000")}\n`,
+  );
+  put(`${share}/bash-completion/completions/kq`, SCRIPTS.bash);
+  put(`${share}/zsh/vendor-completions/_kq`, SCRIPTS.zsh);
+  put(`${share}/fish/vendor_completions.d/kq.fish`, SCRIPTS.fish);
+  put(`${share}/lintian/overrides/kq`, ownText("debian/lintian-overrides"));
+}
+
+async function putControl(root: string): Promise<void> {
+  const inRoot = (script: string) => run("sh", ["-c", script], { cwd: root });
+  const sums = await inRoot("find lib usr -type f | sort | xargs md5sum");
+  const sizeKib = parseInt(await inRoot("du -sk --apparent-size"));
+  put(`${root}/DEBIAN/md5sums`, `${sums}\n`);
+  put(
+    `${root}/DEBIAN/conffiles`,
+    SERVICES.map(({ file }) => `/etc/kq/${file}\n`).join(""),
+  );
+  for (const name of ["postinst", "prerm", "postrm"]) {
+    put(`${root}/DEBIAN/${name}`, ownText(`debian/${name}`), 0o755);
+  }
+  put(
+    `${root}/DEBIAN/control`,
+    `Package: kq
+Version: ${VERSION}
+Architecture: ${ARCHITECTURE}
+Maintainer: ${MAINTAINER}
+Installed-Size: ${sizeKib}
+Depends: libc6 (>= 2.27), libgcc-s1, passwd
+Section: net
+Priority: optional
+Description: ${SUMMARY}
+ kq speaks the protocols of Apache Kafka, 0.10 and later, and of Apache
+ ZooKeeper, on their own file formats and without a JVM. Its command line works
+ with any Kafka cluster. No server runs until its unit is enabled.
+`,
+  );
+}

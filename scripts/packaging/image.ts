@@ -1,0 +1,132 @@
+// An image for containers, made without an engine: a layer of Debian's C library and
+// shell, a layer of kq. One archive is both OCI's layout and what `docker load` reads.
+//
+// Source: OCI Image Format Specification 1.1.
+
+import { gzipSync } from "node:zlib";
+import { VERSION } from "../../core/cli/build_info.ts";
+import { run } from "./bundle.ts";
+import {
+  ARCHITECTURE,
+  put,
+  putProgram,
+  sha256,
+  sourceDate,
+  SUMMARY,
+} from "./tree.ts";
+
+const MEDIA = "application/vnd.oci.image";
+const USER = 1000;
+const BASE = ["libc6", "libgcc-s1", "dash"];
+const TAG = `kq:${VERSION}`;
+
+const CONFIG = {
+  User: `${USER}:${USER}`,
+  Entrypoint: ["kq"],
+  Cmd: ["broker", "start", "--from-env"],
+  Env: ["PATH=/usr/bin", "DENO_DIR=/tmp/kq", "KAFKA_LOG_DIRS=/data"],
+  WorkingDir: "/data",
+  Volumes: { "/data": {} },
+  ExposedPorts: { "9092/tcp": {} },
+  StopSignal: "SIGTERM",
+  Labels: {
+    "org.opencontainers.image.title": "kq",
+    "org.opencontainers.image.description": SUMMARY,
+    "org.opencontainers.image.version": VERSION,
+  },
+};
+
+/** @returns The name of the file in `work`. */
+export async function makeImage(work: string): Promise<string> {
+  const date = await sourceDate();
+  const tar = (folder: string, ...args: string[]) =>
+    run("tar", [
+      ...["-C", folder, "--sort=name", `--mtime=${date.toISOString()}`],
+      ...["--numeric-owner", "--owner=0", "--group=0", ...args],
+    ], { cwd: work });
+  await putBase(`${work}/base`, `${work}/debs`);
+  await tar("base", "-cf", "base.tar", ".");
+  await putProgram(`${work}/kq`, "image");
+  await tar("kq", "-cf", "kq.tar", "usr");
+  // Group 0 may write, too: OpenShift runs an image as any user of it.
+  await Deno.mkdir(`${work}/kq/data`);
+  await tar("kq", `--owner=${USER}`, "--mode=775", "-rf", "kq.tar", "data");
+  const layers = ["base", "kq"]
+    .map((name) => Deno.readFileSync(`${work}/${name}.tar`));
+  putLayout(`${work}/layout`, layers, date);
+  const name = `kq-${VERSION}-${ARCHITECTURE}.oci.tar`;
+  const parts = ["blobs", "index.json", "manifest.json", "oci-layout"];
+  await tar("layout", "-cf", name, ...parts);
+  return name;
+}
+
+async function putBase(root: string, debs: string): Promise<void> {
+  await Deno.mkdir(debs);
+  await run("apt-get", ["download", ...BASE], { cwd: debs }).catch((error) => {
+    throw new Error(`${error.message} (has apt-get update run?)`);
+  });
+  // Packages have their files in the one place or in the other.
+  for (const name of ["bin", "lib", "lib64"]) {
+    await Deno.mkdir(`${root}/usr/${name}`, { recursive: true });
+    await Deno.symlink(`usr/${name}`, `${root}/${name}`);
+  }
+  for (const { name } of [...Deno.readDirSync(debs)]) {
+    const unpack = 'dpkg-deb --fsys-tarfile "$0" >files && tar -xf files ' +
+      '-C "$1" --keep-directory-symlink --exclude=gconv --exclude=man';
+    await run("sh", ["-c", unpack, name, root], { cwd: debs });
+    // Where scanners for known faults look.
+    const fields = await run("dpkg-deb", ["--field", name], { cwd: debs });
+    put(`${root}/var/lib/dpkg/status.d/${name.split("_")[0]}`, `${fields}\n`);
+  }
+  for (
+    const path of ["/etc/os-release", "/usr/share/common-licenses/Apache-2.0"]
+  ) {
+    put(root + path, Deno.readFileSync(path));
+  }
+  put(
+    `${root}/etc/passwd`,
+    `root:x:0:0::/:/bin/sh\nkq:x:${USER}:${USER}::/data:/bin/sh\n`,
+  );
+  put(`${root}/etc/group`, `root:x:0:\nkq:x:${USER}:\n`);
+  put(`${root}/etc/nsswitch.conf`, "hosts: files dns\n");
+  for (const name of ["dev", "proc", "tmp"]) Deno.mkdirSync(`${root}/${name}`);
+  await Deno.chmod(`${root}/tmp`, 0o1777);
+}
+
+function putLayout(folder: string, tars: Uint8Array[], date: Date): void {
+  const json = (value: unknown) =>
+    new TextEncoder().encode(JSON.stringify(value));
+  const pathOf = ({ digest }: { digest: string }) =>
+    `blobs/${digest.replace(":", "/")}`;
+  const blob = (type: string, bytes: Uint8Array) => {
+    const digest = `sha256:${sha256(bytes)}`;
+    put(`${folder}/${pathOf({ digest })}`, bytes);
+    return { mediaType: `${MEDIA}.${type}`, digest, size: bytes.length };
+  };
+  const document = (type: string, fields: object) =>
+    json({ schemaVersion: 2, mediaType: `${MEDIA}.${type}`, ...fields });
+
+  const platform = { architecture: ARCHITECTURE, os: "linux" };
+  const layers = tars.map((tar) => blob("layer.v1.tar+gzip", gzipSync(tar)));
+  const rootfs = {
+    type: "layers",
+    diff_ids: tars.map((tar) => `sha256:${sha256(tar)}`),
+  };
+  const config = blob(
+    "config.v1+json",
+    json({ created: date, ...platform, config: CONFIG, rootfs }),
+  );
+  const type = "manifest.v1+json";
+  const manifests = [{
+    ...blob(type, document(type, { config, layers })),
+    platform,
+    annotations: {
+      "org.opencontainers.image.ref.name": VERSION,
+      "io.containerd.image.name": `docker.io/library/${TAG}`,
+    },
+  }];
+  put(`${folder}/index.json`, document("index.v1+json", { manifests }));
+  put(`${folder}/oci-layout`, json({ imageLayoutVersion: "1.0.0" }));
+  const forDocker = { Config: pathOf(config), Layers: layers.map(pathOf) };
+  put(`${folder}/manifest.json`, json([{ ...forDocker, RepoTags: [TAG] }]));
+}

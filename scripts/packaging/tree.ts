@@ -1,0 +1,45 @@
+// What the deb and the image both have: kq below /usr of a folder that stands for /.
+
+import { createHash } from "node:crypto";
+import { dirname } from "node:path/posix";
+import { bundleProgram, run } from "./bundle.ts";
+import { copyrightOf } from "./copyright.ts";
+
+/** As Debian and OCI both call it. */
+export const ARCHITECTURE = Deno.build.arch === "aarch64" ? "arm64" : "amd64";
+
+export const SUMMARY = "broker, coordinator and command line for Kafka clients";
+
+/** A file that lies beside this one. */
+export function ownText(name: string): string {
+  return Deno.readTextFileSync(new URL(name, import.meta.url));
+}
+
+/** Writes a file, and the folders that it needs. */
+export function put(path: string, data: string | Uint8Array, mode = 0o644) {
+  Deno.mkdirSync(dirname(path), { recursive: true });
+  if (typeof data === "string") Deno.writeTextFileSync(path, data, { mode });
+  else Deno.writeFileSync(path, data, { mode });
+}
+
+export function sha256(data: string | Uint8Array): string {
+  return createHash("sha256").update(data).digest("hex");
+}
+
+/** The time that packages bear: the last commit's, so that one commit gives the same bytes. */
+export async function sourceDate(): Promise<Date> {
+  const seconds = Deno.env.get("SOURCE_DATE_EPOCH") ??
+    await run("git", ["log", "-1", "--format=%ct"])
+      .catch(() => Math.floor(Date.now() / 1000));
+  return new Date(1000 * Number(seconds));
+}
+
+/** @param kind How it is packed, in the words of `kq version`. */
+export async function putProgram(root: string, kind: string): Promise<void> {
+  const home = "/usr/lib/kq";
+  put(`${root}${home}/deno`, Deno.readFileSync(Deno.execPath()), 0o755);
+  const libraries = await bundleProgram(kind, `${root}${home}/kq.js`);
+  const start = `#!/bin/sh\ndeno=${home}/deno program=${home}/kq.js\n`;
+  put(`${root}/usr/bin/kq`, start + ownText("launch.sh"), 0o755);
+  put(`${root}/usr/share/doc/kq/copyright`, copyrightOf(libraries));
+}

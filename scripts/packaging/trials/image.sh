@@ -1,0 +1,51 @@
+# The image is read by skopeo, unpacked by umoci, and run as its configuration says: as process 1 of its own
+# namespaces, with nothing to write to but /data.
+
+needs skopeo umoci jq iproute2
+made image
+cd "$work"
+expect "it is an archive of Docker's, too" linux "$(skopeo inspect "docker-archive:$package" | jq -r .Os)"
+quietly skopeo --insecure-policy copy "oci-archive:$package" oci:layout:kq
+quietly umoci unpack --image layout:kq bundle
+config() { jq -r "$1" bundle/config.json; }
+# An engine brings this file.
+echo "127.0.0.1 localhost" >bundle/rootfs/etc/hosts
+chmod 555 bundle/rootfs/tmp
+contained="env -i $(config '.process.env[]') $(command -v unshare) --root=$work/bundle/rootfs
+  $(config '.process | "--wd=\(.cwd) --setuid=\(.user.uid) --setgid=\(.user.gid)"')"
+
+# start VARIABLE…: like docker run -e.
+start() {
+  $apart sh -c "$enter" bundle/rootfs env -i "$@" ${contained#env -i} $(config '.process.args[]') 2>broker.log &
+  broker=$!
+}
+first() { cat "/proc/$broker/task/$broker/children"; }
+inside() { nsenter --mount --net --pid --target $(first) $contained "$@"; }
+ended() {
+  status=0
+  wait "$broker" || status=$?
+  broker=
+}
+
+start
+await_broker inside kq cluster info
+echo a | quietly inside sh -c 'kq topic create orders && kq produce orders'
+expect "clients are told localhost" 1 "$(grep -c 'told localhost:9092' broker.log)"
+kill -TERM $(first)
+ended
+expect "SIGTERM stops it cleanly" 0 "$status"
+expect "the data is its user's" 1000 "$(stat -c %u bundle/rootfs/data/orders-0)"
+
+# As files for Docker Compose have it for a single Apache Kafka.
+start KAFKA_PROCESS_ROLES=broker,controller KAFKA_LISTENERS=PLAINTEXT://:19092,CONTROLLER://:9093 \
+  KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://localhost:19092 KAFKA_CONTROLLER_LISTENER_NAMES=CONTROLLER \
+  KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT KAFKA_HEAP_OPTS=-Xmx1G \
+  KAFKA_CONTROLLER_QUORUM_VOTERS=1@localhost:9093 KAFKA_NODE_ID=1 KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR=1
+await_broker inside kq cluster info -b localhost:19092
+expect "variables count, and records stay" a "$(inside kq consume orders -s earliest --until-end -b localhost:19092)"
+kill -TERM $(first)
+ended
+
+start KAFKA_NUM_PARTITIONS=many
+ended
+expect "a wrong variable is named" "2 KAFKA_NUM_PARTITIONS" "$status $(cut -d ' ' -f 1 broker.log)"

@@ -1,0 +1,31 @@
+# The packed file and a git URL are each installed for all users and pass the smoke test; then a program that imports
+# "kq" is checked by TypeScript, and runs in Node and in Deno.
+
+# What a user gets is the last commit. Packing is the developer's work, and uses the developer's cache.
+git clone --quiet "$root" "$work/clone"
+(cd "$work/clone" && quietly npm pack --pack-destination "$work")
+
+mkdir "$work/program"
+empty_home
+
+for source in "$work"/kq-*.tgz "git+file://$work/clone"; do
+  rm -rf "$work/prefix"
+  (cd "$work/home" && quietly npm install --global --prefix "$work/prefix" "$source")
+  smoke "$work/prefix/bin/kq"
+done
+expect "the package is all that stays of an installation" kq "$(ls "$work/prefix/lib/node_modules")"
+
+cd "$work/program"
+echo '{ "name": "program", "private": true, "type": "module" }' >package.json
+quietly npm install "$work"/kq-*.tgz typescript@5.9.3 @types/node@20.19.25
+cp "$root/scripts/packaging/example.ts" .
+quietly node_modules/.bin/tsc --strict --module nodenext --target es2022 --types node --outDir compiled example.ts
+
+port=$(a_port)
+node_modules/.bin/kq broker start --override "listeners=PLAINTEXT://127.0.0.1:$port" --override "log.dirs=$work/data" 2>"$work/broker.log" &
+broker=$!
+await_broker node_modules/.bin/kq cluster info -b "127.0.0.1:$port"
+wanted="created, TOPIC_ALREADY_EXISTS, 0, 1, two apples, a pear, two apples, a pear"
+expect "the library in Node" "$wanted" "$(node compiled/example.js "127.0.0.1:$port" node 2>&1)"
+deno=$(ls node_modules/@deno/*/deno)
+expect "the library in Deno" "$wanted" "$("$deno" run --quiet --check -A example.ts "127.0.0.1:$port" deno 2>&1)"

@@ -1,0 +1,68 @@
+# What the trials of scripts/packaging/installed share. Each has the folder $work; counts are lines of the file $results.
+
+# expect NAME WANTED GOT
+expect() {
+  if [ "$2" = "$3" ]; then echo "1 passed, 0 failed" >>"$results"; else
+    echo "0 passed, 1 failed" >>"$results"
+    printf 'FAIL %s: %s\n  wanted: %s\n  got:    %s\n' "$kind" "$1" "$2" "$3"
+  fi
+}
+# quietly COMMAND…: its output only where it fails.
+quietly() {
+  "$@" >"$work/log" 2>&1 || { status=$?; printf 'FAIL %s\n' "$*"; tail -n 40 "$work/log"; return "$status"; }
+}
+# counted COMMAND…: one that ends with counts of its own, which are added.
+counted() {
+  "$@" >"$work/counted" || :
+  grep -v '^[0-9]* passed' "$work/counted" || :
+  grep '^[0-9]* passed' "$work/counted" >>"$results"
+}
+smoke() { counted "$root/scripts/smoke" "$1"; }
+# made KIND: makes a package, whose path is then $package.
+made() {
+  quietly "$root/scripts/package" "$1"
+  package=$root/$(awk '/^dist\// { print $1 }' "$work/log")
+}
+# await_broker COMMAND…: until that succeeds; $broker is the process, which writes $work/broker.log.
+await_broker() {
+  until "$@" >/dev/null 2>&1; do
+    kill -0 "$broker" 2>/dev/null || { echo "FAIL the broker does not start"; cat "$work/broker.log"; exit 1; }
+    sleep 0.1
+  done
+}
+a_port() {
+  ports=${KQ_PORTS:-20000-31999}
+  echo $((${ports%-*} + $$ % (${ports#*-} - ${ports%-*} + 1)))
+}
+empty_home() {
+  mkdir "$work/home"
+  export HOME="$work/home"
+  unset XDG_CACHE_HOME XDG_CONFIG_HOME XDG_DATA_HOME KQ_CACHE KQ_DENO DENO_DIR
+}
+# needs PACKAGE…: of Debian.
+needs() {
+  ! dpkg -s "$@" >/dev/null 2>&1 || return 0
+  quietly apt-get update
+  quietly env DEBIAN_FRONTEND=noninteractive apt-get -o DPkg::Lock::Timeout=300 install -y --no-install-recommends "$@"
+}
+# Unpacks a Debian that has never seen kq into $work/root, with the deb as /kq.deb; it is made once.
+debian_root() {
+  needs mmdebstrap
+  release=$(. /etc/os-release && echo "$VERSION_CODENAME")
+  base=${KQ_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/kq}/$release.tar
+  made deb
+  if [ ! -e "$base" ]; then
+    quietly unshare --mount mmdebstrap --variant=essential --include=passwd,systemd,man-db,zsh,fish,bash-completion,tmux \
+      "$release" "$work/base.tar"
+    mv "$work/base.tar" "$base"
+  fi
+  mkdir "$work/root"
+  tar -xf "$base" -C "$work/root"
+  cp "$package" "$work/root/kq.deb"
+  cp -R "$root/scripts/packaging/trials" "$root/scripts/smoke" "$work/root/opt/"
+}
+# A script for `unshare`: makes $0 a root with /proc, a few devices and loopback, and runs the rest.
+enter='set -e; ip link set lo up; mount -t proc proc "$0/proc"
+for name in null urandom; do touch "$0/dev/$name"; mount --bind "/dev/$name" "$0/dev/$name"; done
+exec "$@"'
+apart='unshare --mount --net --pid --kill-child'
