@@ -19,11 +19,12 @@ async function loginsOf(folder: string, name: string, text: string) {
 async function startCoordinator(
   folder: string,
   env: { readonly [name: string]: string },
+  ...settings: string[]
 ) {
   const process = new FakeProcess({ env });
   const ended = run([
     ...["coordinator", "start", "--data", `${folder}/zk`, "--client-port", "0"],
-    ...["admin.enableServer=false", "superUser=root"],
+    ...["admin.enableServer=false", "superUser=root", ...settings],
   ], { host: denoHost(), process, table: commands });
   const ready = /(127\.0\.0\.1:\d+)/;
   while (!ready.test(process.stderr)) {
@@ -109,4 +110,41 @@ Deno.test("lists of access need a login that they can name", async () => {
     result.stderr,
     /zookeeper\.set\.acl: expected a login at the coordinator/,
   );
+});
+
+Deno.test("a coordinator that requires a login serves nobody without one", async () => {
+  const folder = await Deno.makeTempDir({ prefix: "kq-zk-login-" });
+  const env = await loginsOf(
+    folder,
+    "both",
+    `Server { ${DIGEST} user_a="b"; }; Client { ${DIGEST} username="a" password="b"; };`,
+  );
+  const { connect, stop } = await startCoordinator(
+    folder,
+    env,
+    "sessionRequireClientSASLAuth=true",
+  );
+  const list = ["zk", "ls", "/", "-z", connect];
+  equal((await runCommand(list, { env })).exitCode, 0);
+  match((await runCommand(list)).stderr, /SASL authentication is required/);
+  await stop();
+  await Deno.remove(folder, { recursive: true });
+});
+
+Deno.test("logins between servers need their sections, and each step the one before", async () => {
+  const folder = await Deno.makeTempDir({ prefix: "kq-zk-login-" });
+  for (
+    const [key, reason] of [
+      ["enableSasl", /expected a section QuorumServer in the file/],
+      ["serverRequireSasl", /learnerRequireSasl: expected true/],
+    ] as const
+  ) {
+    const { exitCode, stderr } = await runCommand([
+      ...["coordinator", "start", "--data", folder, "--client-port", "0"],
+      `quorum.auth.${key}=true`,
+    ]);
+    equal(exitCode, 2);
+    match(stderr, reason);
+  }
+  await Deno.remove(folder, { recursive: true });
 });

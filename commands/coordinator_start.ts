@@ -26,7 +26,7 @@ import {
 } from "../core/ensemble/membership.ts";
 import type { ConfigRow } from "../core/config/row.ts";
 import { HostError } from "../core/host/host.ts";
-import { coordinatorLogins } from "./_coordinator_logins.ts";
+import { coordinatorLogins, quorumLogins } from "./_coordinator_logins.ts";
 import { serve, serviceManager } from "./_serving.ts";
 import { coordinatorStartError } from "./_start_error.ts";
 
@@ -283,6 +283,7 @@ async function start(
       config,
       membership,
       logins: coordinatorLogins(context, texts),
+      quorumLogins: quorumLogins(context, config),
       release: buildInfo().version,
       residentBytes: () => context.process.residentBytes(),
       trace: context.note,

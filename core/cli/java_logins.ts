@@ -44,14 +44,15 @@ export function javaLogins(
 const DIGEST = "org.apache.zookeeper.server.auth.DigestLoginModule";
 
 /**
- * As whom Java's clients of a coordinator log in there: section `Client`.
+ * As whom Java's clients of a coordinator log in there: section `Client`, or another.
  *
  * @throws {UsageError} Where they do so by something that is not spoken.
  */
 export function coordinatorLogin(
   sections: JaasSections,
+  section = "Client",
 ): DigestLogin | null {
-  const [entry] = sections.get("Client") ?? [];
+  const [entry] = sections.get(section) ?? [];
   if (entry === undefined) return null;
   const { module, options } = entry;
   const user = options.get("username");
@@ -60,7 +61,7 @@ export function coordinatorLogin(
     return { user, password: new Secret(password) };
   }
   throw new UsageError(
-    `logins of section Client: expected ${DIGEST} with username and password, ` +
+    `logins of section ${section}: expected ${DIGEST} with username and password, ` +
       `got ${module}`,
   );
 }

@@ -8,6 +8,7 @@
 // Source: ZooKeeper 3.8 documentation, "Configuration Parameters".
 
 import { KIB } from "../base/units.ts";
+import { coordinatorRowsLogins } from "./coordinator_config_logins.ts";
 import { coordinatorRowsTls } from "./coordinator_config_tls.ts";
 import { coordinatorRowsUnused } from "./coordinator_config_unused.ts";
 import { configTable, type Values } from "./table.ts";
@@ -341,6 +342,7 @@ export const coordinatorRowsUsed = {
 export const coordinatorConfig = configTable({
   ...coordinatorRowsUsed,
   ...coordinatorRowsTls,
+  ...coordinatorRowsLogins,
   ...coordinatorRowsUnused,
 });
 

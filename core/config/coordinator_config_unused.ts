@@ -84,9 +84,6 @@ export const coordinatorRowsUnused = {
   "requireClientAuthScheme": unused("string", null, "low"),
   "serializeLastProcessedZxid.enabled": unused("boolean", true, "low"),
   "serverCnxnFactory": unused("class", null, "low"),
-  "sessionRequireClientSASLAuth": unused("boolean", false, "low", {
-    oneOf: ["false"],
-  }),
   "throttledOpWaitTime": unused("int", 0, "low"),
   "txnLogSizeLimitInKb": unused("long", -1, "low"),
   "watchManagerName": unused("class", null, "low"),

@@ -21,8 +21,6 @@ export type MissingProtections = { readonly [key: string]: MissingProtection };
 const NO_REVOCATION = "kq does not ask whether certificates are revoked: " +
   "give short-lived ones, or renew the trust store";
 const NO_PLUGIN = "kq runs no Java classes";
-const NO_LOGIN = "kq asks nobody to log in yet: keep its ports from others, " +
-  "by their addresses or a firewall";
 const NO_POLICY = "kq runs no Java classes, so nobody checks what topics are " +
   "made or changed to";
 const CLIENT_NO_LOGIN = "kq runs no Java classes: its clients log in with " +
@@ -82,14 +80,10 @@ export const coordinatorProtections: MissingProtections = {
       "org.apache.zookeeper.server.auth.SASLAuthenticationProvider",
     ],
   },
-  "enforce.auth.enabled": { instead: NO_LOGIN, harmless: ["false"] },
-  "quorum.auth.enableSasl": {
-    instead: "kq's servers do not ask each other to log in: keep their " +
-      "network to them",
-    harmless: ["false"],
+  "requireClientAuthScheme": {
+    instead: "neither ZooKeeper nor kq asks for a login by this key: set " +
+      "sessionRequireClientSASLAuth=true",
   },
-  "requireClientAuthScheme": { instead: NO_LOGIN },
-  "sessionRequireClientSASLAuth": { instead: NO_LOGIN, harmless: ["false"] },
   "ssl.authProvider": { instead: NO_PLUGIN, harmless: ["x509"] },
   "ssl.context.supplier.class": { instead: NO_PLUGIN },
   "ssl.crl": { instead: NO_REVOCATION, harmless: ["false"] },

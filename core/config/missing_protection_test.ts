@@ -68,8 +68,6 @@ Deno.test("a coordinator does not start where a key asks for a missing protectio
       "ssl.context.supplier.class=com.example.Keys",
       "authProvider.1=com.example.KerberosProvider",
       "zookeeper.requireClientAuthScheme=sasl",
-      "enforce.auth.enabled=true",
-      "quorum.auth.enableSasl=true",
       "audit.enable=true",
     ]
   ) {

@@ -27,6 +27,7 @@ import type { ServerView } from "./server/server_view.ts";
 import { StandaloneReplica } from "./server/standalone_replica.ts";
 import { wordGate } from "./server/word_gate.ts";
 import { ZnodeStore } from "./znode_store.ts";
+import type { QuorumLogins } from "./quorum/quorum_login.ts";
 
 export interface CoordinatorOptions {
   readonly host: Host;
@@ -36,6 +37,8 @@ export interface CoordinatorOptions {
   readonly membership?: Membership | null;
   /** Who may log in by SASL; nobody where left out. */
   readonly logins?: SaslUsers;
+  /** How servers log in at each other; not at all where left out. */
+  readonly quorumLogins?: QuorumLogins;
   /** kq's release, as clients and diagnostics are told. */
   readonly release?: string;
   /** Resident memory of the process in bytes, for diagnostics. */
@@ -105,6 +108,7 @@ class Starting {
       superSubject: config["X509AuthenticationProvider.superUser"],
       skipsAcl: rulesOf(config).skipsAcl,
       logins: options.logins,
+      requiredSchemes: requiredSchemes(config),
       answerWord: wordGate(() => this.#view, config),
       trace,
       onFatal: (error) => this.#fail(error),
@@ -220,8 +224,13 @@ class Starting {
     );
     // Only who is in an ensemble pays for loading what that takes.
     const { Peer } = await import("./quorum/peer.ts");
-    const peer = new Peer({
-      host: await this.#tls.betweenServers(),
+    const peer: Peer = new Peer({
+      host: await this.#tls.betweenServers(() =>
+        [...peer.configs.active.members.values()].map(({ quorum }) =>
+          quorum.host
+        )
+      ),
+      logins: this.#options.quorumLogins,
       selfId,
       config: () => active,
       changes,
@@ -379,13 +388,27 @@ function limitsOf(config: CoordinatorConfig, disk: Disk) {
   };
 }
 
+/** @throws {ConfigError} Where a proof is asked for and none is named. */
+function requiredSchemes(config: CoordinatorConfig): readonly string[] {
+  if (config.sessionRequireClientSASLAuth) return ["sasl"];
+  if (!config["enforce.auth.enabled"]) return [];
+  const key = "enforce.auth.schemes";
+  if (config[key].length > 0) return config[key];
+  throw new ConfigError(
+    `${key}: expected sasl or x509, as enforce.auth.enabled is true, got nothing`,
+    { key },
+  );
+}
+
 function rulesOf(config: CoordinatorConfig, logins?: SaslUsers): Rules {
   return {
     extendedTypes: config.extendedTypesEnabled,
     enforcesQuota: config["enforce.quota"],
     skipsAcl: config.skipACL === "yes",
     furtherSchemes: [
-      ...config.secureClientPort === null ? [] : ["x509"],
+      ...config.secureClientPort === null && !config["client.portUnification"]
+        ? []
+        : ["x509"],
       ...logins === undefined ? [] : ["sasl"],
     ],
     txnMaxBytes: 2 * config["jute.maxbuffer"],

@@ -48,9 +48,10 @@ export class CoordinatorTls {
   /**
    * The machine as servers of the ensemble reach each other by it.
    *
+   * @param hosts Those of the ensemble's servers.
    * @throws {ConfigError} Where there are no keys that can be used.
    */
-  async betweenServers(): Promise<Host> {
+  async betweenServers(hosts: () => readonly string[]): Promise<Host> {
     const { host, config, trace } = this.#options;
     const { sslQuorum, portUnification } = config;
     if (!sslQuorum && !portUnification) return host;
@@ -63,7 +64,14 @@ export class CoordinatorTls {
     const net = securedNet(
       host.net,
       sslQuorum ? () => client.get() : null,
-      { server, allowsPlain: portUnification, trace },
+      {
+        server,
+        allowsPlain: portUnification,
+        trace,
+        clientHosts: config["ssl.quorum.hostnameVerification"]
+          ? hosts
+          : undefined,
+      },
     );
     return { ...host, net };
   }

@@ -13,6 +13,7 @@ import { versionRange } from "./node_tls_client.ts";
 import type { TlsListening, TlsServer } from "./tls.ts";
 import { alertReason } from "./tls_reasons.ts";
 import { VerifiedClients } from "./verified_clients.ts";
+import { namesItsHost } from "./tls_client_host.ts";
 
 /** The first byte of a TLS connection: a record of its handshake. */
 const HANDSHAKE_RECORD = 0x16;
@@ -109,7 +110,7 @@ function newHandler(server: TlsServer): TlsHandler {
     const verdict = clients.judge(shownBy(socket), Date.now());
     if (arrival === undefined) socket.destroy();
     else if ("refusal" in verdict) arrival.refuse(verdict.refusal);
-    else arrival.serve(socket, verdict.certificate);
+    else void arrival.secured(socket, verdict.certificate);
   });
   handler.on("tlsClientError", (error, socket) => {
     const { code = "" } = error as { code?: string };
@@ -198,9 +199,21 @@ class Arrival {
     if (reason !== null) this.#tls.refused(this.#peer, reason);
   }
 
-  serve(socket: Socket, certificate: Uint8Array | null): void {
-    if (this.#end()) this.#accept(new NodeConnection(socket, certificate));
-    else socket.destroy();
+  /** The handshake is over, and the certificate is trusted. */
+  async secured(socket: TLSSocket, certificate: Uint8Array | null) {
+    const hosts = certificate && this.#tls.clientHosts?.();
+    const connection = new NodeConnection(socket, certificate);
+    if (hosts && !await namesItsHost(socket, hosts)) {
+      this.refuse(
+        "its certificate names neither its machine nor one of the servers",
+      );
+    }
+    this.#serve(connection);
+  }
+
+  #serve(connection: Connection): void {
+    if (this.#end()) this.#accept(connection);
+    else connection.close();
   }
 
   #begin(handlers: Handlers): void {
@@ -214,8 +227,9 @@ class Arrival {
     if (isTls) {
       this.#endReason = ENDED[this.#tls.server().clientCertificate];
       handlers.current().emit("connection", this.#socket);
-    } else if (this.#tls.allowsPlain) this.serve(this.#socket, null);
-    else {
+    } else if (this.#tls.allowsPlain) {
+      this.#serve(new NodeConnection(this.#socket));
+    } else {
       this.#socket.write(NOT_TLS_ALERT);
       this.refuse("it does not speak TLS, and this listener nothing else");
     }

@@ -298,3 +298,18 @@ Deno.test("a client of TLS is told that a port does not speak it", async () => {
   );
   listener.close();
 });
+
+Deno.test("between servers a certificate has to name one of them, or its own machine", async () => {
+  const server = tlsServer(authority, { clientCertificate: "required" });
+  using side = await listening(server, { clientHosts: () => ["zk1"] });
+  for (
+    const [index, hosts] of [["zk1"], ["127.0.0.1"], ["zk9"], []].entries()
+  ) {
+    const own = identity(authority, "alice", { hosts });
+    const client = await side.connect(tlsClient(authority, { identity: own }));
+    await side.until(index + 1);
+    client.close();
+    equal(side.served.length, Math.min(index + 1, 2));
+  }
+  match(side.refused[1], /names neither its machine nor one of the servers/);
+});

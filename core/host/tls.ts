@@ -40,6 +40,11 @@ export interface TlsListening {
   readonly server: () => TlsServer;
   /** Whether who does not begin with TLS is served as well, unencrypted. */
   readonly allowsPlain: boolean;
+  /**
+   * Where clients are servers themselves: a certificate has to name one of these hosts,
+   * or the machine that it comes from.
+   */
+  readonly clientHosts?: () => readonly string[];
   /** A connection that is not encrypted after so long is closed. */
   readonly handshakeMs: number;
   /**

@@ -11,7 +11,7 @@
 //
 // Source: observed between ZooKeeper 3.8 servers; testdata/quorum/.
 
-import type { Address, Connection, Host, Listener } from "../../host/host.ts";
+import type { Address, Connection, Listener } from "../../host/host.ts";
 import { decodeUtf8Lossy } from "../../base/bytes.ts";
 import { Reader } from "../../wire/reader.ts";
 import { Writer } from "../../wire/writer.ts";
@@ -20,9 +20,14 @@ import { readExactly } from "./read_exactly.ts";
 import type { Configurations } from "./configurations.ts";
 import { parseMember } from "./quorum_config.ts";
 import { NOTIFICATION_BYTES_MAX } from "./vote.ts";
+import {
+  admitServer,
+  isRefusal,
+  logInAtServer,
+  type QuorumLoginOptions,
+} from "./quorum_login.ts";
 
-export interface ElectionLinksOptions {
-  readonly host: Host;
+export interface ElectionLinksOptions extends QuorumLoginOptions {
   readonly selfId: number;
   readonly configs: Configurations;
   /** Given each message, without its size. */
@@ -116,11 +121,17 @@ export class ElectionLinks {
       });
       if (this.#isClosed || this.#links.has(id)) return io.close();
       await io.write(this.#hello());
+      await logInAtServer(io, this.#options);
       // The larger one closes this connection, and connects back.
       if (id > selfId) await this.#waitForEnd(io);
       else this.#take(id, io);
-    } catch {
-      // It is not there now; the next message tries again.
+    } catch (error) {
+      // The next message tries again; that it is not there now is no news.
+      if (isRefusal(error)) {
+        this.#options.trace(
+          `Server ${id} cannot be spoken to: ${error.message}`,
+        );
+      }
     } finally {
       this.#connecting.delete(id);
     }
@@ -146,6 +157,7 @@ export class ElectionLinks {
     const cancel = host.clock.after(CONNECT_TIMEOUT_MS, () => io.close());
     try {
       const { id, address } = await readHello(io);
+      io = await admitServer(io, this.#options);
       if (!this.#isWelcome(id, address)) {
         trace(
           `Refused ${io.peer} on the election port: it calls itself server ${id}, which is not in the configuration`,
@@ -168,6 +180,7 @@ export class ElectionLinks {
 
   /** Uses a connection from now on; an older one of the pair is dead. */
   #take(id: number, io: Connection): void {
+    if (this.#isClosed) return io.close();
     this.#links.get(id)?.close();
     const link = new Link(io, {
       received: (message) => this.#options.received(id, message),

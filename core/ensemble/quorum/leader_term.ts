@@ -58,6 +58,7 @@ import {
   TermEnd,
   type TermOptions,
 } from "./term.ts";
+import { admitServer } from "./quorum_login.ts";
 
 /** See the file's header. */
 export class LeaderTerm implements Replica {
@@ -192,12 +193,16 @@ export class LeaderTerm implements Replica {
   }
 
   async #listen(): Promise<void> {
-    const { host, configs, listensOnAll } = this.#options;
+    const { host, configs, listensOnAll, trace } = this.#options;
     const own = configs.self.quorum;
     this.#address = own;
     const address = { host: listensOnAll ? "" : own.host, port: own.port };
     this.#listener = await host.net.listen(address, (io) => {
-      this.#attend(io).catch((error) => this.stop(error));
+      admitServer(io, this.#options).then(
+        (admitted) => this.#isEnded ? io.close() : this.#attend(admitted),
+        ({ message }) =>
+          trace(`Refused ${io.peer} on the quorum port: ${message}`),
+      ).catch((error) => this.stop(error));
     });
   }
 

@@ -120,6 +120,7 @@ export class LearnerTerm implements Replica {
       const stream = new PacketStream(
         await reachLeader({
           host: this.#options.host,
+          logins: this.#options.logins,
           leader: this.#leader,
           deadlineMs: this.#heardMs + this.#patienceMs,
           isOver: () => this.#isEnded,

@@ -76,6 +76,7 @@ export class Peer {
     configs.tell(() => this.#reconfigured());
     this.#links = new ElectionLinks({
       host,
+      logins: options.logins,
       selfId,
       configs,
       received: (id, message) => this.#received(id, message),

@@ -1,21 +1,22 @@
 // The way to a leader: it may not listen yet, as it was elected a moment ago.
 
-import {
-  type Connection,
-  type Host,
-  HostError,
-  sleep,
-} from "../../host/host.ts";
+import { type Connection, HostError, sleep } from "../../host/host.ts";
 import type { Member } from "./quorum_config.ts";
 import { TermEnd } from "./term.ts";
+import {
+  isRefusal,
+  logInAtServer,
+  type QuorumLoginOptions,
+} from "./quorum_login.ts";
 
 /** Between two attempts. */
 const PAUSE_MS = 20;
+/** After a refusal, which the next attempt will meet as well. */
+const REFUSED_PAUSE_MS = 500;
 
 /** @throws {TermEnd} Where it is out of reach, or the attempt was given up. */
 export async function reachLeader(
-  { host, leader, deadlineMs, isOver }: {
-    readonly host: Host;
+  { host, logins, leader, deadlineMs, isOver }: QuorumLoginOptions & {
     readonly leader: Member;
     /** On the monotonic clock. */
     readonly deadlineMs: number;
@@ -26,8 +27,14 @@ export async function reachLeader(
   for (;;) {
     try {
       const timeoutMs = Math.max(1, deadlineMs - host.clock.monotonicMs());
-      return await host.net.connect(quorum, { timeoutMs });
+      const io = await host.net.connect(quorum, { timeoutMs });
+      await logInAtServer(io, { host, logins });
+      return io;
     } catch (error) {
+      if (isRefusal(error)) {
+        await sleep(host.clock, REFUSED_PAUSE_MS);
+        throw new TermEnd(`server ${id} cannot be followed: ${error.message}`);
+      }
       const isLate = host.clock.monotonicMs() >= deadlineMs;
       if (!(error instanceof HostError) || isLate || isOver()) {
         throw new TermEnd(

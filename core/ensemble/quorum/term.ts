@@ -1,11 +1,12 @@
 // One term of a server: the time that it leads, or follows one leader.
 
-import type { Clock, Host } from "../../host/host.ts";
+import type { Clock } from "../../host/host.ts";
 import type { Rules } from "../rules.ts";
 import type { Replica, ReplicaEvents } from "../server/replica.ts";
 import type { ZnodeStore } from "../znode_store.ts";
 import type { Epochs } from "./epochs.ts";
 import type { Configurations } from "./configurations.ts";
+import type { QuorumLoginOptions } from "./quorum_login.ts";
 
 /** How long servers wait for each other. */
 export interface QuorumTiming {
@@ -17,8 +18,7 @@ export interface QuorumTiming {
 }
 
 /** What a term is given. */
-export interface TermOptions {
-  readonly host: Host;
+export interface TermOptions extends QuorumLoginOptions {
   readonly selfId: number;
   readonly configs: Configurations;
   /** Whether this server has no say in the leader's epoch: it may have lost a history. */

@@ -58,6 +58,8 @@ export interface ConnectionOwner {
   certified(certificate: Uint8Array): readonly Identity[];
   /** @returns Whom the bytes prove the client to be; `null` for nobody. */
   authenticate(scheme: string, auth: Uint8Array): readonly Identity[] | null;
+  /** Whether a client has proved enough to be served. */
+  isProved(identities: readonly Identity[]): boolean;
   /** Begins a login by SASL; `null` where no users are known. */
   beginSasl(): SaslServer | null;
   /** @returns Whom a login by SASL proves the client to be. */
@@ -305,6 +307,11 @@ export class ClientConnection {
     const opCode = reader.int32();
     if (opCode === OpCode.auth) return this.#auth(xid, reader);
     if (opCode === OpCode.sasl) return this.#logIn(xid, reader);
+    if (!this.#owner.isProved(this.identities)) {
+      const { code } = zkErrors.SESSION_CLOSED_REQUIRE_SASL_AUTH;
+      this.#endFrame(this.#beginReply(xid, 0n, code));
+      return this.finish("it has not logged in, which is required here");
+    }
     const body = bytes.subarray(reader.position);
     const sinceMs = this.#owner.nowMs();
     if (opCode === OpCode.sync || isClientWrite(opCode)) {

@@ -54,6 +54,8 @@ export interface ServiceOptions {
   readonly superSubject?: string | null;
   /** Who may log in by SASL; nobody where left out. */
   readonly logins?: SaslUsers;
+  /** Clients have to prove who they are by one of these, unless there are none. */
+  readonly requiredSchemes?: readonly string[];
   /** Everybody may do everything. */
   readonly skipsAcl?: boolean;
   /** Answers words of four letters. */
@@ -174,6 +176,12 @@ export class ClientService implements ConnectionOwner, ReplicaEvents {
 
   authenticate(scheme: string, auth: Uint8Array): readonly Identity[] | null {
     return authenticate(scheme, auth, this.#options.superDigest);
+  }
+
+  isProved(identities: readonly Identity[]): boolean {
+    const schemes = this.#options.requiredSchemes;
+    return !schemes?.length ||
+      identities.some(({ scheme }) => schemes.includes(scheme));
   }
 
   beginSasl(): SaslServer | null {

@@ -11,12 +11,13 @@ export interface ListeningOptions {
   readonly server: () => TlsServer;
   /** Whether who does not begin with TLS is served as well. */
   readonly allowsPlain: boolean;
+  readonly clientHosts?: TlsListening["clientHosts"];
   readonly trace: (line: string) => void;
 }
 
 /** How a port speaks TLS that has no limits of its own. */
 export function tlsListening(
-  { server, allowsPlain, trace }: ListeningOptions,
+  { server, allowsPlain, clientHosts, trace }: ListeningOptions,
 ): TlsListening {
   let handshakes = 0;
   const refused = (peer: string, reason: string) =>
@@ -24,6 +25,7 @@ export function tlsListening(
   return {
     server,
     allowsPlain,
+    clientHosts,
     handshakeMs: HANDSHAKE_MS,
     admit: (peer) => {
       if (handshakes >= HANDSHAKES_MAX) {

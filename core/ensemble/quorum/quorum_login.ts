@@ -1,0 +1,191 @@
+// Servers log in at each other by DIGEST-MD5: who connects begins, on the leader's port
+// before all else, on the election port after its hello.
+//
+//   packet = magic: long, status: int (0 goes on, 1 done, -1 refused), token: buffer
+//
+// While an ensemble changes over, a server takes logins and does not ask for them: the
+// first eight bytes say whether one comes.
+//
+// Source: observed beside ZooKeeper 3.8.4.
+
+import { NO_BYTES } from "../../base/bytes.ts";
+import type { Secret } from "../../config/secret.ts";
+import { type Connection, type Host, HostError } from "../../host/host.ts";
+import {
+  DigestClient,
+  type DigestLogin,
+  DigestServer,
+  QUORUM_PLACE,
+} from "../../security/sasl/digest_md5.ts";
+import { SaslError } from "../../security/sasl/mechanism.ts";
+import { Reader } from "../../wire/reader.ts";
+import { Writer } from "../../wire/writer.ts";
+import { readExactly } from "./read_exactly.ts";
+
+/** How the servers of an ensemble know each other. */
+export interface QuorumLogins {
+  /** Passwords of those who may log in here. */
+  readonly users: ReadonlyMap<string, Secret>;
+  /** Whether who does not log in is sent away. */
+  readonly isRequired: boolean;
+  /** As whom this server logs in at others; `null` where it does not. */
+  readonly own: DigestLogin | null;
+}
+
+export interface QuorumLoginOptions {
+  readonly host: Host;
+  /** Left out where servers do not log in. */
+  readonly logins?: QuorumLogins;
+}
+
+const MAGIC = BigInt.asIntN(64, -0xa0dbcafecafe1234n);
+const MAGIC_BYTES = 8;
+const Status = { goesOn: 0, done: 1, refused: -1 } as const;
+/** RFC 2831 allows no more. */
+const TOKEN_MAX_BYTES = 4096;
+const LOGIN_MS = 10_000;
+/** Who need not log in and says nothing for so long waits for this side to speak. */
+const SILENCE_MS = 2000;
+
+/**
+ * Logs in at the server that was connected to.
+ *
+ * @throws {SaslError} Where that fails; the connection is closed then.
+ */
+export async function logInAtServer(
+  io: Connection,
+  { host, logins }: QuorumLoginOptions,
+): Promise<void> {
+  if (!logins?.own) return;
+  const client = new DigestClient({
+    ...logins.own,
+    place: QUORUM_PLACE,
+    randomBytes: (count) => host.randomBytes(count),
+  });
+  await inTime(io, host, async () => {
+    for (let token: Uint8Array | null = client.first(); token !== null;) {
+      await io.write(packet(Status.goesOn, token));
+      const answer = await readPacket(io);
+      if (answer.status === Status.refused) {
+        throw new SaslError("it has refused the user or the password");
+      }
+      token = client.next(answer.token);
+    }
+  });
+}
+
+/**
+ * Takes the login of a server that has connected.
+ *
+ * @returns The connection to go on with.
+ * @throws {SaslError} Where it fails, or is required and does not come; the connection
+ * is closed then.
+ */
+export async function admitServer(
+  io: Connection,
+  { host, logins }: QuorumLoginOptions,
+): Promise<Connection> {
+  if (logins === undefined) return io;
+  if (!logins.isRequired) {
+    const start = readExactly(io, MAGIC_BYTES);
+    io = beginningWith(start, io);
+    if (!await isLogin(start, host)) return io;
+  }
+  const server = new DigestServer({
+    place: QUORUM_PLACE,
+    users: logins.users,
+    randomBytes: (count) => host.randomBytes(count),
+  });
+  await inTime(io, host, () => serveLogin(io, server));
+  return io;
+}
+
+/** Whether a server is there, and one of the two does not believe the other. */
+export function isRefusal(error: unknown): error is Error {
+  return error instanceof SaslError ||
+    (error instanceof HostError && error.kind === "untrusted");
+}
+
+async function serveLogin(io: Connection, server: DigestServer): Promise<void> {
+  for (let isDone = false; !isDone;) {
+    const { token } = await readPacket(io);
+    try {
+      const answer = server.answer(token);
+      isDone = answer.login !== null;
+      await io.write(
+        packet(isDone ? Status.done : Status.goesOn, answer.token),
+      );
+    } catch (error) {
+      await io.write(packet(Status.refused, NO_BYTES));
+      throw error;
+    }
+  }
+}
+
+async function inTime(
+  io: Connection,
+  { clock }: Host,
+  exchange: () => Promise<void>,
+): Promise<void> {
+  const cancel = clock.after(LOGIN_MS, () => io.close());
+  try {
+    await exchange();
+  } catch (error) {
+    io.close();
+    throw new SaslError(
+      `no login between servers (quorum.auth): ${(error as Error).message}`,
+    );
+  } finally {
+    cancel();
+  }
+}
+
+function isLogin(start: Promise<Uint8Array>, host: Host): Promise<boolean> {
+  return new Promise((done) => {
+    const cancel = host.clock.after(SILENCE_MS, () => done(false));
+    start.then(isMagic, () => false).then(done).finally(cancel);
+  });
+}
+
+function isMagic(bytes: Uint8Array): boolean {
+  return new Reader(bytes).bigInt64() === MAGIC;
+}
+
+function packet(status: number, token: Uint8Array): Uint8Array {
+  const writer = new Writer();
+  writer.bigInt64(MAGIC);
+  writer.int32(status);
+  writer.int32(token.length);
+  writer.raw(token);
+  return writer.written();
+}
+
+async function readPacket(io: Connection) {
+  if (!isMagic(await readExactly(io, MAGIC_BYTES))) {
+    throw new SaslError("the other side speaks without one");
+  }
+  const head = new Reader(await readExactly(io, 8));
+  const status = head.int32();
+  const size = Math.max(0, head.int32());
+  if (size > TOKEN_MAX_BYTES) throw new SaslError(`a token of ${size} bytes`);
+  return { status, token: await readExactly(io, size) };
+}
+
+/** A connection that gives once more what has been looked at. */
+function beginningWith(start: Promise<Uint8Array>, io: Connection): Connection {
+  let given = 0;
+  const readStart = async (target: Uint8Array) => {
+    const part = (await start).subarray(given, given + target.length);
+    target.set(part);
+    given += part.length;
+    return part.length;
+  };
+  return {
+    peer: io.peer,
+    local: io.local,
+    certificate: io.certificate,
+    read: (target) => given < MAGIC_BYTES ? readStart(target) : io.read(target),
+    write: (source) => io.write(source),
+    close: () => io.close(),
+  };
+}

@@ -1,0 +1,90 @@
+// Servers that log in at each other, or should.
+
+import { deepEqual, equal, match } from "node:assert/strict";
+import { Secret } from "../../config/secret.ts";
+import { sleep } from "../../host/host.ts";
+import { simHost } from "../../testing/sim_host.ts";
+import { SimLoop } from "../../testing/sim_loop.ts";
+import { SimNet } from "../../testing/sim_net.ts";
+import { SimRandom } from "../../testing/sim_random.ts";
+import { loadCoordinatorConfig } from "../../config/coordinator_config_load.ts";
+import { startCoordinator } from "../coordinator_server.ts";
+import { QuorumConfig } from "./quorum_config.ts";
+import type { QuorumLogins } from "./quorum_login.ts";
+
+const members = QuorumConfig.parse(
+  [1, 2, 3].map((id) => `server.${id}=s${id}:2888:3888`).join("\n"),
+);
+const { config } = loadCoordinatorConfig({
+  file: {
+    name: "zoo.cfg",
+    bytes: new TextEncoder().encode("dataDir=/data\nadmin.enableServer=false"),
+  },
+});
+
+const own = { user: "zk", password: new Secret('pä"ss, word') };
+const users = new Map([[own.user, own.password]]);
+const TAKES: QuorumLogins = { users, own: null, isRequired: false };
+const GIVES = { ...TAKES, own };
+const ASKS = { ...GIVES, isRequired: true };
+
+/** Who of three servers has a part after a minute, and what they have said. */
+async function ensembleOf(...logins: (QuorumLogins | undefined)[]) {
+  const loop = new SimLoop();
+  const net = new SimNet(loop, new SimRandom(1), {});
+  const sims = [1, 2, 3].map((id) =>
+    simHost(id, { name: `s${id}`, loop, net })
+  );
+  const lines: string[] = [];
+  const serving = new Set<number>();
+  await sims[0].run(async () => {
+    const servers = await Promise.all(
+      sims.map(({ host }, index) =>
+        startCoordinator({
+          host,
+          config,
+          membership: { selfId: index + 1, members },
+          quorumLogins: logins[index],
+          trace: (line) => {
+            lines.push(line);
+            if (/^(Leading|Following)/.test(line)) serving.add(index + 1);
+          },
+        })
+      ),
+    );
+    await sleep(sims[0].host.clock, 60_000);
+    for (const server of servers) await server.shutdown();
+  });
+  return { serving: [...serving].sort(), said: lines.join("\n") };
+}
+
+Deno.test("an ensemble is whole at each step of changing over to logins", async () => {
+  const steps = [undefined, TAKES, GIVES, ASKS, ASKS];
+  for (const [index, after] of steps.slice(1).entries()) {
+    const before = steps[index];
+    deepEqual((await ensembleOf(after, before, before)).serving, [1, 2, 3]);
+    deepEqual((await ensembleOf(before, after, after)).serving, [1, 2, 3]);
+  }
+});
+
+Deno.test("a server with another password has no part, and both sides say why", async () => {
+  const password = new Secret("other");
+  const wrong = {
+    ...ASKS,
+    users: new Map([["zk", password]]),
+    own: { ...own, password },
+  };
+  const { serving, said } = await ensembleOf(ASKS, ASKS, wrong);
+  deepEqual(serving, [1, 2]);
+  match(said, /election port: no login .*wrong password of "zk"/);
+  match(said, /Server 1 .*refused the user or the password/);
+  equal(said.includes("ss, word"), false);
+});
+
+Deno.test("a server that does not log in has no part where that is required", async () => {
+  deepEqual((await ensembleOf(ASKS, ASKS, undefined)).serving, [1, 2]);
+  // The others log in at it, so that it hears of the leader.
+  const { serving, said } = await ensembleOf(TAKES, ASKS, ASKS);
+  deepEqual(serving, [2, 3]);
+  match(said, /quorum port: no login .*speaks without one/);
+});
