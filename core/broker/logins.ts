@@ -69,6 +69,11 @@ export class Logins {
     });
   }
 
+  /** What a listener asks of those who log in; `undefined` where it asks for no login. */
+  rulesAt(listener: string): LoginRules | undefined {
+    return this.#rules.get(listener);
+  }
+
   #rulesOf(listener: string): LoginRules {
     const { config, texts } = this.#options;
     const of = (mechanism?: string) =>

@@ -177,6 +177,7 @@ Deno.test("every key of a coordinator says in a line what it does", () => {
 Deno.test("a key of a coordinator that has an effect is read somewhere", () => {
   const root = new URL("../../", import.meta.url);
   const readers = [
+    "commands/_coordinator_logins.ts",
     "core/config/coordinator_config_load.ts",
     "core/ensemble/coordinator_server.ts",
     "core/ensemble/coordinator_tls.ts",

@@ -1,12 +1,14 @@
 // A connection on a socket of Node's, plain or encrypted.
 //
-// The socket reads ahead by itself, as far as its buffer goes; what one read leaves
-// of a chunk is there for the next.
+// The socket reads ahead, up to a bound; a read takes as much of that as fits.
 
 import type { Socket } from "node:net";
 import { hostError } from "./deno_error.ts";
 import { type Address, type Connection, HostError } from "./host.ts";
 import { tlsError } from "./tls_reasons.ts";
+import { wireOf } from "./deno_tls_handle.ts";
+
+const AHEAD_MAX_BYTES = 64 * 1024;
 
 /** A read that waits for bytes. */
 interface WaitingRead {
@@ -20,8 +22,10 @@ export class NodeConnection implements Connection {
   readonly local: string;
   readonly certificate: Uint8Array | null;
   readonly #socket: Socket;
-  /** What is left of what was taken from the socket. */
-  #rest: Uint8Array | null = null;
+  /** What has come and is not read yet. */
+  readonly #chunks: Uint8Array[] = [];
+  #aheadBytes = 0;
+  #isPaused = false;
   #waiting: WaitingRead | null = null;
   #hasPeerEnded = false;
   #error: Error | null = null;
@@ -33,7 +37,7 @@ export class NodeConnection implements Connection {
     this.peer = peerOf(socket);
     this.local = joinHostPort(socket.localAddress ?? "", socket.localPort);
     socket.setNoDelay(true);
-    socket.on("readable", () => this.#settle());
+    socket.on("data", (chunk: Uint8Array) => this.#receive(chunk));
     socket.on("end", () => {
       this.#hasPeerEnded = true;
       this.#settle();
@@ -83,18 +87,45 @@ export class NodeConnection implements Connection {
       waiting.reject(error);
     };
     if (!this.#isOpen) return fail(this.#closed("read from"));
-    const chunk = this.#rest ?? this.#socket.read() as Uint8Array | null;
-    if (chunk !== null) return answer(this.#take(chunk, waiting.target));
+    if (this.#aheadBytes > 0) {
+      answer(this.#take(waiting.target));
+      return this.#pace();
+    }
     if (this.#error !== null) {
       return fail(this.#failure("read from", this.#error));
     }
     if (this.#hasPeerEnded || this.#socket.destroyed) return answer(null);
   }
 
-  #take(chunk: Uint8Array, target: Uint8Array): number {
-    const count = Math.min(chunk.length, target.length);
-    target.set(count === chunk.length ? chunk : chunk.subarray(0, count));
-    this.#rest = count === chunk.length ? null : chunk.subarray(count);
+  #receive(chunk: Uint8Array): void {
+    this.#chunks.push(chunk);
+    this.#aheadBytes += chunk.length;
+    this.#settle();
+    this.#pace();
+  }
+
+  /** Who sends faster than it is read has to wait. */
+  #pace(): void {
+    const isFull = this.#aheadBytes > AHEAD_MAX_BYTES;
+    if (isFull === this.#isPaused || this.#socket.destroyed) return;
+    this.#isPaused = isFull;
+    const wire = wireOf(this.#socket);
+    if (wire === undefined) this.#socket[isFull ? "pause" : "resume"]();
+    else wire[isFull ? "readStop" : "readStart"]();
+  }
+
+  #take(target: Uint8Array): number {
+    const chunks = this.#chunks;
+    let count = 0;
+    while (chunks.length > 0 && count < target.length) {
+      const room = target.length - count;
+      let chunk = chunks[0];
+      if (chunk.length <= room) chunks.shift();
+      else [chunk, chunks[0]] = [chunk.subarray(0, room), chunk.subarray(room)];
+      target.set(chunk, count);
+      count += chunk.length;
+    }
+    this.#aheadBytes -= count;
     return count;
   }
 

@@ -6,6 +6,8 @@ import { type Address, type Connection, HostError } from "./host.ts";
 import { connected, joinHostPort } from "./node_connection.ts";
 import type { TlsClient } from "./tls.ts";
 import { DISBELIEF, disbeliefReason } from "./tls_reasons.ts";
+import { shownChain } from "./deno_tls_handle.ts";
+import { chainProblem } from "./tls_chain.ts";
 
 /** How long to look at a certificate that was refused. */
 const LOOK_MS = 3000;
@@ -28,17 +30,29 @@ export async function connectTls(
     ...(tls.checksHost ? {} : { checkServerIdentity: () => undefined }),
     ...versionRange(tls.versions),
   });
-  try {
-    return await connected(socket, "secureConnect", address, timeoutMs);
-  } catch (error) {
-    const { code } = (error as HostError).cause as { code?: string } ?? {};
-    if (code === undefined || !DISBELIEF.has(code)) throw error;
-    const reason = await lookAt(address);
-    if (reason === null) throw error;
+  const refusal = (reason: string, cause?: unknown) => {
     const place = joinHostPort(address.host, address.port);
     const text = `Cannot connect to ${place}: ${reason}`;
-    throw new HostError("untrusted", text, { cause: error });
-  }
+    return new HostError("untrusted", text, { cause });
+  };
+  const connection = await connected(
+    socket,
+    "secureConnect",
+    address,
+    timeoutMs,
+  )
+    .catch(async (error: HostError) => {
+      const { code = "" } = error.cause as { code?: string } ?? {};
+      const reason = DISBELIEF.has(code) ? await lookAt(address) : null;
+      throw reason === null ? error : refusal(reason, error);
+    });
+  // Deno is lenient only towards authorities that it is given.
+  const problem = "Deno" in globalThis && tls.authorities !== null
+    ? chainProblem(shownChain(socket), tls.authorities)
+    : null;
+  if (problem === null) return connection;
+  connection.close();
+  throw refusal(problem);
 }
 
 /** The bounds that node:tls knows instead of a list. */
@@ -67,9 +81,6 @@ function dial({ host, port }: Address, options: object): TLSSocket {
  */
 function lookAt(address: Address): Promise<string | null> {
   return new Promise((done) => {
-    if (address.host === "") {
-      address = { host: "localhost", port: address.port };
-    }
     const socket = dial(address, { rejectUnauthorized: false });
     const end = (reason: string | null) => {
       clearTimeout(timer);

@@ -14,6 +14,8 @@ import type { TlsListening, TlsServer } from "./tls.ts";
 import { alertReason } from "./tls_reasons.ts";
 import { VerifiedClients } from "./verified_clients.ts";
 import { namesItsHost } from "./tls_client_host.ts";
+import { shownChain } from "./deno_tls_handle.ts";
+import { isVerifiable } from "./tls_chain.ts";
 
 /** The first byte of a TLS connection: a record of its handshake. */
 const HANDSHAKE_RECORD = 0x16;
@@ -127,7 +129,8 @@ function shownBy(socket: TLSSocket) {
   const shown = socket.getPeerCertificate();
   return {
     der: shown?.raw ?? null,
-    isAuthorized: socket.authorized,
+    isAuthorized: socket.authorized &&
+      shownChain(socket).slice(0, 1).every(isVerifiable),
     isSessionResumed: socket.isSessionReused(),
     validToMs: Date.parse(shown?.valid_to ?? ""),
     fingerprint: shown?.fingerprint256 ?? "",

@@ -12,6 +12,11 @@ import { denoHost } from "./deno_host.ts";
 import { type Connection, HostError, sleep } from "./host.ts";
 import { nodeHost } from "./node_host.ts";
 import type { TlsClient, TlsListening, TlsServer } from "./tls.ts";
+import { derOf } from "../security/tls/pem.ts";
+import { chainProblem } from "./tls_chain.ts";
+import made from "../../testdata/certificates/chains.json" with {
+  type: "json",
+};
 
 const authority = testAuthority();
 const stranger = testAuthority("stranger");
@@ -312,4 +317,68 @@ Deno.test("between servers a certificate has to name one of them, or its own mac
     equal(side.served.length, Math.min(index + 1, 2));
   }
   match(side.refused[1], /names neither its machine nor one of the servers/);
+});
+
+Deno.test("servers are believed by signatures of each kind, and by no certificate of version 1", async () => {
+  for (const [name, { chain, authorities }] of Object.entries(made.chains)) {
+    const own = { chain, privateKey: made.privateKey };
+    using side = await listening(tlsServer(authority, { identity: own }));
+    const outcome = await side.connect(tlsClient(authority, { authorities }))
+      .then((client) => (client.close(), "believed"), String);
+    match(
+      `${name} ${outcome}`,
+      name === "version1" ? /X.509 version 1/ : / believed$/,
+    );
+  }
+});
+
+Deno.test("a client's certificate of version 1 does not count by being in the trust store", async () => {
+  const { chain } = made.chains.version1;
+  using side = await listening(
+    tlsServer(authority, { authorities: chain, clientCertificate: "required" }),
+  );
+  const own = { chain, privateKey: made.privateKey };
+  const client = await side.connect(tlsClient(authority, { identity: own }));
+  await side.until(1);
+  client.close();
+  equal(side.served.length, 0);
+});
+
+Deno.test("an authority's name is no signature, and a certificate ends with its own", () => {
+  const own = derOf(identity(authority, "server").chain);
+  equal(chainProblem([own], authority.certificate), null);
+  match(
+    chainProblem([own], testAuthority().certificate)!,
+    /no valid signatures/,
+  );
+  match(
+    chainProblem([Uint8Array.of(...own, 5, 0)], authority.certificate)!,
+    /malformed/,
+  );
+  const expired = derOf(identity(authority, "server", { days: -5 }).chain);
+  match(chainProblem([expired], authority.certificate)!, /no valid signatures/);
+});
+
+Deno.test("who is not read has to wait, and loses nothing by it", async () => {
+  using side = await listening(tlsServer(authority));
+  const unread = await side.connect(tlsClient(authority));
+  const other = await side.connect(tlsClient(authority));
+  await side.until(2);
+  const block = new Uint8Array(32 << 20); // More than the kernel holds.
+  const drain = async ({ local }: Connection) => {
+    const server = side.served.find(({ peer }) => peer === local)!;
+    const target = new Uint8Array(1 << 20);
+    for (let left = block.length; left > 0;) {
+      left -= (await server.read(target))!;
+    }
+  };
+  let isWritten = false;
+  const writing = unread.write(block).then(() => isWritten = true);
+  for (let i = 0; i < 2; i++) {
+    await Promise.all([other.write(block), drain(other)]);
+  }
+  equal(isWritten, false);
+  await Promise.all([writing, drain(unread)]);
+  unread.close();
+  other.close();
 });

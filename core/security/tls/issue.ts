@@ -10,7 +10,7 @@ import type { KeyObject } from "node:crypto";
 import { encodeUtf8 } from "../../base/bytes.ts";
 import { hash } from "../../base/hash.ts";
 import type { ClientHost } from "../../host/host.ts";
-import { der, oid, Tag } from "./der.ts";
+import { der, oid, Tag } from "../../base/der.ts";
 import { derOf, toPem } from "./pem.ts";
 import { subjectBytes } from "./subject.ts";
 

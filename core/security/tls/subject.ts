@@ -8,7 +8,7 @@
 // in Apache Kafka 3.9.1.
 
 import { encodeHex } from "../../base/bytes.ts";
-import { type DerValue, derValues, readOid, Tag } from "./der.ts";
+import { type DerValue, derValues, readOid, Tag } from "../../base/der.ts";
 
 const KEYWORDS: Readonly<Record<string, string>> = {
   "2.5.4.3": "CN",

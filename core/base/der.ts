@@ -4,7 +4,7 @@
 //
 // Source: ITU-T X.690.
 
-import { concatBytes } from "../../base/bytes.ts";
+import { concatBytes } from "./bytes.ts";
 
 export const Tag = {
   BOOLEAN: 0x01,

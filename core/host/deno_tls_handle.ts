@@ -1,0 +1,29 @@
+// What lies under a socket of Deno's node:tls, where that does less than Node's own.
+// Under Node none of this is there, or needed.
+
+import type { Socket } from "node:net";
+
+/** The encrypted side, which Deno reads on whether the socket is paused or not. */
+export interface Wire {
+  readStart(): void;
+  readStop(): void;
+}
+
+interface TlsHandle {
+  readonly _nativeTcpHandle?: Wire;
+  getPeerCertificateChain?(): { certificates: Uint8Array[] } | null;
+}
+
+function handleOf(socket: Socket): TlsHandle | null {
+  return (socket as { _handle?: TlsHandle })._handle ?? null;
+}
+
+/** `undefined` where to pause the socket is enough, or it is closed. */
+export function wireOf(socket: Socket): Wire | undefined {
+  return handleOf(socket)?._nativeTcpHandle;
+}
+
+/** The certificates of the other side, byte for byte as they came; its own first. */
+export function shownChain(socket: Socket): readonly Uint8Array[] {
+  return handleOf(socket)?.getPeerCertificateChain?.()?.certificates ?? [];
+}
