@@ -50,6 +50,10 @@ export default command({
       max: 32_767,
       doc: "Replicas of each partition (default: as many as it has)",
     },
+    "even-bytes": {
+      kind: "switch",
+      doc: "Move more, until the brokers' bytes are within a tenth",
+    },
     "topics-to-move-json-file": {
       kind: "text",
       value: "FILE",
@@ -120,6 +124,7 @@ export default command({
             ],
             replicationFactor: factor,
             even: factor !== null && holders === null ? [] : "all",
+            evenBytes: flags["even-bytes"],
           },
         )
       );

@@ -4,7 +4,8 @@
 //
 //   1. Replicas stay where they may; those that may not go to brokers with the least.
 //   2. Where the goal asks for even brokers, the cheapest chains even them out.
-//   3. Of plans that move as many, the one with the bytes more even is taken.
+//   3. Of plans that move as many, the one with the bytes more even is taken; where the
+//      goal asks for even bytes, large replicas change places with small ones.
 //   4. Leaders are spread by the order of the lists, which moves nothing.
 
 import { evenOut } from "./even_out.ts";
@@ -61,7 +62,8 @@ export function planMoves(
     const filled = goal.even === "all" ? null : numbersOf(layout, goal.even);
     evenOut(layout, layout.held, sharesOf(layout), filled);
   }
-  spreadBytes(layout);
+  spreadBytes(layout, "free");
+  if (goal.evenBytes) spreadBytes(layout, "paid");
   const changed = bySize.filter((index) => {
     const { now, before } = layout.partitions[index];
     return goal.even === "all" || now.length !== before.length ||

@@ -371,3 +371,40 @@ Deno.test("what cannot be planned is refused by the partition's name", () => {
     /^no broker has room on its disks for t-7, 100 bytes$/,
   );
 });
+
+Deno.test("bytes are evened out by further moves only where the goal asks for it", () => {
+  const brokers = [broker(1), broker(2)];
+  const partitions = [1000, 1000, 1000, 1000, 1, 1, 1, 1].map((size, index) =>
+    partition(index, [size > 1 ? 1 : 2], size)
+  );
+  const goal: MoveGoal = {
+    holders: [1, 2],
+    replicationFactor: null,
+    even: "all",
+  };
+  equal(planMoves(partitions, brokers, goal).copiedReplicas, 0);
+  const plan = planMoves(partitions, brokers, { ...goal, evenBytes: true });
+  equal(plan.copiedReplicas, 4);
+  deepEqual(plan.brokers.map(({ after }) => after.bytes), [2002, 2002]);
+});
+
+Deno.test("even bytes leave the numbers of replicas alone, and make no broker the fullest", () => {
+  fc.assert(fc.property(clusters, ({ brokers, partitions }) => {
+    const holders = brokers.map(({ id }) => id);
+    const [plain, even] = [false, true].map((evenBytes) =>
+      planMoves(partitions, brokers, {
+        holders,
+        replicationFactor: null,
+        even: "all",
+        evenBytes,
+      })
+        .brokers.map(({ after }) => after)
+    );
+    deepEqual(
+      even.map((each) => each.replicas),
+      plain.map((each) => each.replicas),
+    );
+    const most = Math.max(...plain.map(({ bytes }) => bytes));
+    ok(even.every(({ bytes }) => bytes <= most));
+  }));
+});

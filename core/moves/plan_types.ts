@@ -35,6 +35,8 @@ export interface MoveGoal {
    * from the others. Nobody (`[]`) means that nothing moves which need not.
    */
   readonly even: "all" | readonly number[];
+  /** True where further replicas may move, until brokers hold about as many bytes. */
+  readonly evenBytes?: boolean;
 }
 
 /** A partition that changes: `to` is its new list, the preferred leader first. */

@@ -2,13 +2,15 @@
 // with much and brokers with little exchange replicas, as long as that is no further move.
 //
 // Such are two that both come to where they are (they change places), and one that goes
-// away in place of another, which stays.
+// away in place of another, which stays. Where moves may be paid for it, any two do.
 
 import { BARRED } from "./chains.ts";
 import type { Layout } from "./layout.ts";
 
 /** What two brokers may differ by, as a part of what brokers have on average. */
-const TOLERANCE = 0.02;
+const TOLERANCE = { free: 0.02, paid: 0.1 };
+/** How many times the size of the other one a replica has that is paid for. */
+const WORTH = 1.25;
 const EXCHANGES_MAX = 2000;
 /** How many replicas of a broker are looked at, small and large ones. */
 const LOOKED_AT = 24;
@@ -17,14 +19,16 @@ const TRIED_MAX = 8;
 /** An exchange that leaves so much of the difference is good enough. */
 const GOOD = 0.05;
 
-export function spreadBytes(layout: Layout): void {
+type Price = keyof typeof TOLERANCE;
+
+export function spreadBytes(layout: Layout, price: Price): void {
   const open = layout.brokers.flatMap((_, broker) =>
     layout.isOpen[broker] ? [broker] : []
   );
   const { bytes } = layout;
   const sum = open.reduce((sum, broker) => sum + bytes[broker], 0);
-  const tolerance = TOLERANCE * sum / open.length;
-  const replicas = new SortedReplicas(layout);
+  const tolerance = TOLERANCE[price] * sum / open.length;
+  const replicas = new SortedReplicas(layout, price);
   /** Pairs that have nothing to exchange, until one of them has changed. */
   const hopeless = new Set<number>();
   for (let count = 0; count < EXCHANGES_MAX; count++) {
@@ -66,8 +70,10 @@ class SortedReplicas {
   readonly #layout: Layout;
   readonly #had: number[][];
   readonly #comes: number[][];
+  readonly #isPaid: boolean;
 
-  constructor(layout: Layout) {
+  constructor(layout: Layout, price: Price) {
+    this.#isPaid = price === "paid";
     this.#layout = layout;
     this.#had = layout.brokers.map(() => []);
     this.#comes = layout.brokers.map(() => []);
@@ -103,7 +109,7 @@ class SortedReplicas {
         const left = Math.abs(
           gap - 2 * (this.#sizeOf(goes) - this.#sizeOf(comes)),
         );
-        if (left >= least || !this.#isFree(goes, comes, heavy, light)) continue;
+        if (left >= least || !this.#may(goes, comes, heavy, light)) continue;
         least = left;
         best = [goes, comes];
       }
@@ -121,16 +127,26 @@ class SortedReplicas {
         look(index, this.#had[light], false);
       }
     }
+    if (this.#isPaid) {
+      // Small ones first: they cost the least to copy.
+      for (const index of someOf(this.#had[light])) {
+        if (least <= gap * GOOD) break;
+        look(index, this.#had[heavy], true);
+      }
+    }
     if (best === null) return false;
     this.#pass(best[0], heavy, light);
     this.#pass(best[1], light, heavy);
     return true;
   }
 
-  #isFree(goes: number, comes: number, heavy: number, light: number): boolean {
+  #may(goes: number, comes: number, heavy: number, light: number): boolean {
     const there = this.#layout.cost(goes, heavy, light);
     const back = this.#layout.cost(comes, light, heavy);
-    return there !== BARRED && back !== BARRED && there + back <= 0;
+    if (there === BARRED || back === BARRED) return false;
+    // Two of about the same size are not worth their copies.
+    return there + back <= 0 ||
+      this.#isPaid && this.#sizeOf(goes) >= WORTH * this.#sizeOf(comes);
   }
 
   #pass(index: number, from: number, to: number): void {
