@@ -1,0 +1,147 @@
+// Who is controller, and what becomes of writes that others get in the way of.
+
+import { deepEqual, equal, match, rejects } from "node:assert/strict";
+import type { ZnodeClient } from "../coordination/znode_client.ts";
+import { sleep } from "../host/host.ts";
+import {
+  moveIn,
+  sessionWith,
+  settled,
+  withCoordinator,
+} from "../testing/cluster_fixture.ts";
+import { CONTROLLER_EPOCH, encodeEpoch, topicPath } from "./znode_layout.ts";
+
+const ON_ONE = { name: "t", assignments: new Map([[0, [1]]]) };
+const TO_TWO = [{ index: 0, replicas: [2] }];
+
+/** A session in which somebody else changes a znode just before each of so many writes to it. */
+function crossed(real: ZnodeClient, path: string) {
+  const crossings = { left: 0 };
+  const cross = async (paths: readonly string[]) => {
+    if (!paths.includes(path) || crossings.left === 0) return;
+    crossings.left--;
+    await real.set(path, (await real.get(path)).data, -1);
+  };
+  const znodes = sessionWith(real, {
+    multi: async (operations) => {
+      await cross(operations.map(({ path }) => path));
+      return await real.multi(operations);
+    },
+    set: async (path, data, version) => {
+      await cross([path]);
+      return await real.set(path, data, version);
+    },
+  });
+  return { znodes, crossings };
+}
+
+Deno.test("the broker of the lowest id takes an ended controller's place, and it alone says so", () =>
+  withCoordinator(async (sim, _coordinator, join) => {
+    const { cluster: first } = await join(1);
+    const lines: string[] = [];
+    const others = [];
+    for (const id of [10, 3, 2]) {
+      others.push(
+        await join(id, { trace: (line) => lines.push(`${id}: ${line}`) }),
+      );
+    }
+    for (const { cluster } of others) cluster.brokerEnded(1, first.brokerEpoch);
+    await sleep(sim.host.clock, 1000);
+    deepEqual(others.map(({ cluster }) => cluster.isController), [
+      false,
+      false,
+      true,
+    ]);
+    equal(first.isController, false);
+    deepEqual(lines, [
+      "2: Takes the place of controller 1, whose process ended",
+    ]);
+  }));
+
+Deno.test("a broker that has left, or that knows of a former life, takes nobody's place", () =>
+  withCoordinator(async (sim, _coordinator, join) => {
+    const { cluster: first } = await join(1);
+    const { cluster: second } = await join(2);
+    const { cluster: third } = await join(3);
+    second.brokerEnded(1, first.brokerEpoch - 1);
+    third.brokerEnded(1, first.brokerEpoch);
+    await third.close();
+    await sleep(sim.host.clock, 1000);
+    deepEqual([first.isController, first.image.controllerId], [true, 1]);
+  }));
+
+Deno.test("a move is written again where another wrote first, but not for ever", () =>
+  withCoordinator(async (_sim, coordinator, join) => {
+    const { znodes, crossings } = crossed(
+      await coordinator.connect(),
+      topicPath("t"),
+    );
+    const { cluster } = await join(1, { znodes });
+    await join(2);
+    await cluster.createTopic(ON_ONE);
+    crossings.left = Infinity;
+    const [refusal] = await moveIn(cluster, "t", TO_TWO);
+    match(refusal!.message, /Topic 't' is being changed by others/);
+    crossings.left = 2;
+    deepEqual(await moveIn(cluster, "t", TO_TWO), [null]);
+    equal(cluster.isController, true);
+  }));
+
+Deno.test("partitions are not added to a topic that another has changed meanwhile", () =>
+  withCoordinator(async (_sim, coordinator, join) => {
+    const { znodes, crossings } = crossed(
+      await coordinator.connect(),
+      topicPath("t"),
+    );
+    const { cluster } = await join(1, { znodes });
+    await cluster.createTopic(ON_ONE);
+    crossings.left = Infinity;
+    await rejects(cluster.createPartitions({ name: "t", totalCount: 2 }), {
+      errorName: "INVALID_PARTITIONS",
+    });
+  }));
+
+Deno.test("a controller that was deposed unawares learns it from a move", () =>
+  withCoordinator(async (_sim, _coordinator, join) => {
+    const { cluster, znodes } = await join(1);
+    await join(2);
+    await cluster.createTopic(ON_ONE);
+    await znodes.set(CONTROLLER_EPOCH, encodeEpoch(2), -1);
+    await rejects(moveIn(cluster, "t", TO_TWO), {
+      errorName: "NOT_CONTROLLER",
+    });
+    equal(cluster.isController, false);
+  }));
+
+Deno.test("a broker registers anew in a new session, and only then", () =>
+  withCoordinator(async (sim, coordinator, join) => {
+    const { cluster: first } = await join(1);
+    let session = await coordinator.connect();
+    let connect = () => {};
+    const current = new Proxy(session, {
+      get: (_, key) => Reflect.get(sessionWith(session, {}), key),
+    });
+    const znodes = sessionWith(current, {
+      onState: (listener) => {
+        connect = () => listener("connected");
+        return () => {};
+      },
+    });
+    const lines: string[] = [];
+    const { cluster } = await join(2, {
+      znodes,
+      trace: (line) => lines.push(line),
+    });
+    connect();
+    await sleep(sim.host.clock, 100);
+    const former = session.sessionId;
+    session = await coordinator.connect();
+    await coordinator.expireSession(former);
+    await settled(first, ({ brokers }) => !brokers.has(2));
+    equal(cluster.isFenced, true);
+    connect();
+    await sleep(sim.host.clock, 1000);
+    equal(cluster.isFenced, false);
+    equal(first.image.brokers.get(2)?.epoch, cluster.brokerEpoch);
+    deepEqual(lines, ["Broker 2 is registered anew"]);
+  }));

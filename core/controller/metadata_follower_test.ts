@@ -1,0 +1,88 @@
+import { deepEqual, equal } from "node:assert/strict";
+import type {
+  ZnodeClient,
+  ZnodeWatcher,
+} from "../coordination/znode_client.ts";
+import { sleep } from "../host/host.ts";
+import { sessionWith, withCoordinator } from "../testing/cluster_fixture.ts";
+import { MetadataFollower } from "./metadata_follower.ts";
+import { statePath } from "./znode_layout.ts";
+
+const ONE = { partitionCount: 1, replicationFactor: 1 };
+
+async function following(znodes: ZnodeClient) {
+  const told: string[] = [];
+  const follower = new MetadataFollower({
+    znodes,
+    clusterId: "c",
+    onImage: () => told.push("image"),
+    onStored: () => told.push("stored"),
+    onRefreshed: () => {},
+    onFailure: (error) => told.push((error as Error).message),
+    trace: () => {},
+  });
+  await follower.start();
+  told.length = 0;
+  return { follower, told };
+}
+
+Deno.test("a look reads new topics and those named, before any watch tells of them", () =>
+  withCoordinator(async (_sim, coordinator, join) => {
+    const { cluster } = await join(1);
+    for (const name of ["a", "b"]) await cluster.createTopic({ name, ...ONE });
+    const real = await coordinator.connect();
+    const { follower, told } = await following(sessionWith(real, {
+      get: (path) => real.get(path),
+      exists: (path) => real.exists(path),
+      children: (path) => real.children(path),
+    }));
+    for (const name of ["a", "b"]) {
+      await cluster.createPartitions({ name, totalCount: 2 });
+    }
+    await cluster.createTopic({ name: "c", ...ONE });
+    equal(follower.hasTopic("c"), false);
+    await follower.look(["a", "missing"]);
+    const countOf = (name: string) =>
+      follower.image.topics.get(name)?.partitions.length;
+    deepEqual(["a", "b", "c"].map(countOf), [2, 1, 1]);
+    deepEqual(told.splice(0), ["image", "stored"]);
+    await follower.look([]);
+    follower.hear(() => {});
+    follower.close();
+    await follower.look(["b"]);
+    deepEqual(told, []);
+  }));
+
+Deno.test("the watchers of a topic go with it", () =>
+  withCoordinator(async (sim, coordinator, join) => {
+    const { cluster } = await join(1);
+    const real = await coordinator.connect();
+    const watchers = new Set<ZnodeWatcher | undefined>();
+    await following(sessionWith(real, {
+      get: (path, watch) => {
+        if (path === statePath("t", 0)) watchers.add(watch);
+        return real.get(path, watch);
+      },
+    }));
+    await cluster.createTopic({ name: "t", ...ONE });
+    await cluster.deleteTopic({ name: "t" });
+    await sleep(sim.host.clock, 100);
+    await cluster.createTopic({ name: "t", ...ONE });
+    await sleep(sim.host.clock, 100);
+    equal(watchers.size, 2);
+  }));
+
+Deno.test("znodes that cannot be read any more are reported", () =>
+  withCoordinator(async (sim, coordinator, join) => {
+    await join(1);
+    const real = await coordinator.connect();
+    let isBroken = false;
+    const { told } = await following(sessionWith(real, {
+      get: (path, watch) =>
+        isBroken ? Promise.reject(new Error("broken")) : real.get(path, watch),
+    }));
+    isBroken = true;
+    await join(2);
+    await sleep(sim.host.clock, 100);
+    deepEqual(told, ["broken"]);
+  }));
