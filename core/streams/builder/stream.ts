@@ -16,7 +16,6 @@ import type {
   StreamJoined,
 } from "../api.ts";
 import {
-  branch,
   filter,
   flatMap,
   flatMapValues,
@@ -29,19 +28,13 @@ import {
 } from "../operators/stateless.ts";
 import type { Processor } from "../processor.ts";
 import type { Topology } from "../topology/topology.ts";
-import { TopologyError } from "../topology/topology_error.ts";
+import { addBranches } from "./branches.ts";
 import type { BuilderContext } from "./context.ts";
 import { checkName, GraphNode, processorNode } from "./graph.ts";
-import {
-  type Any,
-  joinedWith,
-  keepPart,
-  streamOf,
-  type StreamPart,
-} from "./parts.ts";
-import { addGlobalLookup, addLookup } from "./lookups.ts";
+import { type Any, keepPart, streamOf, type StreamPart } from "./parts.ts";
+import { addJoin } from "./joins.ts";
 import { makeRepartition, partitionOf } from "./repartition.ts";
-import { addStreamJoin, type StreamJoinKind } from "./stream_joins.ts";
+import type { StreamJoinKind } from "./stream_joins.ts";
 import { addStreamTable } from "./table_sources.ts";
 
 type Make = () => Processor<Any, Any, Any, Any>;
@@ -52,8 +45,6 @@ interface StepEffect {
   readonly changesKey?: boolean;
   readonly changesValue?: boolean;
 }
-
-const WHOLE_NUMBER = /^(0|[1-9][0-9]*)$/;
 
 class Stream implements KStream<Any, Any> {
   readonly #context: BuilderContext;
@@ -130,40 +121,7 @@ class Stream implements KStream<Any, Any> {
     branches: Branches<Any, Any, B>,
     options: Named = {},
   ): Record<B, AnyStream> {
-    const { graph } = this.#context;
-    const entries = Object.entries(branches) as [B, Branches<Any, Any, B>[B]][];
-    const numeric = entries.find(([branch]) => WHOLE_NUMBER.test(branch));
-    if (numeric !== undefined) {
-      throw new TopologyError(
-        `split: a branch cannot be called ${
-          numeric[0]
-        }: JavaScript moves such ` +
-          "names to the front, and the first test that is true decides",
-      );
-    }
-    const name = graph.named(options.name, "KSTREAM-BRANCH-");
-    const tests = entries.filter(([_, test]) => test !== "rest")
-      .map(([branch, test]) => ({
-        child: name + branch,
-        test: test as Fn<Any, Any, boolean>,
-      }));
-    const rest = entries.find(([_, test]) => test === "rest");
-    if (rest !== undefined) {
-      tests.push({ child: name + rest[0], test: () => true });
-    }
-    const splitter = processorNode(name, branch(tests));
-    graph.add([this.#part.node], splitter);
-    const streams = entries.map(([branch]): [B, AnyStream] => {
-      const child = checkName(name + branch);
-      graph.numbered("");
-      const node = processorNode(child, passThrough());
-      graph.add([splitter], node);
-      return [
-        branch,
-        this.#context.stream({ ...this.#copy(), name: child, node }),
-      ];
-    });
-    return Object.fromEntries(streams) as Record<B, AnyStream>;
+    return addBranches(this.#context, this.#part, branches, options);
   }
 
   repartition(
@@ -271,11 +229,6 @@ class Stream implements KStream<Any, Any> {
     return this.#process("KSTREAM-PROCESSVALUES-", make, options, effect);
   }
 
-  #copy(): StreamPart {
-    const { repartition: _, ...part } = this.#part;
-    return part;
-  }
-
   /** Adds a step of one processor. */
   #step(
     prefix: string,
@@ -333,36 +286,10 @@ class Stream implements KStream<Any, Any> {
     join: Joiner<Any, Any, Any, Any>,
     options: Any,
   ): AnyStream {
-    const otherKind = joinedWith(other);
-    if (otherKind === "stream") {
-      const right = streamOf(other as AnyStream);
-      const sides = { left: this.#part, right };
-      const { graph } = this.#context;
-      const part = addStreamJoin(graph, kind, sides, join, options);
-      return this.#context.stream(part);
-    }
-    if (kind === "outer") {
-      throw new TopologyError("outerJoin: expected a stream, got a table");
-    }
     const { graph } = this.#context;
-    const part = otherKind === "table"
-      ? addLookup(
-        graph,
-        kind,
-        this.#part,
-        other as KTable<Any, Any>,
-        join,
-        options,
-      )
-      : addGlobalLookup(
-        graph,
-        kind,
-        this.#part,
-        other as GlobalKTable<Any, Any>,
-        join,
-        options,
-      );
-    return this.#context.stream(part);
+    return this.#context.stream(
+      addJoin(graph, kind, this.#part, other, join, options),
+    );
   }
 }
 

@@ -20,7 +20,7 @@ import type { TopologyPlan } from "../topology/plan.ts";
 import { type StoreOwner, StoreQueries } from "./store_queries.ts";
 import type { RestoreHook } from "./restorer.ts";
 import { readStreamsSettings, type StreamsSettings } from "./settings.ts";
-import { RefusedWork } from "./streams_assignor.ts";
+import { RefusedWork } from "./leader_answers.ts";
 import { LostPlace, Worker } from "./worker.ts";
 
 /** What an application needs of the world. */

@@ -3,7 +3,6 @@
 //
 // Source: KIP-429, KIP-441; Apache Kafka 3.9.1, StreamsPartitionAssignor.
 
-import { decodeBase64Url, encodeHex } from "../../base/bytes.ts";
 import type { Admin } from "../../client/admin.ts";
 import type {
   AssignmentPlan,
@@ -19,25 +18,20 @@ import {
   decodeInstanceInfo,
   decodeTaskAssignment,
   encodeInstanceInfo,
-  encodeTaskAssignment,
   GROUP_VERSION_MAX,
   type HostPartitions,
   OffsetSum,
   type TaskAssignment,
 } from "./group_messages.ts";
 import { ensureTopics } from "./internal_topics.ts";
+import { refusal, RefusedWork, toldTo } from "./leader_answers.ts";
 import {
   comparePlaces,
-  type MemberShare,
   shareOut,
   type StreamsMember,
 } from "./member_shares.ts";
-import {
-  type Instance,
-  type Placement,
-  placeTasks,
-  RUNNING,
-} from "./placement.ts";
+import { hostsOf, partiesOf, type Party } from "./parties.ts";
+import { type Instance, placeTasks, RUNNING } from "./placement.ts";
 import type { StreamsSettings } from "./settings.ts";
 import type { TaskName } from "./task_name.ts";
 import {
@@ -68,12 +62,6 @@ export interface StreamsAssignorParts {
   readonly onWork: (work: GivenWork) => void;
   /** Told of what keeps the whole application from working. */
   readonly onProblem: (error: Error) => void;
-}
-
-/** An instance with its members. */
-interface Party {
-  readonly id: string;
-  readonly members: StreamsMember[];
 }
 
 export class StreamsAssignor implements GroupAssignor {
@@ -118,8 +106,9 @@ export class StreamsAssignor implements GroupAssignor {
       member,
       info: decodeInstanceInfo(member.userData ?? new Uint8Array(0)),
     }));
-    if (members.some(({ info }) => info.errorCode === SHUTDOWN)) {
-      return refusal(members, SHUTDOWN);
+    const { shutdown } = AssignmentError;
+    if (members.some(({ info }) => info.errorCode === shutdown)) {
+      return refusal(members, shutdown);
     }
     this.#problem = null;
     try {
@@ -262,145 +251,10 @@ export class StreamsAssignor implements GroupAssignor {
   }
 }
 
-/** The group's leader has no work for its members, and says why. */
-export class RefusedWork extends Error {
-  override readonly name = "RefusedWork";
-  /** True where an instance has asked all others to stop. */
-  readonly isShutdown: boolean;
-
-  constructor(errorCode: number) {
-    super(
-      REASONS.get(errorCode) ?? `The group's leader gave error ${errorCode}`,
-    );
-    this.isShutdown = errorCode === SHUTDOWN;
-  }
-}
-
-const SHUTDOWN = AssignmentError.shutdown;
-const REASONS: ReadonlyMap<number, string> = new Map([
-  [
-    AssignmentError.missingTopics,
-    "An input topic of the application does not exist; the instance that leads " +
-    "the group says which",
-  ],
-  [
-    AssignmentError.failed,
-    "The tasks could not be shared out; the instance that leads the group says why",
-  ],
-  [SHUTDOWN, "An instance has asked the whole application to stop"],
-]);
-
 function namesOf(
   { tasks }: WorkPlan,
   fits: (changelogCount: number) => boolean,
 ): TaskName[] {
   return tasks.filter(({ changelogs }) => fits(changelogs.length))
     .map(({ name }) => name);
-}
-
-/** Members by their instances, those in the order that Java's UUIDs have. */
-function partiesOf(members: readonly StreamsMember[]): Party[] {
-  const byId = new Map<string, StreamsMember[]>();
-  for (const each of members) {
-    const list = byId.get(each.info.processId);
-    if (list === undefined) byId.set(each.info.processId, [each]);
-    else list.push(each);
-  }
-  return [...byId].map(([id, list]) => ({
-    id,
-    members: list.sort((a, b) =>
-      a.member.memberId < b.member.memberId ? -1 : 1
-    ),
-    order: orderOf(id),
-  })).sort((a, b) => a.order < b.order ? -1 : 1);
-}
-
-/** Sorts as two signed halves do. */
-function orderOf(processId: string): string {
-  const bytes = decodeBase64Url(processId);
-  bytes[0] ^= 0x80;
-  bytes[8] ^= 0x80;
-  return encodeHex(bytes);
-}
-
-/** Where the state of each partition can be asked for. */
-function hostsOf(
-  parties: readonly Party[],
-  { shares }: Placement,
-  { tasks }: WorkPlan,
-): Pick<TaskAssignment, "hosts" | "standbyHosts"> {
-  const hosts: HostPartitions[] = [];
-  const standbyHosts: HostPartitions[] = [];
-  for (const { id, members } of parties) {
-    const match = /^(.+):(\d+)$/.exec(members[0].info.endpoint);
-    if (match === null) continue;
-    const address = { host: match[1], port: Number(match[2]) };
-    const share = shares.get(id)!;
-    const partitionsOf = (names: ReadonlySet<TaskName>) =>
-      tasks.filter(({ name }) => names.has(name))
-        .flatMap(({ partitions }) => partitions);
-    hosts.push({ ...address, partitions: partitionsOf(share.active) });
-    standbyHosts.push({ ...address, partitions: partitionsOf(share.standby) });
-  }
-  return { hosts, standbyHosts };
-}
-
-function versionsOf(
-  members: readonly StreamsMember[],
-): Pick<TaskAssignment, "version" | "commonVersion"> {
-  const lowest = (pick: (member: StreamsMember) => number) =>
-    Math.min(GROUP_VERSION_MAX, ...members.map(pick));
-  return {
-    version: lowest(({ info }) => info.version),
-    commonVersion: lowest(({ info }) => info.latestVersion),
-  };
-}
-
-function toldTo(
-  members: readonly StreamsMember[],
-  shares: ReadonlyMap<string, MemberShare>,
-  { probingMs, ...hosts }:
-    & Pick<TaskAssignment, "hosts" | "standbyHosts">
-    & { readonly probingMs: number | null },
-): Map<string, Uint8Array> {
-  const versions = versionsOf(members);
-  // One member is enough to ask for another round.
-  let isProbing = probingMs !== null;
-  return new Map(members.map(({ member: { memberId } }) => {
-    const { active, standby, isWaiting } = shares.get(memberId)!;
-    const nextRebalanceMs = isWaiting ? 0 : isProbing ? probingMs : null;
-    if (!isWaiting) isProbing = false;
-    return [
-      memberId,
-      encodeTaskAssignment({
-        ...versions,
-        ...hosts,
-        active,
-        standby,
-        errorCode: AssignmentError.none,
-        nextRebalanceMs,
-      }),
-    ];
-  }));
-}
-
-/** Tells all members why there is no work for them. */
-function refusal(
-  members: readonly StreamsMember[],
-  errorCode: number,
-): AssignmentPlan {
-  const told = encodeTaskAssignment({
-    ...versionsOf(members),
-    active: [],
-    standby: new Map(),
-    hosts: [],
-    standbyHosts: [],
-    errorCode,
-    nextRebalanceMs: null,
-  });
-  const ids = members.map(({ member }) => member.memberId);
-  return {
-    partitions: new Map(ids.map((id) => [id, []])),
-    userData: new Map(ids.map((id) => [id, told])),
-  };
 }

@@ -11,6 +11,7 @@ import { inHashOrder } from "../java/hash_set.ts";
 import type { Processor } from "../processor.ts";
 import type { Serde } from "../serde.ts";
 import { describe } from "./describe.ts";
+import { NodeGraph } from "./node_graph.ts";
 import type {
   GlobalTable,
   ProcessorNode,
@@ -22,7 +23,6 @@ import type {
   TopologyNode,
   TopologyPlan,
 } from "./plan.ts";
-import { matchesWhole } from "./topic_pattern.ts";
 import { planStore, type StoreDraft } from "./store_plans.ts";
 import { TopologyError } from "./topology_error.ts";
 
@@ -56,14 +56,12 @@ interface StoreEntry {
 
 /** A graph of sources, processors, stores and sinks. */
 export class Topology {
-  readonly #nodes = new Map<string, TopologyNode>();
+  readonly #nodes = new NodeGraph();
   readonly #stores = new Map<string, StoreEntry>();
   readonly #globalTables = new Map<string, Omit<GlobalTable, "subtopology">>();
   readonly #repartitions = new Map<string, Repartition>();
   /** Names of sources, in groups. */
   readonly #copartitioned: string[][] = [];
-  /** For each node one that belongs to the same subtopology, or itself. */
-  readonly #neighbours = new Map<string, string>();
   #plan: TopologyPlan | null = null;
 
   /** Reads topics: their names, or an expression that a whole name has to match. */
@@ -76,7 +74,6 @@ export class Topology {
     if (!(list instanceof RegExp) && list.length === 0) {
       throw new TopologyError(`${name}: expected at least one topic, got none`);
     }
-    this.#refuseTakenTopics(name, list);
     this.#addNode({
       kind: "source",
       name,
@@ -156,7 +153,7 @@ export class Topology {
       }
       const { user } = store;
       if (user === null) store.user = processor;
-      else this.#unite(user, processor);
+      else this.#nodes.unite(user, processor);
       const known = (node as ProcessorDraft).stores;
       if (!known.includes(name)) known.push(name);
     }
@@ -232,72 +229,15 @@ export class Topology {
   }
 
   #addNode(node: TopologyNode): void {
-    const { name } = node;
-    if (this.#nodes.has(name)) {
-      throw new TopologyError(
-        `${name}: there is another operator of this name; give each its own`,
-      );
-    }
-    const parents = node.kind === "source" ? [] : node.parents;
-    if (node.kind !== "source" && parents.length === 0) {
-      throw new TopologyError(
-        `${name}: expected at least one parent, got none`,
-      );
-    }
-    for (const parent of parents) {
-      if (this.#nodes.get(parent) === undefined) {
-        throw new TopologyError(
-          `${name}: there is no ${parent}; add parents before their children`,
-        );
-      }
-      if (this.#nodes.get(parent)!.kind === "sink") {
-        throw new TopologyError(
-          `${name}: ${parent} is a sink, which has no children`,
-        );
-      }
-    }
-    this.#nodes.set(name, node);
-    this.#neighbours.set(name, name);
-    for (const parent of parents) this.#unite(name, parent);
+    this.#nodes.add(node);
     this.#plan = null;
   }
 
-  #refuseTakenTopics(name: string, topics: readonly string[] | RegExp): void {
-    for (const node of this.#nodes.values()) {
-      if (node.kind !== "source") continue;
-      const clash = firstClash(topics, node.topics);
-      if (clash === null) continue;
-      throw new TopologyError(
-        `${name}: ${clash} is already read by ${node.name}; read it once and ` +
-          "use the result twice",
-      );
-    }
-  }
-
-  #unite(a: string, b: string): void {
-    this.#neighbours.set(this.#rootOf(a), this.#rootOf(b));
-  }
-
-  #rootOf(name: string): string {
-    let root = name;
-    while (this.#neighbours.get(root)! !== root) {
-      root = this.#neighbours.get(root)!;
-    }
-    this.#neighbours.set(name, root);
-    return root;
-  }
-
   #makePlan(): TopologyPlan {
-    const groups = new Map<string, TopologyNode[]>();
-    for (const node of this.#nodes.values()) {
-      const root = this.#rootOf(node.name);
-      if (!groups.has(root)) groups.set(root, []);
-      groups.get(root)!.push(node);
-    }
     const globalTables = [...this.#globalTables.values()];
     const subtopologies: Subtopology[] = [];
     const numbered: GlobalTable[] = [];
-    [...groups.values()].forEach((nodes, id) => {
+    this.#nodes.groups().forEach((nodes, id) => {
       const table = globalTables.find(({ source }) => nodes.includes(source));
       if (table === undefined) {
         subtopologies.push({ id, nodes, stores: this.#storesOf(nodes) });
@@ -338,19 +278,4 @@ function isSameStore(a: StorePlan, b: StorePlan): boolean {
   return a === b ||
     a.of === b.of && a.key === b.key && a.value === b.value &&
       a.retentionMs === b.retentionMs && a.isPersistent === b.isPersistent;
-}
-
-/** A topic of one list that the other has or matches; `null` for none. */
-function firstClash(
-  a: readonly string[] | RegExp,
-  b: readonly string[] | RegExp,
-): string | null {
-  if (a instanceof RegExp) {
-    return b instanceof RegExp
-      ? a.source === b.source ? a.source : null
-      : firstClash(b, a);
-  }
-  return a.find((topic) =>
-    b instanceof RegExp ? matchesWhole(b, topic) : b.includes(topic)
-  ) ?? null;
 }
