@@ -66,10 +66,10 @@ export default command({
         consumer,
         topic,
         `${application} ${store}`,
+        (bytes) => key === undefined || String(keyOf(bytes, flags)) === key,
       );
       const rows = [...entries.values()]
-        .map((entry) => rowOf(entry, flags))
-        .filter((row) => key === undefined || String(row.key) === key);
+        .map((entry) => rowOf(entry, flags));
       await printRows(context.out, flags.output, {
         columns: [
           { field: "key" },
@@ -103,6 +103,7 @@ async function latestOf(
   consumer: Consumer,
   topic: string,
   shown: string,
+  isWanted: (key: Uint8Array) => boolean,
 ): Promise<Map<string, Entry>> {
   const places = (await partitionsOf(consumer, topic, shown))
     .map(({ topic, partition }) => ({ topic, partition }));
@@ -120,7 +121,7 @@ async function latestOf(
   while (places.some(isOpen)) {
     for (const { partition, records } of await consumer.poll(POLL_MS)) {
       for (const { key, value, timestampMs } of records) {
-        if (key === null) continue;
+        if (key === null || !isWanted(key)) continue;
         const id = `${partition} ${decodeLatin1(key)}`;
         if (value === null) entries.delete(id);
         else {
@@ -152,18 +153,26 @@ async function partitionsOf(consumer: Consumer, topic: string, shown: string) {
   }
 }
 
+/** What the bytes are. */
+interface Kinds {
+  readonly key: ValueKind;
+  readonly value: ValueKind;
+  readonly windows: keyof typeof SUFFIX_BYTES;
+}
+
+function keyOf(key: Uint8Array, flags: Kinds): Cell {
+  const end = Math.max(key.length - SUFFIX_BYTES[flags.windows], 0);
+  return storedValue(key.subarray(0, end), flags.key);
+}
+
 function rowOf(
   { key, value, partition, timestampMs }: Entry,
-  flags: {
-    readonly key: ValueKind;
-    readonly value: ValueKind;
-    readonly windows: keyof typeof SUFFIX_BYTES;
-  },
-): Row & { readonly key: Cell } {
+  flags: Kinds,
+): Row {
   const size = SUFFIX_BYTES[flags.windows];
   const end = Math.max(key.length - size, 0);
   return {
-    key: storedValue(key.subarray(0, end), flags.key),
+    key: keyOf(key, flags),
     ...windowOf(key.subarray(end), flags.windows),
     value: storedValue(value, flags.value),
     partition,

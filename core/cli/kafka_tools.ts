@@ -20,6 +20,7 @@ const TOOLS: { readonly [tool: string]: string } = {
   "kafka-producer-perf-test": "perf produce",
   "kafka-reassign-partitions": "reassign",
   "kafka-server-start": "broker start",
+  "kafka-streams-application-reset": "streams reset",
   "kafka-topics": "topic",
   "kafka-transactions": "txn",
   "zkCli": "zk",

@@ -28,7 +28,7 @@ const FOREIGN_KEY_TOPIC =
 export function isTopicOf(applicationId: string, topic: string): boolean {
   const prefix = `${applicationId}-`;
   return topic.startsWith(prefix) &&
-    (OWN_TOPIC.test(topic) ||
+    (OWN_TOPIC.test(topic.slice(prefix.length)) ||
       FOREIGN_KEY_TOPIC.test(topic.slice(prefix.length)));
 }
 
