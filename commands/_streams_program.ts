@@ -8,6 +8,7 @@ import { encodeBase64, encodeUtf8 } from "../core/base/bytes.ts";
 import type { CommandContext } from "../core/cli/command.ts";
 import { readText } from "../core/cli/read_text.ts";
 import { UsageError } from "../core/cli/usage_error.ts";
+import type { Hooks } from "../core/streams/runtime/hooks.ts";
 import type { Topology } from "../core/streams/topology/topology.ts";
 
 /** What an application's file gives. */
@@ -15,6 +16,8 @@ export interface StreamsProgram {
   readonly topology: Topology;
   /** Its export `config`, by Kafka's own keys. */
   readonly config: Readonly<Record<string, string>>;
+  /** Its export `hooks`. */
+  readonly hooks: Hooks;
 }
 
 /** Where the loaded modules find this program's library. */
@@ -46,7 +49,7 @@ export async function loadProgram(
         `"export default builder.build()"`,
     );
   }
-  return { topology, config: loaded.config ?? {} };
+  return { topology, config: loaded.config ?? {}, hooks: loaded.hooks ?? {} };
 }
 
 /** Makes modules whose imports all say where they lie. */

@@ -5,13 +5,16 @@ import { command, type CommandContext } from "../core/cli/command.ts";
 import { clientConfig, type ConnectionFlags } from "../core/cli/connection.ts";
 import { ExitCode } from "../core/cli/exit_code.ts";
 import { connectionFlags } from "../core/cli/flags.ts";
-import { ExitError } from "../core/cli/usage_error.ts";
+import { ExitError, UsageError } from "../core/cli/usage_error.ts";
+import type { Address } from "../core/host/host.ts";
 import { nodeDatabases } from "../core/host/node_databases.ts";
-import { createStreams } from "../core/streams/runtime/streams.ts";
+import { createStreams, type Hooks } from "../core/streams/runtime/streams.ts";
+import { ProcessingError } from "../core/streams/task/processing_error.ts";
 import { parsePairs } from "./_admin.ts";
 import { ProcessGroup } from "./_process_group.ts";
 import { loadProgram, type StreamsProgram } from "./_streams_program.ts";
 
+const PORT_MAX = 65535;
 /** What commands that end soon are given, and what does not suit one that stays. */
 const OF_SHORT_COMMANDS = [
   "client.id",
@@ -24,7 +27,8 @@ export default command({
     "FILE is a module in TypeScript or JavaScript whose default export is a topology. Its\n" +
     "export `config` may have configuration, which -b and --override go before; without\n" +
     "`application.id` the application is called as the file. Instances share the work with\n" +
-    "all others of the application. SIGTERM and Ctrl-C commit what is done and stop.",
+    "all others of the application. SIGTERM and Ctrl-C commit what is done and stop.\n" +
+    "Its export `hooks` may decide on bad records and failures: onBadRecord, onError.",
   args: [{ name: "FILE", doc: "The application" }],
   flags: {
     instances: {
@@ -40,6 +44,12 @@ export default command({
       value: "KEY=VALUE",
       doc: "A configuration key of the application",
     },
+    metrics: {
+      kind: "text",
+      value: "[HOST:]PORT",
+      doc:
+        "Serve /metrics and /readyz there; more instances take the next ports",
+    },
     ...connectionFlags,
   },
   examples: [
@@ -49,41 +59,82 @@ export default command({
   finishesItself: true,
   run: async (context, { flags, args: [file] }) => {
     const overrides = parsePairs("override", flags.override);
+    const metrics = metricsAddress(flags.metrics, flags.instances ?? 1);
     if (flags.instances !== undefined && flags.instances > 1) {
-      return await runSeveral(context, file, flags.instances, flags);
+      return await runSeveral(context, file, flags.instances, metrics, flags);
     }
     const program = await loadProgram(context, file);
     const config = await configOf(context, file, program, flags, overrides);
-    const application = config.get("application.id")!;
-    const { version } = buildInfo();
     const streams = createStreams(
       { ...context.host, databases: nodeDatabases() },
       program.topology,
       config,
-      {
-        onState: (now) => {
-          context.note(
-            now === "RUNNING"
-              ? `kq ${version}: application ${application} ready on ` +
-                config.get("bootstrap.servers")
-              : `${application}: ${now.toLowerCase().replace("_", " ")}`,
-          );
-        },
-      },
+      tellingHooks(context, config, program.hooks),
     );
+    const server = metrics &&
+      await (await import("./_streams_metrics.ts")).serveMetrics(
+        metrics,
+        streams,
+      );
     const stop = () => void streams.close();
     context.interrupted.addEventListener("abort", stop);
     if (context.interrupted.aborted) stop();
     else await streams.start().catch(() => {});
     await streams.ended;
+    await server?.close();
     if (streams.failure !== null) {
-      throw new ExitError(ExitCode.FAILED, streams.failure.message);
+      const hint = streams.failure instanceof ProcessingError &&
+          program.hooks.onBadRecord === undefined
+        ? '; to skip bad records: export const hooks = { onBadRecord: () => "skip" }'
+        : "";
+      throw new ExitError(ExitCode.FAILED, streams.failure.message + hint);
     }
     return context.interrupted.reason === "SIGINT"
       ? ExitCode.INTERRUPTED
       : ExitCode.DONE;
   },
 });
+
+function metricsAddress(
+  text: string | undefined,
+  count: number,
+): Address | null {
+  if (text === undefined) return null;
+  const [, host = "127.0.0.1", digits] =
+    /^(?:\[?(.*?)\]?:)?(\d+)$/.exec(text) ?? [];
+  const port = Number(digits);
+  if (port > 0 && port + count - 1 <= PORT_MAX) return { host, port };
+  throw new UsageError(
+    `--metrics: expected a port or HOST:PORT, got ${JSON.stringify(text)}`,
+  );
+}
+
+/** The program's own hooks, and lines for whoever has started it. */
+function tellingHooks(
+  context: CommandContext,
+  config: ReadonlyMap<string, string>,
+  own: Hooks,
+): Hooks {
+  const application = config.get("application.id")!;
+  const ready =
+    `kq ${buildInfo().version}: application ${application} ready on ` +
+    config.get("bootstrap.servers");
+  return {
+    ...own,
+    onState(now, before) {
+      context.note(
+        now === "RUNNING"
+          ? ready
+          : `${application}: ${now.toLowerCase().replace("_", " ")}`,
+      );
+      own.onState?.(now, before);
+    },
+    onWarning(message) {
+      context.note(`${application}: ${message}`);
+      own.onWarning?.(message);
+    },
+  };
+}
 
 async function configOf(
   context: CommandContext,
@@ -110,6 +161,7 @@ async function runSeveral(
   context: CommandContext,
   file: string,
   count: number,
+  metrics: Address | null,
   flags: ConnectionFlags & { readonly override: readonly string[] },
 ): Promise<number> {
   const group = new ProcessGroup(context);
@@ -117,7 +169,15 @@ async function runSeveral(
   const ready = Promise.all(
     Array.from(
       { length: count },
-      (_, index) => group.start({ name: `instance ${index + 1}`, words }),
+      (_, index) =>
+        group.start({
+          name: `instance ${index + 1}`,
+          words: metrics === null ? words : [
+            ...words,
+            "--metrics",
+            `${metrics.host}:${metrics.port + index}`,
+          ],
+        }),
     ),
   );
   const interrupted = new Promise<void>((done) => {

@@ -139,7 +139,14 @@ export const streamsConfig = configTable({
     importance: "medium",
     doc: "Memory for changes of states that wait for the next commit.",
   },
-  "task.timeout.ms": unused("long", 5 * MINUTE_MS, "medium", { min: 0 }),
+  "task.timeout.ms": {
+    type: "long",
+    default: 5 * MINUTE_MS,
+    min: 0,
+    importance: "medium",
+    doc:
+      "How long an instance tries again after the cluster has let a call time out.",
+  },
   "topology.optimization": unused("string", "none", "medium"),
 });
 

@@ -11,6 +11,7 @@ export {
   type TopicSerdes,
 } from "./driver/test_driver.ts";
 export type { Source } from "./message.ts";
+export type { StreamsMetric } from "./metrics/meters.ts";
 export type { Context, Processor } from "./processor.ts";
 export type { Serde, Windowed } from "./serde.ts";
 export { serdes } from "./serdes.ts";

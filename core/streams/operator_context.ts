@@ -15,6 +15,8 @@ export interface OperatorContext<K, V> extends Context<K, V> {
   /** Until when a store's closed windows were given out; kept with committed offsets. */
   emittedMs(store: string): number | undefined;
   setEmittedMs(store: string, timeMs: number): void;
+  /** Counts a record that is left out: too late, or without key or value. */
+  drop(): void;
   /** Has something run when no more records will come: what waits for one goes out. */
   atEnd(run: () => void): void;
 }

@@ -4,7 +4,7 @@
 import { deepStrictEqual, strictEqual } from "node:assert/strict";
 import { decodeUtf8 } from "../base/bytes.ts";
 import { createConsumer } from "../client/consumer.ts";
-import { createProducer } from "../client/producer.ts";
+import { createProducer, type ProducerRecord } from "../client/producer.ts";
 import { sleep } from "../host/host.ts";
 import { type BrokerWorld, withBrokers } from "./broker_world.ts";
 import { type SimHost, simHost } from "./sim_host.ts";
@@ -13,6 +13,7 @@ import { MemoryDatabases } from "../streams/state/memory_databases.ts";
 import {
   createStreams,
   type Hooks,
+  type Runnable,
   type Streams,
 } from "../streams/runtime/streams.ts";
 
@@ -37,6 +38,7 @@ export class StreamsInstance {
   readonly #machine: SimHost;
   readonly databases = new MemoryDatabases();
   readonly states: string[] = [];
+  readonly warnings: string[] = [];
   streams: Streams | null = null;
 
   constructor(world: BrokerWorld, name: string, seed: number) {
@@ -49,11 +51,12 @@ export class StreamsInstance {
   create(
     config: Record<string, string> = {},
     hooks: Hooks = {},
-    input = "lines",
+    input: string | Runnable = "lines",
   ): Streams {
     const { host } = this.#machine;
     const { databases } = this;
-    const streams = createStreams({ ...host, databases }, wordCount(input), {
+    const topology = typeof input === "string" ? wordCount(input) : input;
+    const streams = createStreams({ ...host, databases }, topology, {
       "application.id": "app",
       "bootstrap.servers": this.#world.bootstrap,
       "processing.guarantee": "exactly_once_v2",
@@ -62,6 +65,7 @@ export class StreamsInstance {
       ...config,
     }, {
       onState: (now) => void this.states.push(now),
+      onWarning: (line) => void this.warnings.push(line),
       ...hooks,
     });
     this.streams = streams;
@@ -73,6 +77,17 @@ export class StreamsInstance {
     streams.start().catch(() => {
       // It may be killed before.
     });
+    return streams;
+  }
+
+  /** Runs another topology, and resolves when it does. */
+  async run(
+    topology: Runnable,
+    config: Record<string, string> = {},
+    hooks: Hooks = {},
+  ): Promise<Streams> {
+    const streams = this.create(config, hooks, topology);
+    await streams.start();
     return streams;
   }
 
@@ -116,8 +131,28 @@ export class WordScene {
     await producer.close();
   }
 
-  /** Waits until all words are counted, each count once and in its order. */
-  async expectCounted(): Promise<void> {
+  async send(...records: ProducerRecord[]): Promise<void> {
+    const producer = createProducer(this.#world.zk.host, this.#config);
+    await Promise.all(records.map((record) => producer.send(record)));
+    await producer.close();
+  }
+
+  /** What is committed to `counts`, once there is so much, as sorted `PARTITION VALUE`. */
+  async output(count: number): Promise<string[]> {
+    const consumer = this.#reader();
+    const lines: string[] = [];
+    while (lines.length < count) {
+      for (const { partition, records } of await consumer.poll(1000)) {
+        lines.push(
+          ...records.map(({ value }) => `${partition} ${decodeUtf8(value!)}`),
+        );
+      }
+    }
+    consumer.close();
+    return lines.sort();
+  }
+
+  #reader() {
     const consumer = createConsumer(this.#world.zk.host, {
       ...this.#config,
       "isolation.level": "read_committed",
@@ -127,6 +162,12 @@ export class WordScene {
       topic: "counts",
       partition,
     })));
+    return consumer;
+  }
+
+  /** Waits until all words are counted, each count once and in its order. */
+  async expectCounted(): Promise<void> {
+    const consumer = this.#reader();
     const counts = new Map<string, number>();
     const total = [...this.#wanted.values()].reduce((a, b) => a + b, 0);
     for (let got = 0; got < total;) {
@@ -163,4 +204,15 @@ export async function withWords(
     seed,
     overridesOf: () => ({ "group.initial.rebalance.delay.ms": 0 }),
   });
+}
+
+/** The sum of a metric over all its tags. */
+export function metricOf(
+  streams: Streams,
+  group: string,
+  name: string,
+): number {
+  return streams.metrics().filter((each) =>
+    each.group === `stream-${group}-metrics` && each.name === name
+  ).reduce((sum, { value }) => sum + value, 0);
 }

@@ -7,6 +7,7 @@
 import { NO_HEADERS } from "../../record/record.ts";
 import type { Message, RecordHeader } from "../message.ts";
 import type { Serde } from "../serde.ts";
+import type { StoreFactory } from "../stores/byte_table.ts";
 import { memoryStores } from "../stores/memory_tables.ts";
 import { createGlobalState } from "../task/global_state.ts";
 import type { GlobalState, Task } from "../task/task_api.ts";
@@ -66,6 +67,8 @@ export interface TestDriver {
 export interface TestDriverHooks {
   /** Decides on a record that cannot be read, processed or written; without it all fail. */
   readonly onBadRecord?: BadRecordHook;
+  /** Where the state lies, so that one driver can go on with that of another. */
+  readonly stores?: StoreFactory;
 }
 
 /** A record on its way to a topic. */
@@ -91,11 +94,12 @@ class Driver implements TestDriver {
     const { plan } = topology;
     const host: TaskHost = {
       applicationId: config["application.id"] ?? "test",
-      stores: memoryStores(),
+      stores: hooks.stores ?? memoryStores(),
       cacheBytesMax: Number(config[CACHE_KEY] ?? CACHE_BYTES),
       emitIntervalMs: 0,
       wallMs: () => this.#wallMs,
-      partitionCount: () => 1,
+      recordBytesMax: Infinity,
+      withPartitionCount: (_topic, use) => use(1),
       requestCommit() {},
       onBadRecord: hooks.onBadRecord,
       emit: (topic, _partition, key, value, timestampMs, headers) => {

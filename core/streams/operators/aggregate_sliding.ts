@@ -40,6 +40,7 @@ class AggregateSliding<K, V, A>
   readonly #emit: Emit;
   readonly #folding: Folding<K, V, A>;
   readonly #options: OldValues;
+  #context!: OperatorContext<Windowed<K>, Update<A>>;
   #store!: WindowStore<K, A>;
   #results!: WindowResults<K, A>;
   #observedMs = -1;
@@ -58,6 +59,7 @@ class AggregateSliding<K, V, A>
 
   init(context: OperatorContext<Windowed<K>, Update<A>>): void {
     const { store } = this.#folding;
+    this.#context = context;
     this.#store = context.store(store);
     this.#results = new WindowResults(context, this.#store, {
       ...this.#emit,
@@ -72,11 +74,11 @@ class AggregateSliding<K, V, A>
 
   process(record: Message<K, V>): void {
     const { key, value, timestampMs } = record;
-    if (key === null || value === null) return;
+    if (key === null || value === null) return this.#context.drop();
     const { differenceMs, graceMs } = this.#windows;
     this.#observedMs = Math.max(this.#observedMs, timestampMs);
     const closeMs = this.#observedMs - graceMs;
-    if (timestampMs + differenceMs < closeMs) return;
+    if (timestampMs + differenceMs < closeMs) return this.#context.drop();
     if (timestampMs < differenceMs) {
       this.#addEarly(record, closeMs);
       return;

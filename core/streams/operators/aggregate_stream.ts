@@ -24,6 +24,7 @@ export interface OldValues {
 class AggregateStream<K, V, A> implements Processor<K, V | null, K, Update<A>> {
   readonly #folding: Folding<K, V, A>;
   readonly #options: OldValues;
+  #context!: OperatorContext<K, Update<A>>;
   #store!: TableStore<K, A>;
   #forwarder!: UpdateForwarder<K, A>;
 
@@ -33,6 +34,7 @@ class AggregateStream<K, V, A> implements Processor<K, V | null, K, Update<A>> {
   }
 
   init(context: OperatorContext<K, Update<A>>): void {
+    this.#context = context;
     this.#store = context.store(this.#folding.store);
     const { sendsOld } = this.#options;
     this.#forwarder = new UpdateForwarder(context, this.#store, sendsOld);
@@ -40,7 +42,7 @@ class AggregateStream<K, V, A> implements Processor<K, V | null, K, Update<A>> {
 
   process(record: Message<K, V | null>): void {
     const { key, value, headers } = record;
-    if (key === null || value === null) return;
+    if (key === null || value === null) return this.#context.drop();
     const known = this.#store.entry(key);
     const from = known === null ? settled(this.#folding.from()) : known.value;
     const old = this.#forwarder.needsOld ? this.#store.copy(from as A) : null;
@@ -49,7 +51,7 @@ class AggregateStream<K, V, A> implements Processor<K, V | null, K, Update<A>> {
       : Math.max(record.timestampMs, known.timestampMs);
     const next = grow(this.#folding, from, value, key);
     const isLatest = this.#store.put(key, next, timestampMs);
-    if (isLatest === null) return;
+    if (isLatest === null) return this.#context.drop();
     const update = { value: next, old, isLatest };
     this.#forwarder.forward({ key, value: update, timestampMs, headers });
   }

@@ -33,6 +33,7 @@ class AggregateWindows<K, V, A>
   readonly #emit: Emit;
   readonly #folding: Folding<K, V, A>;
   readonly #options: OldValues;
+  #context!: OperatorContext<Windowed<K>, Update<A>>;
   #store!: WindowStore<K, A>;
   #results!: WindowResults<K, A>;
   #observedMs = -1;
@@ -51,6 +52,7 @@ class AggregateWindows<K, V, A>
 
   init(context: OperatorContext<Windowed<K>, Update<A>>): void {
     const { store } = this.#folding;
+    this.#context = context;
     this.#store = context.store(store);
     this.#results = new WindowResults(context, this.#store, {
       ...this.#emit,
@@ -64,12 +66,13 @@ class AggregateWindows<K, V, A>
   }
 
   process(record: Message<K, V>): void {
-    if (record.key === null) return;
+    if (record.key === null) return this.#context.drop();
     const { sizeMs, graceMs } = this.#windows;
     this.#observedMs = Math.max(this.#observedMs, record.timestampMs);
     const closeMs = this.#observedMs - graceMs;
     for (const startMs of windowStarts(this.#windows, record.timestampMs)) {
       if (startMs + sizeMs > closeMs) this.#add(record, startMs);
+      else this.#context.drop();
     }
     if (this.#results.areDue(closeMs)) {
       this.#giveOut(record, closeMs);

@@ -61,7 +61,7 @@ export function askForeign<K, V, F, W, O>(
       process(record: Message<K, Update<V>>) {
         const { key: primaryKey, value: change, timestampMs, headers } = record;
         const { value, old, isLatest } = change;
-        if (state.isVersioned && !isLatest) return;
+        if (state.isVersioned && !isLatest) return context.drop();
         if (value === null && old === null) return;
         const hash = value === null
           ? null
@@ -108,7 +108,9 @@ export function receiveQuestion<K, V, F, W, O>(
       process(record: Message<F | null, Question<K>>) {
         const { key: asked, value: question, timestampMs, headers } = record;
         const { instruction, primaryKey } = question;
-        if (asked === null && instruction !== Instruction.ANSWER) return;
+        if (asked === null && instruction !== Instruction.ANSWER) {
+          return context.drop();
+        }
         if (asked !== null) {
           const bytes = concatBytes([
             foreignPrefix(foreignKey.encode(asked, "")),
@@ -168,7 +170,9 @@ export function answerAgain<K, V, F, W, O>(
         store = given.store(questions);
       },
       process({ key, value: { value, isLatest }, timestampMs, headers }) {
-        if (key === null || state.isVersioned && !isLatest) return;
+        if (key === null || state.isVersioned && !isLatest) {
+          return context.drop();
+        }
         const prefix = foreignPrefix(foreignKey.encode(key, ""));
         for (const [bytes, question] of store.range(prefix)) {
           const start = bytes.subarray(0, prefix.length);

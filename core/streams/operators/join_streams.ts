@@ -91,7 +91,7 @@ class JoinStreams<K, L, R, O> implements Processor<K, L | R, K, O> {
       this.#forward(record, key, value, null);
       return;
     }
-    if (key === null || value === null) return;
+    if (key === null || value === null) return this.#context.drop();
     if (timestampMs === shared.streamMs) this.#giveOut(record);
     const { beforeMs, afterMs } = this.#reach();
     const fromMs = Math.max(0, timestampMs - beforeMs);
@@ -249,7 +249,7 @@ export function joinWithSelf<K, V, O>(
         records = given.store(store);
       },
       process({ key, value, timestampMs: timeMs, headers }) {
-        if (key === null || value === null) return;
+        if (key === null || value === null) return context.drop();
         const forward = (left: V, right: V, timestampMs: number) => {
           const joined = settled(join(left, right, key));
           context.forward({ key, value: joined, timestampMs, headers });

@@ -43,7 +43,9 @@ class JoinTable<K, V, G, W, O> implements Processor<K, V, K, O> {
     const { key, value, timestampMs } = record;
     const { isLeft, on } = this.#join;
     const isKept = isLeft && key === null && value !== null;
-    if (!isKept && (value === null || settled(on(value, key)) === null)) return;
+    if (!isKept && (value === null || settled(on(value, key)) === null)) {
+      return this.#context.drop();
+    }
     if (this.#buffer === null || key === null) this.#forward(record);
     else if (!this.#buffer.put(key, value, timestampMs)) this.#forward(record);
     else this.#release(false);

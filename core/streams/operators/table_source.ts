@@ -33,7 +33,7 @@ class TableSource<K, V> implements Processor<K, V | null, K, Update<V>> {
 
   process(record: Message<K, V | null>): void {
     const { key, value, timestampMs, headers } = record;
-    if (key === null) return;
+    if (key === null) return this.#context.drop();
     if (this.#store === null) {
       const update = { value, old: null, isLatest: true };
       this.#context.forward({ key, value: update, timestampMs, headers });
@@ -41,7 +41,7 @@ class TableSource<K, V> implements Processor<K, V | null, K, Update<V>> {
     }
     const old = this.#store.entry(key)?.value ?? null;
     const isLatest = this.#store.put(key, value, timestampMs);
-    if (isLatest === null) return;
+    if (isLatest === null) return this.#context.drop();
     const update = { value, old, isLatest };
     this.#forwarder.forward({ key, value: update, timestampMs, headers });
   }

@@ -45,24 +45,23 @@ export class Committer {
     const { consumer, producer, outbox } = this.#parts;
     const changed = tasks.filter((task) => task.hasChanged);
     if (changed.length === 0) return [];
-    for (const task of changed) {
-      task.engine.flush();
-      task.hasChanged = false;
-    }
+    this.begin();
+    for (const task of changed) task.engine.flush();
     const offsets = changed.flatMap((task) => this.#offsetsOf(task));
     if (this.#isInTransaction) {
       await Promise.all([
-        producer.flush(),
+        outbox.flush(),
+        offsets.length > 0 &&
         producer.sendOffsets(offsets, consumer.groupMetadata()),
       ]);
       await producer.commitTransaction();
       this.#isInTransaction = false;
     } else {
-      await producer.flush();
-      if (outbox.failure !== null) throw outbox.failure;
+      await outbox.flush();
       if (offsets.length > 0) await consumer.commitSync(offsets);
     }
     for (const task of changed) {
+      task.hasChanged = false;
       task.noteWritten(outbox);
       task.commitStateWhenDue();
     }

@@ -1,15 +1,20 @@
 // The tables that each instance has whole: loaded before any task begins, and kept up to
-// date after that.
+// date after that. They share one file, so that a start reads only what is new.
 
 import { type Consumer, createConsumer } from "../../client/consumer.ts";
+import { partitionCounts } from "../../client/group_join.ts";
 import { partitionKey } from "../../client/metadata.ts";
 import type { ClientHost } from "../../host/host.ts";
+import type { InstanceState } from "../state/instance_state.ts";
+import { STATE_COMMIT_MS, type TaskState } from "../state/task_state.ts";
 import { MemoryTables } from "../stores/memory_tables.ts";
 import { createGlobalState } from "../task/global_state.ts";
 import type { GlobalState } from "../task/task_api.ts";
 import type { TaskHost } from "../task/task_host.ts";
 import type { TopologyPlan } from "../topology/plan.ts";
+import { topicIds } from "./internal_topics.ts";
 import type { StreamsSettings } from "./settings.ts";
+import { type Place, TopicsError } from "./work_plan.ts";
 
 const POLL_MS = 500;
 
@@ -17,74 +22,139 @@ export interface GlobalTablesParts {
   readonly host: ClientHost;
   readonly settings: StreamsSettings;
   readonly plan: TopologyPlan;
+  readonly instance: InstanceState;
   readonly taskHost: Omit<TaskHost, "stores">;
+  readonly onFailure: (error: Error) => void;
+}
+
+/** A partition that a table is read from. */
+interface Feed extends Place {
+  /** What the file has its offset by; `null` for a table in memory. */
+  readonly name: string | null;
+  readonly topicId: string;
+  /** At the start. */
+  readonly endOffset: number;
 }
 
 export class GlobalTables {
-  readonly state: GlobalState | null;
-  readonly #consumer: Consumer | null;
+  /** `null` until they are loaded. */
+  state: GlobalState | null = null;
+  readonly #parts: GlobalTablesParts;
+  readonly #consumer: Consumer;
+  #feeds: readonly Feed[] = [];
+  #file: TaskState | null = null;
+  #keepAtMs = 0;
   #isClosed = false;
 
-  constructor({ host, settings, plan, taskHost }: GlobalTablesParts) {
-    const tables = new MemoryTables();
-    this.state = createGlobalState(plan, {
-      ...taskHost,
-      stores: { tables: () => tables },
-    });
-    this.#consumer = this.state === null ? null : createConsumer(
-      host,
-      new Map([
-        ...settings.restoreConsumer,
-        ["client.id", `${settings.clientId}-global-consumer`],
-      ]),
-    );
+  constructor(parts: GlobalTablesParts) {
+    this.#parts = parts;
+    this.#consumer = createConsumer(parts.host, parts.settings.globalConsumer);
   }
 
   /** Reads all that is there now, and goes on reading by itself. */
   async load(): Promise<void> {
-    const [state, consumer] = [this.state, this.#consumer];
-    if (state === null || consumer === null) return;
-    const places = (await Promise.all(
-      state.topics.map((topic) => consumer.partitionsFor(topic)),
-    )).flat().map(({ topic, partition }) => ({ topic, partition }));
-    const ends = await consumer.endOffsets(places);
-    const open = new Map(ends.map(({ topic, partition, value, error }) => {
-      if (error !== null) throw error;
-      return [partitionKey({ topic, partition }), value!.offset];
-    }));
-    consumer.assign(places);
-    consumer.seekToBeginning();
-    while (open.size > 0 && !this.#isClosed) {
-      await this.#read(state, consumer);
-      for (const place of places) {
-        const end = open.get(partitionKey(place)) ?? Infinity;
-        const position = consumer.currentPosition(place);
-        if (position !== null && position >= end) {
-          open.delete(partitionKey(place));
-        }
-      }
+    const { plan, taskHost, onFailure } = this.#parts;
+    const consumer = this.#consumer;
+    const feeds = this.#feeds = await this.#findFeeds();
+    if (this.#isClosed) return;
+    const file = this.#file = this.#openFile();
+    const memory = new MemoryTables();
+    const state = createGlobalState(plan, {
+      ...taskHost,
+      stores: { tables: (isPersistent) => isPersistent ? file : memory },
+    })!;
+    consumer.assign(feeds);
+    for (const feed of feeds) {
+      const known = feed.name === null ? null : file.progress(feed.name);
+      if (known === null) consumer.seekToBeginning([feed]);
+      else consumer.seek(feed, known.offset);
     }
-    void this.#follow(state, consumer);
+    const isBehind = (feed: Feed) =>
+      (consumer.currentPosition(feed) ?? 0) < feed.endOffset;
+    while (!this.#isClosed && feeds.some(isBehind)) await this.#read(state);
+    this.#keep();
+    this.state = state;
+    this.#follow(state).catch((error) => {
+      if (!this.#isClosed) onFailure(error);
+    });
   }
 
   close(): void {
     this.#isClosed = true;
-    this.#consumer?.close();
+    this.#consumer.close();
+    this.#file?.close();
+    this.#file = null;
   }
 
-  async #follow(state: GlobalState, consumer: Consumer): Promise<void> {
-    while (!this.#isClosed) {
-      try {
-        await this.#read(state, consumer);
-      } catch {
-        // The cluster may be away; the tables are as they were.
+  async #findFeeds(): Promise<Feed[]> {
+    const { cluster } = this.#consumer;
+    const stores = new Map(
+      this.#parts.plan.globalTables.map(({ topic, store }) => [topic, store]),
+    );
+    const counts = await partitionCounts(cluster, [...stores.keys()]);
+    const places = [...counts].flatMap(([topic, length]) => {
+      if (length > 0) {
+        return Array.from({ length }, (_, partition) => ({ topic, partition }));
       }
-    }
+      throw new TopicsError(
+        `Topic ${topic} of a global table does not exist: create it first`,
+        [topic],
+      );
+    });
+    const ends = await this.#consumer.endOffsets(places);
+    const ids = await topicIds(cluster, places);
+    return ends.map(({ topic, partition, value, error }) => {
+      if (error !== null) throw error;
+      const { name, isPersistent } = stores.get(topic)!;
+      return {
+        topic,
+        partition,
+        name: isPersistent ? partitionKey({ topic: name, partition }) : null,
+        topicId: `${topic}/${ids.get(topic)}`,
+        endOffset: value!.offset,
+      };
+    });
   }
 
-  async #read(state: GlobalState, consumer: Consumer): Promise<void> {
-    for (const { topic, partition, records } of await consumer.poll(POLL_MS)) {
+  /** An empty one where a topic is another one by now. */
+  #openFile(): TaskState {
+    const { instance, plan } = this.#parts;
+    const stores = plan.globalTables.map(({ store }) => store);
+    const file = instance.openFor("global", stores);
+    const fits = this.#feeds.every(({ name, topicId, endOffset }) => {
+      const known = name === null ? null : file.progress(name);
+      return known === null ||
+        known.topicId === topicId && known.offset <= endOffset;
+    });
+    if (fits) return file;
+    file.close();
+    instance.remove("global");
+    return instance.openFor("global", stores);
+  }
+
+  async #follow(state: GlobalState): Promise<void> {
+    while (!this.#isClosed) await this.#read(state);
+  }
+
+  async #read(state: GlobalState): Promise<void> {
+    const chunks = await this.#consumer.poll(POLL_MS);
+    if (this.#isClosed || chunks.length === 0) return;
+    for (const { topic, partition, records } of chunks) {
       for (const record of records) state.update(topic, partition, record);
     }
+    if (this.#parts.host.clock.monotonicMs() >= this.#keepAtMs) this.#keep();
+  }
+
+  #keep(): void {
+    this.#keepAtMs = this.#parts.host.clock.monotonicMs() + STATE_COMMIT_MS;
+    this.#file?.commit(
+      new Map(this.#feeds.flatMap((feed) => {
+        const { name, topicId } = feed;
+        const offset = this.#consumer.currentPosition(feed);
+        return name === null || offset === null
+          ? []
+          : [[name, { offset, topicId }]];
+      })),
+    );
   }
 }

@@ -4,14 +4,18 @@
 // Source: Apache Kafka 3.9.1, InternalTopicManager.
 
 import type { Admin } from "../../client/admin.ts";
+import type { Cluster } from "../../client/cluster.ts";
 import { partitionCounts } from "../../client/group_join.ts";
-import { type InternalTopic, TopicsError } from "./work_plan.ts";
+import { decodeMetadata } from "../../client/metadata.ts";
+import { type InternalTopic, type Place, TopicsError } from "./work_plan.ts";
 
 export interface TopicDefaults {
   readonly replicationFactor: number;
   readonly config: Readonly<Record<string, string>>;
 }
 
+const TOPIC_RESOURCE = 2;
+const POLICY = "cleanup.policy";
 /** What all topics of an application have in common. */
 const COMMON_CONFIG = { "message.timestamp.type": "CreateTime" };
 
@@ -66,4 +70,38 @@ export async function ensureTopics(
     );
   }
   return made;
+}
+
+/** Of topics that the cluster cleans up in a way that loses records: a line for each. */
+export async function policyProblems(
+  admin: Admin,
+  topics: readonly InternalTopic[],
+  { config }: TopicDefaults,
+): Promise<string[]> {
+  if (topics.length === 0) return [];
+  const described = await admin.describeConfigs(
+    topics.map(({ name }) => ({ type: TOPIC_RESOURCE, name })),
+  );
+  return topics.flatMap((topic, index) => {
+    const wanted = config[POLICY] ?? topic.config[POLICY];
+    const found = described[index].entries.find(({ name }) =>
+      name === POLICY
+    )?.value ?? wanted;
+    if (found.split(",").every((way) => wanted.includes(way.trim()))) return [];
+    return `The application's topic ${topic.name} has ${POLICY}=${found}, which loses ` +
+      `what the application needs: set it back to ${wanted}`;
+  });
+}
+
+/** What tells topics from former ones of their names; empty where the brokers have none. */
+export async function topicIds(
+  cluster: Cluster,
+  places: readonly Place[],
+): Promise<Map<string, string>> {
+  const names = [...new Set(places.map(({ topic }) => topic))];
+  if (names.length === 0) return new Map();
+  const { topics } = decodeMetadata(
+    await cluster.fetchMetadata(names, { deadlineMs: cluster.deadline() }),
+  );
+  return new Map(names.map((name) => [name, topics.get(name)?.topicId ?? ""]));
 }

@@ -6,7 +6,7 @@
 import { decodeOffsetMetadata } from "./offset_metadata.ts";
 import type { CommittedOffset } from "../../client/group_offsets.ts";
 import type { InstanceState } from "../state/instance_state.ts";
-import type { TaskState } from "../state/task_state.ts";
+import { STATE_COMMIT_MS, type TaskState } from "../state/task_state.ts";
 import type { ByteTables } from "../stores/byte_table.ts";
 import { MemoryTables } from "../stores/memory_tables.ts";
 import { createTask } from "../task/task.ts";
@@ -27,6 +27,8 @@ export interface Changelog extends Place {
   readonly store: StorePlan;
   /** The offset to go on from; `null` for the beginning. */
   nextOffset: number | null;
+  /** Where it ended when the task came here. */
+  endOffset: number;
   /** Of the topic that it is; empty where that is not known yet. */
   topicId: string;
 }
@@ -39,9 +41,6 @@ export interface LocalTaskParts {
   readonly instance: InstanceState;
   readonly nowMs: () => number;
 }
-
-/** How old the state on the disk may be: what is missing there is in the changelogs. */
-const STATE_COMMIT_MS = 5000;
 
 export class LocalTask {
   readonly name: TaskName;
@@ -66,7 +65,7 @@ export class LocalTask {
     const { subtopology, partition } = partsOf(name);
     const { stores } = plan.subtopologies.find(({ id }) => id === subtopology)!;
     const isKept = stores.some(({ isPersistent }) => isPersistent);
-    const state = isKept ? instance.open(name) : null;
+    const state = isKept ? instance.openFor(name, stores) : null;
     const memory = new MemoryTables();
     const tables = (isPersistent: boolean): ByteTables =>
       isPersistent ? state! : memory;
@@ -95,8 +94,17 @@ export class LocalTask {
         : internalTopicName(applicationId, changelog.topic);
       const known = isPersistent ? state!.progress(topic) : null;
       const { offset: nextOffset = null, topicId = "" } = known ?? {};
-      return [{ store, topic, partition, nextOffset, topicId }];
+      return [{ store, topic, partition, nextOffset, endOffset: 0, topicId }];
     });
+    this.engine.meters.own.gauge(
+      "restore-remaining-records-total",
+      () =>
+        this.changelogs.reduce(
+          (sum, { nextOffset, endOffset }) =>
+            sum + Math.max(endOffset - (nextOffset ?? 0), 0),
+          0,
+        ),
+    );
   }
 
   /** Whether something of it stays on the disk. */
@@ -139,6 +147,8 @@ export class LocalTask {
     );
     this.engine.start();
     this.isRunning = true;
+    // Processors may have written in their `init`.
+    this.hasChanged = true;
   }
 
   /** Notes how far its changelogs have been written. */
@@ -149,7 +159,9 @@ export class LocalTask {
       const next = store.changelog!.isSource
         ? this.engine.positions().find((each) => each.topic === topic)?.offset
         : outbox.nextOffset(topic, partition);
-      changelog.nextOffset = next ?? changelog.nextOffset;
+      // The outbox may remember an earlier stay of the task here.
+      if (next === null || next === undefined) continue;
+      changelog.nextOffset = Math.max(next, changelog.nextOffset ?? 0);
     }
   }
 

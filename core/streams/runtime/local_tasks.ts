@@ -5,6 +5,7 @@
 import type { RecordChunk } from "../../client/consumer.ts";
 import type { GroupConsumer } from "../../client/group_consumer.ts";
 import { partitionKey } from "../../client/metadata.ts";
+import type { InstanceMeters } from "../metrics/instance_meters.ts";
 import { DormantStates } from "../state/dormant_states.ts";
 import type { InstanceState } from "../state/instance_state.ts";
 import type { GlobalState } from "../task/task_api.ts";
@@ -18,11 +19,12 @@ import type { TaskName } from "./task_name.ts";
 import type { Place } from "./work_plan.ts";
 
 export interface LocalTasksParts
-  extends Pick<TaskBeginningsParts, "plan" | "restoreConsumer"> {
+  extends Pick<TaskBeginningsParts, "plan" | "admin"> {
   readonly plan: TopologyPlan;
   readonly taskHost: Omit<TaskHost, "stores">;
   readonly instance: InstanceState;
-  readonly globals: GlobalState | null;
+  readonly globals: () => GlobalState | null;
+  readonly meters: InstanceMeters;
   readonly consumer: GroupConsumer;
   readonly restorer: Restorer;
   /** How long the state of a task that has moved away is kept. */
@@ -49,15 +51,23 @@ export class LocalTasks {
       applicationId: parts.taskHost.applicationId,
       isHere: (task) => this.#tasks.get(task.name) === task,
       renew: (task) => this.#renew(task),
-      onRunning: (task) => {
-        this.#running = [...this.#running, task];
-        parts.consumer.wakeup();
-      },
     });
   }
 
   get running(): readonly LocalTask[] {
     return this.#running;
+  }
+
+  /** Copies and those that are being restored, too. */
+  get all(): LocalTask[] {
+    return [...this.#tasks.values()];
+  }
+
+  /** Starts the tasks that are restored, and deletes states that are long unused. */
+  tend(): void {
+    const started = this.#beginnings.startRestored();
+    if (started.length > 0) this.#running = [...this.#running, ...started];
+    if (this.areReady) this.#dormant.cleanUp(this.#parts.cleanupMs);
   }
 
   /** True where all tasks that this instance was given run. */
@@ -82,6 +92,15 @@ export class LocalTasks {
     return partitions.some((place) => this.#byInput.has(partitionKey(place)));
   }
 
+  /** What the tasks read that are to get other topics, as those of an expression may. */
+  outdatedInputs(): Place[] {
+    const text = (places: readonly Place[]) => places.map(partitionKey).join();
+    return this.all.flatMap(({ name, inputs }) => {
+      const given = this.#work?.active.get(name);
+      return inputs && given && text(inputs) !== text(given) ? inputs : [];
+    });
+  }
+
   /** Ends the tasks that read these partitions; what they did is committed. */
   giveUp(partitions: readonly Place[]): void {
     for (const place of partitions) {
@@ -94,14 +113,14 @@ export class LocalTasks {
 
   /** Brings all states to the disk; what the tasks did is committed. */
   keep(): void {
-    for (const task of this.#running) task.commitState();
+    for (const task of this.#tasks.values()) task.commitState();
   }
 
   /** Begins with what was assigned, and ends what was not. */
   take(): void {
     const work = this.#work;
     if (work === null) return;
-    const { restorer, consumer, cleanupMs, onFailure } = this.#parts;
+    const { restorer, consumer, onFailure } = this.#parts;
     for (const task of [...this.#tasks.values()]) {
       const isCopy = work.standby.has(task.name) && task.inputs === null;
       if (!work.active.has(task.name) && !isCopy) this.#close(task);
@@ -119,7 +138,7 @@ export class LocalTasks {
       .filter((name) => !this.#tasks.has(name))
       .map((name) => this.#open(name));
     consumer.pause(begun.flatMap((task) => task.inputs!));
-    this.#dormant.cleanUp(cleanupMs);
+    this.#shareCache();
     // The group goes on meanwhile.
     this.#beginnings.begin(begun, copies).catch(onFailure);
   }
@@ -153,9 +172,24 @@ export class LocalTasks {
     for (const task of [...this.#tasks.values()]) this.#close(task);
   }
 
+  /** The instance has one limit, however many tasks it runs. */
+  #shareCache(): void {
+    const caching = this.all.filter(({ inputs, engine }) =>
+      inputs !== null && engine.stores.some(({ hasCache }) => hasCache)
+    );
+    const bytesMax = this.#parts.taskHost.cacheBytesMax / caching.length;
+    for (const { engine } of caching) engine.limitCaches(bytesMax);
+  }
+
   #open(name: TaskName): LocalTask {
-    const { taskHost } = this.#parts;
-    const task = new LocalTask({ ...this.#parts, name, host: taskHost });
+    const { taskHost, globals, meters } = this.#parts;
+    const task = new LocalTask({
+      ...this.#parts,
+      name,
+      host: taskHost,
+      globals: globals(),
+    });
+    meters.tasksCreated.count++;
     this.#tasks.set(name, task);
     this.#dormant.remove(name);
     return task;
@@ -169,6 +203,7 @@ export class LocalTasks {
   #close(task: LocalTask): void {
     this.#parts.restorer.remove(task);
     task.close();
+    this.#parts.meters.tasksClosed.count++;
     this.#tasks.delete(task.name);
     this.#running = this.#running.filter((each) => each !== task);
     for (const place of task.inputs ?? []) {
@@ -183,6 +218,7 @@ export class LocalTasks {
     this.#parts.instance.remove(name);
     const fresh = this.#open(name);
     if (inputs !== null) this.#feed(fresh, inputs);
+    this.#shareCache();
     return fresh;
   }
 }

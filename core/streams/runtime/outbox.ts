@@ -5,7 +5,7 @@ import type { Producer } from "../../client/producer.ts";
 import type { DeliveryCallback } from "../../client/producer_record.ts";
 import type { RecordHeader } from "../message.ts";
 
-/** The end of a changelog's partition, as far as it was written here. */
+/** The end of a partition, as far as it was written here. */
 interface Written {
   readonly topic: string;
   readonly partition: number;
@@ -15,24 +15,18 @@ interface Written {
 
 export class Outbox {
   readonly #producer: Producer;
-  readonly #isOwnTopic: (topic: string) => boolean;
   readonly #written = new Map<string, Written[]>();
   readonly #onRecord: DeliveryCallback = (error) => {
     if (error !== null) this.#failure ??= error;
   };
   #failure: Error | null = null;
   #pause: Promise<void> | null = null;
-  #count = 0;
+  /** What waits to be told the number of a topic's partitions, in its order. */
+  readonly #asking = new Map<string, ((count: number) => void)[]>();
+  #answered: Promise<unknown> = Promise.resolve();
 
-  /** @param isChangelog Whether it matters how far a topic was written. */
-  constructor(producer: Producer, isChangelog: (topic: string) => boolean) {
+  constructor(producer: Producer) {
     this.#producer = producer;
-    this.#isOwnTopic = isChangelog;
-  }
-
-  /** Records so far. */
-  get count(): number {
-    return this.#count;
   }
 
   /** Why a record was not written; `null` where all is well. */
@@ -60,10 +54,9 @@ export class Outbox {
     timestampMs: number,
     headers: readonly RecordHeader[],
   ): void {
-    this.#count++;
-    const callback = partition !== null && this.#isOwnTopic(topic)
-      ? this.#writtenTo(topic, partition).callback
-      : this.#onRecord;
+    const callback = partition === null
+      ? this.#onRecord
+      : this.#writtenTo(topic, partition).callback;
     const pause = this.#producer.sendNoWait({
       topic,
       partition: partition ?? undefined,
@@ -75,10 +68,42 @@ export class Outbox {
     if (pause !== undefined) this.#pause = pause;
   }
 
+  /** As `TaskHost.withPartitionCount`. */
+  withPartitionCount(topic: string, use: (count: number) => void): void {
+    const waiting = this.#asking.get(topic);
+    if (waiting !== undefined) return void waiting.push(use);
+    const known = this.#producer.cluster.metadata.topics.get(topic);
+    if (known?.partitions.length) return use(known.partitions.length);
+    this.#pause = this.#ask(topic, [use]);
+    this.#answered = Promise.all([this.#answered, this.#pause]).then(() => {});
+  }
+
+  /**
+   * Waits until all that was given is written.
+   *
+   * @throws Why a record was not.
+   */
+  async flush(): Promise<void> {
+    await this.#answered;
+    await this.#producer.flush();
+    if (this.#failure !== null) throw this.#failure;
+  }
+
   /** The offset after the last record that was written; `null` where none was. */
   nextOffset(topic: string, partition: number): number | null {
     const offset = this.#written.get(topic)?.[partition]?.nextOffset ?? -1;
     return offset < 0 ? null : offset;
+  }
+
+  async #ask(topic: string, uses: ((count: number) => void)[]): Promise<void> {
+    this.#asking.set(topic, uses);
+    try {
+      const { length } = await this.#producer.partitionsFor(topic);
+      for (const use of uses) use(length);
+    } catch (error) {
+      this.#failure ??= error as Error;
+    }
+    this.#asking.delete(topic);
   }
 
   #writtenTo(topic: string, partition: number): Written {

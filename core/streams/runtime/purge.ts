@@ -6,26 +6,28 @@
 import type { Admin } from "../../client/admin.ts";
 import type { OffsetToCommit } from "../../client/group_offsets.ts";
 import { partitionKey } from "../../client/metadata.ts";
-
-export interface PurgeParts {
-  readonly admin: Admin;
-  readonly isOwnTopic: (topic: string) => boolean;
-  readonly intervalMs: number;
-}
+import { internalTopicName, type TopologyPlan } from "../topology/plan.ts";
+import type { StreamsSettings } from "./settings.ts";
 
 export class Purge {
-  readonly #parts: PurgeParts;
+  readonly #admin: Admin;
+  readonly #topics: readonly string[];
+  readonly #intervalMs: number;
   readonly #done = new Map<string, OffsetToCommit>();
   #dueMs = 0;
 
-  constructor(parts: PurgeParts) {
-    this.#parts = parts;
+  constructor(admin: Admin, plan: TopologyPlan, settings: StreamsSettings) {
+    this.#admin = admin;
+    this.#topics = [...plan.repartitions.keys()].map((name) =>
+      internalTopicName(settings.applicationId, name)
+    );
+    this.#intervalMs = settings.config["repartition.purge.interval.ms"];
   }
 
   /** Notes what the group has committed. */
   note(offsets: readonly OffsetToCommit[]): void {
     for (const offset of offsets) {
-      if (!this.#parts.isOwnTopic(offset.topic)) continue;
+      if (!this.#topics.includes(offset.topic)) continue;
       this.#done.set(partitionKey(offset), offset);
     }
   }
@@ -33,14 +35,13 @@ export class Purge {
   /** Deletes in the background, when it is time. */
   run(nowMs: number): void {
     if (nowMs < this.#dueMs || this.#done.size === 0) return;
-    const { admin, intervalMs } = this.#parts;
-    this.#dueMs = nowMs + intervalMs;
+    this.#dueMs = nowMs + this.#intervalMs;
     const places = [...this.#done.values()].map((place) => ({
       ...place,
       beforeOffset: place.offset,
     }));
     this.#done.clear();
-    admin.deleteRecords(places).catch(() => {
+    this.#admin.deleteRecords(places).catch(() => {
       // The next time deletes them, too.
     });
   }

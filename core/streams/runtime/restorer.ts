@@ -24,8 +24,6 @@ interface Reading {
   readonly startOffset: number;
   /** Where the task may begin; `null` for a copy. */
   readonly endOffset: number | null;
-  /** Where the changelog ended when reading began. */
-  readonly firstEndOffset: number;
   isCaughtUp: boolean;
 }
 
@@ -34,6 +32,7 @@ export interface RestorerParts {
   readonly onProgress: RestoreHook;
   /** Told once of each copy that has come near its task. */
   readonly onCaughtUp: () => void;
+  readonly onFailure: (error: Error) => void;
   readonly acceptableLag: number;
 }
 
@@ -43,16 +42,10 @@ export class Restorer {
   readonly #waiting = new Map<LocalTask, () => void>();
   /** Records since the last commit, by task. */
   readonly #uncommitted = new Map<LocalTask, number>();
-  #running: Promise<void> | null = null;
-  #failure: Error | null = null;
+  #isRunning = false;
 
   constructor(parts: RestorerParts) {
     this.#parts = parts;
-  }
-
-  /** Why it reads no more; `null` where all is well. */
-  get failure(): Error | null {
-    return this.#failure;
   }
 
   /** Brings the stores of a task to the ends of their changelogs. */
@@ -92,13 +85,13 @@ export class Restorer {
       const key = partitionKey(changelog);
       const end = ends.get(key) ?? 0;
       const { nextOffset } = changelog;
+      changelog.endOffset = end;
       if (!isCopy && (nextOffset ?? 0) >= end) continue;
       const reading = {
         task,
         changelog,
         startOffset: nextOffset ?? 0,
         endOffset: isCopy ? null : end,
-        firstEndOffset: end,
         isCaughtUp: end - (nextOffset ?? 0) <= this.#parts.acceptableLag,
       };
       this.#readings.set(key, reading);
@@ -111,7 +104,7 @@ export class Restorer {
       if (changelog.nextOffset === null) consumer.seekToBeginning([changelog]);
       else consumer.seek(changelog, changelog.nextOffset);
     }
-    this.#running ??= this.#run().finally(() => this.#running = null);
+    if (!this.#isRunning) void this.#run();
   }
 
   #assign(): void {
@@ -121,11 +114,13 @@ export class Restorer {
   }
 
   async #run(): Promise<void> {
+    this.#isRunning = true;
     try {
       while (this.#readings.size > 0) await this.#read();
     } catch (error) {
-      this.#failure = error as Error;
+      this.#parts.onFailure(error as Error);
     }
+    this.#isRunning = false;
   }
 
   async #read(): Promise<void> {
@@ -138,15 +133,21 @@ export class Restorer {
       const records = endOffset === null
         ? chunk.records
         : chunk.records.filter(({ offset }) => offset < endOffset);
-      task.restore(changelog, records, chunk.records.at(-1)!.offset + 1);
+      const nextOffset = chunk.records.at(-1)!.offset + 1;
+      task.restore(
+        changelog,
+        records,
+        Math.min(nextOffset, endOffset ?? Infinity),
+      );
       const count = (this.#uncommitted.get(task) ?? 0) + records.length;
       this.#uncommitted.set(task, count);
     }
     for (const reading of [...this.#readings.values()]) {
       const { task, changelog, startOffset, endOffset } = reading;
       if (!this.#readings.has(partitionKey(changelog))) continue;
-      const position = consumer.currentPosition(changelog);
-      if (position === null) continue;
+      const read = consumer.currentPosition(changelog);
+      if (read === null) continue;
+      const position = Math.min(read, endOffset ?? Infinity);
       if (position > (changelog.nextOffset ?? 0)) {
         task.restore(changelog, [], position);
       }
@@ -156,7 +157,7 @@ export class Restorer {
       }
       onProgress(
         changelog.store.name,
-        Math.min(position, endOffset) - startOffset,
+        position - startOffset,
         endOffset - startOffset,
       );
       if (position < endOffset) continue;
@@ -174,7 +175,7 @@ export class Restorer {
   #noteCopy(reading: Reading, position: number): void {
     const { acceptableLag, onCaughtUp } = this.#parts;
     if (reading.isCaughtUp) return;
-    if (reading.firstEndOffset - position > acceptableLag) return;
+    if (reading.changelog.endOffset - position > acceptableLag) return;
     reading.isCaughtUp = true;
     onCaughtUp();
   }

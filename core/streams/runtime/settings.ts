@@ -17,6 +17,10 @@ import { readConfig } from "../../config/table.ts";
 
 /** With exactly_once_v2, where `commit.interval.ms` says nothing. */
 const EXACTLY_ONCE_COMMIT_MS = 100;
+/** See commit_times.ts. */
+const FIRST_COMMIT_MS = 5;
+/** Java fetches up to 50 MiB from each broker. */
+const FETCHES = { "max.poll.records": "1000", "fetch.max.bytes": "8388608" };
 /** The names of groups and topics take no others. */
 const APPLICATION_ID = /^[\w.-]{1,150}$/;
 
@@ -25,11 +29,13 @@ export interface StreamsSettings {
   readonly clientId: string;
   readonly isExactlyOnce: boolean;
   readonly commitIntervalMs: number;
+  readonly firstCommitMs: number;
   readonly config: StreamsConfig;
   /** What internal topics are created with, besides what their kind asks for. */
   readonly topicConfig: Readonly<Record<string, string>>;
   readonly consumer: ReadonlyMap<string, string>;
   readonly restoreConsumer: ReadonlyMap<string, string>;
+  readonly globalConsumer: ReadonlyMap<string, string>;
   /** Without the transactional id, which goes by the instance. */
   readonly producer: ReadonlyMap<string, string>;
 }
@@ -65,7 +71,16 @@ export function readStreamsSettings(texts: ConfigTexts): StreamsSettings {
       ...prefixes.flatMap((prefix) => [...withPrefix(given, prefix)]),
       ...Object.entries(fixed),
     ]);
-  const isolation = isExactlyOnce ? "read_committed" : "read_uncommitted";
+  const reading = {
+    "enable.auto.commit": "false",
+    "allow.auto.create.topics": "false",
+    ...isExactlyOnce ? { "isolation.level": "read_committed" } : {},
+  };
+  const ofState = (role: "restore" | "global") =>
+    forClient(`${role}-consumer`, FETCHES, ["consumer.", `${role}.consumer.`], {
+      ...reading,
+      "auto.offset.reset": "earliest",
+    });
   return {
     applicationId,
     clientId,
@@ -73,31 +88,23 @@ export function readStreamsSettings(texts: ConfigTexts): StreamsSettings {
     commitIntervalMs: given.has("commit.interval.ms") || !isExactlyOnce
       ? config["commit.interval.ms"]
       : EXACTLY_ONCE_COMMIT_MS,
+    firstCommitMs: given.has("commit.interval.ms")
+      ? config["commit.interval.ms"]
+      : FIRST_COMMIT_MS,
     config,
     topicConfig: Object.fromEntries(withPrefix(given, "topic.")),
     consumer: forClient(
       "consumer",
-      { "auto.offset.reset": "earliest", "max.poll.records": "1000" },
+      { "auto.offset.reset": "earliest", ...FETCHES },
       ["consumer.", "main.consumer."],
       {
         "group.id": applicationId,
         "group.protocol": "classic",
-        "enable.auto.commit": "false",
-        "allow.auto.create.topics": "false",
-        "isolation.level": isolation,
+        ...reading,
       },
     ),
-    restoreConsumer: forClient(
-      "restore-consumer",
-      { "max.poll.records": "1000" },
-      ["consumer.", "restore.consumer."],
-      {
-        "auto.offset.reset": "earliest",
-        "enable.auto.commit": "false",
-        "allow.auto.create.topics": "false",
-        "isolation.level": isolation,
-      },
-    ),
+    restoreConsumer: ofState("restore"),
+    globalConsumer: ofState("global"),
     producer: forClient(
       "producer",
       {

@@ -22,9 +22,6 @@ export interface StoreOwner {
   readonly here: boolean;
 }
 
-/** What a question may not do. */
-const CHANGES = /^(put|delete|remove|restore|flush|onChange)/;
-
 export class StoreQueries {
   readonly #plan: TopologyPlan;
   readonly #settings: StreamsSettings;
@@ -36,16 +33,15 @@ export class StoreQueries {
     this.#worker = worker;
   }
 
-  /** The store's reading functions, which ask all tasks that are here. */
-  store<S>(name: string): S {
+  /** The stores of a name in all tasks that run here. */
+  stores(name: string): object[] {
     const { tasks, globals } = this.#worker;
     if (this.#plan.globalTables.some(({ store }) => store.name === name)) {
-      return readOnly<S>([globals!.store<object>(name)], name);
-    }
-    this.#find(name);
+      if (globals !== null) return [globals.store<object>(name)];
+    } else this.#find(name);
     const stores = tasks.running.filter((task) => hasStore(task, name))
       .map(({ engine }) => engine.store<object>(name));
-    if (stores.length > 0) return readOnly<S>(stores, name);
+    if (stores.length > 0) return stores;
     throw new KafkaError(
       "INVALID_REQUEST",
       `Store ${name} is not on this instance at the moment: its tasks run ` +
@@ -97,39 +93,4 @@ export class StoreQueries {
 
 function hasStore({ engine }: LocalTask, name: string): boolean {
   return engine.stores.some((store) => store.name === name);
-}
-
-/** Functions of several stores as those of one; each key is in one of them. */
-function readOnly<S>(stores: readonly object[], name: string): S {
-  return new Proxy(stores[0], {
-    get(first, property) {
-      const member = Reflect.get(first, property, first);
-      if (typeof member !== "function") return member;
-      if (CHANGES.test(String(property))) {
-        throw new KafkaError(
-          "INVALID_REQUEST",
-          `Store ${name} can be read from outside: only processors change it`,
-        );
-      }
-      return (...given: unknown[]) => {
-        const results: unknown[] = [];
-        for (const store of stores) {
-          const result = Reflect.get(store, property, store)
-            .apply(store, given);
-          if (isIterable(result)) results.push(...result);
-          else if (result !== null && result !== undefined) return result;
-          else if (store === stores.at(-1)) {
-            return results.length ? results : result;
-          }
-        }
-        return results;
-      };
-    },
-  }) as S;
-}
-
-function isIterable(value: unknown): value is Iterable<unknown> {
-  return typeof value === "object" && value !== null &&
-    Symbol.iterator in value && !(value instanceof Uint8Array) &&
-    !Array.isArray(value);
 }

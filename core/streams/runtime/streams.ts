@@ -8,20 +8,26 @@
 // Source: Kafka Streams developer guide, "Running Streams Applications", "Interactive
 // Queries"; KIP-671 (uncaught exceptions).
 
+import { createAdmin } from "../../client/admin.ts";
 import type { ConfigTexts } from "../../client/client_settings.ts";
-import { FatalTransactionError } from "../../client/transaction_errors.ts";
 import type { Databases } from "../../host/database.ts";
 import { type ClientHost, sleep } from "../../host/host.ts";
 import { KafkaError } from "../../wire/kafka/errors.ts";
+import { InstanceMeters } from "../metrics/instance_meters.ts";
+import type { StreamsMetric } from "../metrics/meters.ts";
 import { MemoryDatabases } from "../state/memory_databases.ts";
 import { InstanceState } from "../state/instance_state.ts";
-import type { BadRecordHook } from "../task/task_host.ts";
 import type { TopologyPlan } from "../topology/plan.ts";
+import { isLossOfPlace, isOutage } from "./failures.ts";
+import type { Decision, Hooks, StreamsState } from "./hooks.ts";
+import { claimName } from "./member_name.ts";
+import { storeView } from "./store_view.ts";
 import { type StoreOwner, StoreQueries } from "./store_queries.ts";
-import type { RestoreHook } from "./restorer.ts";
 import { readStreamsSettings, type StreamsSettings } from "./settings.ts";
 import { RefusedWork } from "./leader_answers.ts";
-import { LostPlace, Worker } from "./worker.ts";
+import { Worker } from "./worker.ts";
+
+export type { Decision, Hooks, StreamsState };
 
 /** What an application needs of the world. */
 export interface StreamsHost extends ClientHost {
@@ -29,33 +35,10 @@ export interface StreamsHost extends ClientHost {
   readonly databases: Databases | null;
 }
 
-export type StreamsState =
-  | "CREATED"
-  | "REBALANCING"
-  | "RUNNING"
-  | "PENDING_SHUTDOWN"
-  | "NOT_RUNNING"
-  | "PENDING_ERROR"
-  | "ERROR";
-
-/** What an application may want to hear of, and decide. */
-export interface Hooks {
-  onState?(now: StreamsState, before: StreamsState): void;
-  /** Told of a store's way to the end of its changelog. */
-  onRestore?(...progress: Parameters<RestoreHook>): void;
-  /** Decides on a record that cannot be read, processed or written; without it all fail. */
-  readonly onBadRecord?: BadRecordHook;
-  /** Decides what follows on a failure; without it this instance stops. */
-  onError?(error: Error): Decision;
-}
-
 /** A topology that is ready to run. */
 export interface Runnable {
   readonly plan: TopologyPlan;
 }
-
-/** What follows on a failure. */
-export type Decision = "restart" | "stop" | "stopAll";
 
 const RESTART_PAUSE_MS = 200;
 
@@ -79,6 +62,11 @@ export class Streams {
   readonly #plan: TopologyPlan;
   readonly #settings: StreamsSettings;
   readonly #hooks: Hooks;
+  readonly #meters: InstanceMeters;
+  /** `undefined` until the brokers were asked. */
+  #memberName: string | null | undefined;
+  #stopClaim = () => {};
+  #waitUntilMs = -Infinity;
   #state: StreamsState = "CREATED";
   #worker: Worker | null = null;
   #ended: Promise<void> | null = null;
@@ -95,6 +83,7 @@ export class Streams {
     this.#plan = plan;
     this.#settings = settings;
     this.#hooks = hooks;
+    this.#meters = new InstanceMeters(settings.clientId, host.clock.wallMs());
   }
 
   get state(): StreamsState {
@@ -134,6 +123,7 @@ export class Streams {
     if (this.#state === "CREATED") return this.#set("NOT_RUNNING");
     if (this.#state === "REBALANCING" || this.#state === "RUNNING") {
       this.#set("PENDING_SHUTDOWN");
+      this.#stopClaim();
       this.#worker?.stop();
     }
     await this.#ended;
@@ -145,7 +135,13 @@ export class Streams {
    * @throws {KafkaError} Where none of its tasks runs here at the moment.
    */
   store<S>(name: string): S {
-    return this.#queries().store<S>(name);
+    return storeView(name, () => this.#queries().stores(name));
+  }
+
+  /** What it measures, under the names that Kafka Streams has. */
+  metrics(): StreamsMetric[] {
+    const tasks = this.#worker?.tasks.all.map(({ engine }) => engine) ?? [];
+    return this.#meters.readWith(this.#host.clock.wallMs(), tasks);
   }
 
   /** Which instance has a key, where they say so (`application.server`). */
@@ -170,7 +166,9 @@ export class Streams {
     try {
       instance = new InstanceState({
         databases: this.#host.databases ?? memory,
-        directory: `${config["state.dir"]}/${applicationId}`,
+        directory: config["state.dir"],
+        applicationId,
+        onWarning: (message) => this.#warn(message),
         randomBytes: (count) => this.#host.randomBytes(count),
       });
       while (await this.#work(instance)) {
@@ -189,22 +187,28 @@ export class Streams {
   /** One life. @returns Whether another one follows. */
   async #work(instance: InstanceState): Promise<boolean> {
     if (this.#state === "PENDING_SHUTDOWN") return false;
-    const after = { decision: "stop" as Decision };
-    const worker = this.#newWorker(instance, (error) => {
-      after.decision = this.#decide(error);
-      // Others would only fail with the same record where all are to stop.
-      return after.decision === "stop";
-    });
-    this.#worker = worker;
+    let decision: Decision | undefined;
+    const decide = (error: Error) => decision ??= this.#decide(error);
     try {
-      await worker.run();
+      if (this.#memberName === undefined) await this.#claimName(instance);
+      if (this.state === "PENDING_SHUTDOWN") return false;
+      // Others would only fail with the same record where all are to stop.
+      this.#worker = this.#newWorker(
+        instance,
+        (error) => decide(error) === "stop",
+      );
+      await this.#worker.run();
       return false;
     } catch (error) {
+      const failure = error as Error;
       // Another life ends at once where the application is being closed.
-      if (after.decision === "restart") return true;
-      this.#failure = error as Error;
+      if (decide(failure) === "restart") {
+        this.#warn(`${failure.message}; going on from the last commit`);
+        return true;
+      }
+      this.#failure = failure;
       this.#set("PENDING_ERROR");
-      if (after.decision === "stopAll") {
+      if (decide(failure) === "stopAll") {
         await this.#newWorker(instance, () => true).stopAll().catch(() => {
           // The others hear nothing where the cluster cannot be reached.
         });
@@ -213,10 +217,43 @@ export class Streams {
     }
   }
 
+  async #claimName(instance: InstanceState): Promise<void> {
+    const admin = createAdmin(this.#host, this.#settings.consumer);
+    this.#stopClaim = () => admin.close();
+    try {
+      this.#memberName = await claimName(
+        admin,
+        this.#settings,
+        this.#plan,
+        instance,
+      );
+    } catch (error) {
+      if (this.#state !== "PENDING_SHUTDOWN") throw error;
+    } finally {
+      admin.close();
+    }
+  }
+
   #decide(error: Error): Decision {
-    if (isLossOfPlace(error)) return "restart";
+    if (isLossOfPlace(error) || isOutage(error) && this.#mayWait()) {
+      return "restart";
+    }
     if (error instanceof RefusedWork && error.isShutdown) return "stop";
+    this.#meters.failureCount++;
     return this.#hooks.onError?.(error) ?? "stop";
+  }
+
+  /** An application that has worked waits for its cluster, for `task.timeout.ms`. */
+  #mayWait(): boolean {
+    const nowMs = this.#host.clock.monotonicMs();
+    if (this.#worker?.hasCommitted) {
+      this.#waitUntilMs = nowMs + this.#settings.config["task.timeout.ms"];
+    }
+    return nowMs < this.#waitUntilMs && this.#state !== "PENDING_SHUTDOWN";
+  }
+
+  #warn(message: string): void {
+    this.#hooks.onWarning?.(message);
   }
 
   #newWorker(
@@ -228,7 +265,11 @@ export class Streams {
       settings: this.#settings,
       plan: this.#plan,
       instance,
+      memberName: this.#memberName ?? null,
+      meters: this.#meters,
+      onWarning: (message) => this.#warn(message),
       leavesAfter,
+      beforeRecords: this.#hooks.beforeRecords,
       onBadRecord: this.#hooks.onBadRecord,
       onRestore: (...progress) => this.#hooks.onRestore?.(...progress),
       onState: (state) => {
@@ -242,19 +283,8 @@ export class Streams {
     const before = this.#state;
     if (state === before) return;
     this.#state = state;
+    this.#meters.isAlive = state === "RUNNING" || state === "REBALANCING";
     this.#hooks.onState?.(state, before);
     if (state === "RUNNING") this.#onRunning?.();
   }
-}
-
-/** Errors of one that others have taken the place of: it begins anew. */
-const OF_LOST_PLACE: ReadonlySet<string> = new Set([
-  "UNKNOWN_MEMBER_ID",
-  "ILLEGAL_GENERATION",
-  "REBALANCE_IN_PROGRESS",
-]);
-
-function isLossOfPlace(error: Error): boolean {
-  return error instanceof LostPlace || error instanceof FatalTransactionError ||
-    error instanceof KafkaError && OF_LOST_PLACE.has(error.errorName);
 }

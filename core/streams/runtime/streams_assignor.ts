@@ -23,7 +23,7 @@ import {
   OffsetSum,
   type TaskAssignment,
 } from "./group_messages.ts";
-import { ensureTopics } from "./internal_topics.ts";
+import { ensureTopics, policyProblems } from "./internal_topics.ts";
 import { refusal, RefusedWork, toldTo } from "./leader_answers.ts";
 import {
   comparePlaces,
@@ -59,6 +59,7 @@ export interface StreamsAssignorParts {
   readonly wallMs: () => number;
   /** How far the states are that this instance has. */
   readonly offsetSums: () => ReadonlyMap<TaskName, number>;
+  readonly onWarning: (message: string) => void;
   readonly onWork: (work: GivenWork) => void;
   /** Told of what keeps the whole application from working. */
   readonly onProblem: (error: Error) => void;
@@ -156,12 +157,9 @@ export class StreamsAssignor implements GroupAssignor {
     task: AssignmentTask,
     members: readonly StreamsMember[],
   ): Promise<AssignmentPlan> {
-    const { plan, settings, admin, wallMs } = this.#parts;
+    const { plan, settings, wallMs } = this.#parts;
     const work = planWork(plan, settings.applicationId, task.partitionCounts);
-    const made = await ensureTopics(admin(), work.internalTopics, {
-      replicationFactor: settings.config["replication.factor"],
-      config: settings.topicConfig,
-    });
+    const made = await this.#ensureTopics(work);
     const parties = partiesOf(members);
     const placement = placeTasks(
       await this.#instances(work, parties, made),
@@ -204,6 +202,25 @@ export class StreamsAssignor implements GroupAssignor {
       }),
       partitionCounts: counts,
     };
+  }
+
+  /** @returns Those that were made. */
+  async #ensureTopics(
+    { internalTopics }: WorkPlan,
+  ): Promise<ReadonlySet<string>> {
+    const { settings, admin, onWarning } = this.#parts;
+    const defaults = {
+      replicationFactor: settings.config["replication.factor"],
+      config: settings.topicConfig,
+    };
+    const made = await ensureTopics(admin(), internalTopics, defaults);
+    const old = internalTopics.filter(({ name }) => !made.has(name));
+    // Nobody waits for this, and the application needs no right to it.
+    policyProblems(admin(), old, defaults).then(
+      (problems) => problems.forEach((line) => onWarning(line)),
+      () => {},
+    );
+    return made;
   }
 
   /** How far each instance's states are behind. */

@@ -1,11 +1,13 @@
 // A task's way to running: where the group is in its topics, where its changelogs end,
 // and its stores brought there.
 
-import type { Consumer } from "../../client/consumer.ts";
+import type { Admin } from "../../client/admin.ts";
 import type { GroupConsumer } from "../../client/group_consumer.ts";
 import type { CommittedOffset } from "../../client/group_offsets.ts";
+import { OffsetAt } from "../../client/list_offsets.ts";
 import { partitionKey } from "../../client/metadata.ts";
 import type { TopologyPlan } from "../topology/plan.ts";
+import { topicIds } from "./internal_topics.ts";
 import type { LocalTask } from "./local_task.ts";
 import { resetOf } from "./resets.ts";
 import type { Restorer } from "./restorer.ts";
@@ -14,24 +16,25 @@ export interface TaskBeginningsParts {
   readonly plan: TopologyPlan;
   readonly applicationId: string;
   readonly consumer: GroupConsumer;
-  readonly restoreConsumer: Consumer;
+  readonly admin: Admin;
   readonly restorer: Restorer;
   /** False once a task has been taken away again. */
   readonly isHere: (task: LocalTask) => boolean;
   /** Gives a task a new, empty state. */
   readonly renew: (task: LocalTask) => LocalTask;
-  readonly onRunning: (task: LocalTask) => void;
 }
 
 export class TaskBeginnings {
   readonly #parts: TaskBeginningsParts;
+  /** Those whose stores are ready, with the offsets to go on from. */
+  readonly #restored = new Map<LocalTask, readonly CommittedOffset[]>();
 
   constructor(parts: TaskBeginningsParts) {
     this.#parts = parts;
   }
 
   /**
-   * Has tasks run as soon as their stores are ready, and copies follow.
+   * Restores the stores of tasks, and has copies follow.
    *
    * @throws {KafkaError} Where the cluster does not say where they are to begin.
    */
@@ -39,7 +42,7 @@ export class TaskBeginnings {
     tasks: readonly LocalTask[],
     copies: readonly LocalTask[],
   ): Promise<void> {
-    const { consumer, restorer, isHere } = this.#parts;
+    const { admin, consumer, restorer, isHere } = this.#parts;
     // The offsets come first, which wait for open transactions: what those wrote to
     // the changelogs lies before the ends that are asked for then.
     const inputs = tasks.flatMap((task) => task.inputs!);
@@ -47,21 +50,39 @@ export class TaskBeginnings {
       ? []
       : await consumer.committed(inputs);
     for (const { error } of committed) if (error !== null) throw error;
-    const ends = await this.#endsOf([...tasks, ...copies], committed);
-    for (const copy of copies.filter(isHere)) {
-      restorer.follow(this.#sound(copy, ends), ends);
+    const all = [...tasks, ...copies];
+    const ends = await this.#endsOf(all, committed);
+    const ids = await topicIds(
+      admin.cluster,
+      all.flatMap((task) => task.changelogs),
+    );
+    for (const copy of copies) {
+      // It may have been given the task itself meanwhile.
+      if (!isHere(copy) || copy.inputs !== null) continue;
+      restorer.follow(this.#sound(copy, ends, ids), ends);
     }
     await Promise.all(
       tasks.filter(isHere).map(async (given) => {
-        const task = this.#sound(given, ends);
+        const task = this.#sound(given, ends, ids);
         await restorer.restore(task, ends);
-        if (isHere(task)) this.#run(task, committed);
+        this.#restored.set(task, committed);
+        consumer.wakeup();
       }),
     );
   }
 
+  /** Starts the tasks that are ready; in the instance's loop, as they may write at once. */
+  startRestored(): LocalTask[] {
+    const ready = [...this.#restored].filter(([task]) =>
+      this.#parts.isHere(task)
+    );
+    this.#restored.clear();
+    for (const [task, committed] of ready) this.#run(task, committed);
+    return ready.map(([task]) => task);
+  }
+
   #run(task: LocalTask, committed: readonly CommittedOffset[]): void {
-    const { plan, applicationId, consumer, onRunning } = this.#parts;
+    const { plan, applicationId, consumer } = this.#parts;
     const inputs = task.inputs!;
     const keys = new Set(inputs.map(partitionKey));
     const own = committed.filter((offset) => keys.has(partitionKey(offset)));
@@ -73,7 +94,6 @@ export class TaskBeginnings {
       else if (reset === "earliest") consumer.seekToBeginning([place]);
     }
     consumer.resume(inputs);
-    onRunning(task);
   }
 
   /** Where the changelogs of tasks end, by `partitionKey`. */
@@ -84,7 +104,14 @@ export class TaskBeginnings {
     const changelogs = tasks.flatMap((task) => task.changelogs);
     const ends = new Map<string, number>();
     if (changelogs.length === 0) return ends;
-    const found = await this.#parts.restoreConsumer.endOffsets(changelogs);
+    // Past open transactions: committed records may lie behind one that a dead instance left.
+    const found = await this.#parts.admin.listOffsets(
+      changelogs.map(({ topic, partition }) => ({
+        topic,
+        partition,
+        timestampMs: OffsetAt.latest,
+      })),
+    );
     for (const { topic, partition, error, value } of found) {
       if (error !== null) throw error;
       ends.set(partitionKey({ topic, partition }), value!.offset);
@@ -102,9 +129,12 @@ export class TaskBeginnings {
   }
 
   /** A task whose state its changelogs can go on from: a new one where they cannot. */
-  #sound(given: LocalTask, ends: ReadonlyMap<string, number>): LocalTask {
-    const { topics } = this.#parts.restoreConsumer.cluster.metadata;
-    const idOf = (topic: string) => topics.get(topic)?.topicId ?? "";
+  #sound(
+    given: LocalTask,
+    ends: ReadonlyMap<string, number>,
+    ids: ReadonlyMap<string, string>,
+  ): LocalTask {
+    const idOf = (topic: string) => ids.get(topic) ?? "";
     const isOther = given.changelogs.some((changelog) => {
       const { topic, topicId, nextOffset } = changelog;
       if (nextOffset === null) return false;

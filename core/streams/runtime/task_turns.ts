@@ -6,15 +6,19 @@
 // Source: KIP-353, KIP-695 (max.task.idle.ms).
 
 import type { Clock } from "../../host/host.ts";
+import type { InstanceMeters } from "../metrics/instance_meters.ts";
 import type { LocalTask } from "./local_task.ts";
 
 /** One turn of all tasks, after which the sockets are served. */
 const TURN_MS = 10;
 /** Records of a task between two looks at the clock and its timers. */
 const RECORDS_AT_ONCE = 100;
+/** Kafka Streams gives the latencies of tasks in nanoseconds. */
+const NS_PER_MS = 1e6;
 
 export interface TaskTurnsParts {
   readonly clock: Clock;
+  readonly meters: InstanceMeters;
   /** `max.task.idle.ms`. */
   readonly idleMs: number;
   /** Records that a partition has and that were not fetched; `null` where not known. */
@@ -24,7 +28,7 @@ export interface TaskTurnsParts {
 export class TaskTurns {
   readonly #parts: TaskTurnsParts;
   /** Since when a task waits for an empty partition that is at its end. */
-  readonly #idleSinceMs = new Map<LocalTask, number>();
+  readonly #idleSinceMs = new WeakMap<LocalTask, number>();
   #first = 0;
 
   constructor(parts: TaskTurnsParts) {
@@ -52,34 +56,56 @@ export class TaskTurns {
     return hasMore;
   }
 
-  forget(task: LocalTask): void {
-    this.#idleSinceMs.delete(task);
+  #runSome(task: LocalTask): boolean {
+    const { clock, meters } = this.#parts;
+    const { engine } = task;
+    engine.turnMs = clock.wallMs();
+    const startMs = clock.monotonicMs();
+    const count = this.#process(task);
+    const endMs = clock.monotonicMs();
+    if (count > 0) {
+      task.hasChanged = true;
+      meters.processed.record((endMs - startMs) / count, count);
+      engine.meters.processed.record(
+        (endMs - startMs) / count * NS_PER_MS,
+        count,
+      );
+    }
+    if (engine.punctuate()) {
+      const tookMs = clock.monotonicMs() - endMs;
+      task.hasChanged = true;
+      meters.punctuated.record(tookMs);
+      engine.meters.punctuated.record(tookMs * NS_PER_MS);
+    }
+    return count > 0;
   }
 
-  #runSome(task: LocalTask): boolean {
+  /** @returns How many records; it stops at the one that makes a timer due. */
+  #process(task: LocalTask): number {
     const { engine } = task;
-    const isAlone = engine.topics.length === 1;
-    let hasMore = false;
-    for (let i = 0; i < RECORDS_AT_ONCE; i++) {
-      if (!isAlone && !this.#isReady(task)) break;
-      hasMore = engine.process() !== null;
-      if (!hasMore) break;
-      task.hasChanged = true;
+    const isAlone = task.inputs!.length === 1;
+    let count = 0;
+    while (count < RECORDS_AT_ONCE && (isAlone || this.#isReady(task))) {
+      if (engine.process() === null) break;
+      count++;
+      if (engine.isTimerDue) break;
     }
-    if (engine.punctuate()) task.hasChanged = true;
-    return hasMore;
+    return count;
   }
 
   #isReady(task: LocalTask): boolean {
     const { idleMs, lagOf, clock } = this.#parts;
     if (idleMs < 0) return true;
-    const empty = task.engine.emptyTopics;
+    // Not the topology's topics: one may have fewer partitions than there are tasks.
+    const empty = task.inputs!.filter(({ topic }) =>
+      task.engine.buffered(topic) === 0
+    );
     if (empty.length === 0) {
       this.#idleSinceMs.delete(task);
       return true;
     }
-    if (empty.length === task.engine.topics.length) return false;
-    for (const topic of empty) {
+    if (empty.length === task.inputs!.length) return false;
+    for (const { topic } of empty) {
       if (lagOf(topic, task.partition) !== 0) return false;
     }
     if (idleMs === 0) return true;

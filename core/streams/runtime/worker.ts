@@ -6,43 +6,41 @@
 //
 // Source: KIP-429, KIP-441, KIP-447; docs/architecture.md, "Streams".
 
-import { Admin } from "../../client/admin.ts";
-import { type Consumer, createConsumer } from "../../client/consumer.ts";
-import {
-  createGroupConsumer,
-  type GroupConsumer,
-} from "../../client/group_consumer.ts";
-import { createProducer, type Producer } from "../../client/producer.ts";
-import { decodeBase64Url, encodeHex } from "../../base/bytes.ts";
-import { type ClientHost, giveWay } from "../../host/host.ts";
-import type { InstanceState } from "../state/instance_state.ts";
+import type { GroupConsumer } from "../../client/group_consumer.ts";
+import { readProducerSettings } from "../../client/producer_settings.ts";
+import { giveWay } from "../../host/host.ts";
+import { KafkaError } from "../../wire/kafka/errors.ts";
+import type { InstanceMeters } from "../metrics/instance_meters.ts";
 import type { GlobalState } from "../task/task_api.ts";
-import type { BadRecordHook } from "../task/task_host.ts";
-import { internalTopicName, type TopologyPlan } from "../topology/plan.ts";
+import type { BadRecordHook, TaskHost } from "../task/task_host.ts";
+import type { TopologyPlan } from "../topology/plan.ts";
+import { Clients, type ClientsParts } from "./clients.ts";
+import { CommitTimes } from "./commit_times.ts";
 import { Committer } from "./committer.ts";
+import { LostPlace } from "./failures.ts";
 import { GlobalTables } from "./global_tables.ts";
 import type { HostPartitions } from "./group_messages.ts";
+import type { Hooks } from "./hooks.ts";
 import { LocalTasks } from "./local_tasks.ts";
 import { Outbox } from "./outbox.ts";
 import { Purge } from "./purge.ts";
 import { type RestoreHook, Restorer } from "./restorer.ts";
-import type { StreamsSettings } from "./settings.ts";
 import { StreamsAssignor } from "./streams_assignor.ts";
 import { topicsToRead } from "./subscription.ts";
 import { TaskTurns } from "./task_turns.ts";
+import type { Place } from "./work_plan.ts";
 
 /** The longest wait for records: timers may be due. */
 const POLL_MAX_MS = 100;
-const CLOSE_TIMEOUT_MS = 10_000;
 /** What all members of a group may take to join for the last time. */
 const STOP_ALL_MS = 60_000;
 
-export interface WorkerParts {
-  readonly host: ClientHost;
-  readonly settings: StreamsSettings;
+export interface WorkerParts extends ClientsParts {
   readonly plan: TopologyPlan;
-  readonly instance: InstanceState;
+  readonly meters: InstanceMeters;
+  readonly onWarning: (message: string) => void;
   readonly onBadRecord?: BadRecordHook;
+  readonly beforeRecords: Hooks["beforeRecords"];
   readonly onRestore: RestoreHook;
   /** Whether others are to take over at once where this one has failed. */
   readonly leavesAfter: (error: Error) => boolean;
@@ -51,35 +49,34 @@ export interface WorkerParts {
 }
 
 export class Worker {
+  /** True once the group has taken offsets of this life. */
+  hasCommitted = false;
   readonly #parts: WorkerParts;
   readonly #consumer: GroupConsumer;
-  readonly #restoreConsumer: Consumer;
-  readonly #producer: Producer;
-  readonly #admin: Admin;
+  readonly #clients: Clients;
   readonly #assignor: StreamsAssignor;
   readonly #outbox: Outbox;
   readonly #committer: Committer;
   readonly #turns: TaskTurns;
   readonly #tasks: LocalTasks;
-  readonly #globals: GlobalTables;
+  readonly #globals: GlobalTables | null;
   readonly #purge: Purge;
-  readonly #instanceId: string;
+  readonly #commitTimes: CommitTimes;
   #hosts: readonly HostPartitions[] = [];
   #nextRebalanceMs: number | null = null;
-  #commitAtMs = 0;
-  #isCommitAsked = false;
   #isStopping = false;
   #failure: Error | null = null;
 
   constructor(parts: WorkerParts) {
     const { host, settings, plan, instance } = parts;
-    const { applicationId, config, isExactlyOnce } = settings;
+    const { config, isExactlyOnce } = settings;
     this.#parts = parts;
     this.#assignor = new StreamsAssignor({
       plan,
       settings,
       processId: instance.id,
-      admin: () => this.#admin,
+      admin: () => this.#clients.admin,
+      onWarning: parts.onWarning,
       wallMs: () => host.clock.wallMs(),
       offsetSums: () => this.#tasks.offsetSums(),
       onWork: (work) => {
@@ -92,77 +89,43 @@ export class Worker {
         this.#fail(error);
       },
     });
-    this.#instanceId = uuidText(instance.id);
-    // By a fixed name, one that was killed has its place back as soon as it returns.
-    this.#consumer = createGroupConsumer(
-      host,
-      new Map([["group.instance.id", this.#instanceId], ...settings.consumer]),
-      [this.#assignor],
-    );
-    this.#restoreConsumer = createConsumer(host, settings.restoreConsumer);
-    this.#admin = new Admin(this.#consumer.cluster);
-    this.#producer = createProducer(
-      host,
-      isExactlyOnce
-        ? new Map([
-          ...settings.producer,
-          ["transactional.id", `${applicationId}-${this.#instanceId}-1`],
-        ])
-        : settings.producer,
-    );
-    const isChangelog = (topic: string) =>
-      topic.startsWith(`${applicationId}-`) && topic.endsWith("-changelog");
-    this.#outbox = new Outbox(this.#producer, isChangelog);
+    this.#clients = new Clients(parts, this.#assignor);
+    const { consumer, producer, restoreConsumer, admin } = this.#clients;
+    const outbox = this.#outbox = new Outbox(producer);
+    this.#consumer = consumer;
+    this.#commitTimes = new CommitTimes(settings);
     this.#committer = new Committer({
-      consumer: this.#consumer,
-      producer: this.#producer,
-      outbox: this.#outbox,
+      consumer,
+      producer,
+      outbox,
       isExactlyOnce,
     });
+    this.#purge = new Purge(admin, plan, settings);
     this.#turns = new TaskTurns({
       clock: host.clock,
+      meters: parts.meters,
       idleMs: config["max.task.idle.ms"],
-      lagOf: (topic, partition) => this.#consumer.lag({ topic, partition }),
+      lagOf: (topic, partition) => consumer.lag({ topic, partition }),
     });
-    const taskHost = {
-      applicationId,
-      cacheBytesMax: config["statestore.cache.max.bytes"],
-      emitIntervalMs: 1000,
-      wallMs: () => host.clock.wallMs(),
-      emit: this.#outbox.emit.bind(this.#outbox),
-      partitionCount: (topic: string) =>
-        this.#producer.cluster.metadata.topics.get(topic)?.partitions.length ??
-          0,
-      requestCommit: () => void (this.#isCommitAsked = true),
-      onBadRecord: parts.onBadRecord,
-    };
-    this.#globals = new GlobalTables({ host, settings, plan, taskHost });
+    const onFailure = (error: Error) => this.#fail(error);
+    const shared = { ...parts, taskHost: this.#taskHost(), onFailure };
+    this.#globals = plan.globalTables.length === 0
+      ? null
+      : new GlobalTables(shared);
     this.#tasks = new LocalTasks({
-      plan,
-      taskHost,
-      instance,
-      globals: this.#globals.state,
-      consumer: this.#consumer,
-      restoreConsumer: this.#restoreConsumer,
+      ...shared,
+      globals: () => this.globals,
+      consumer,
+      admin,
       restorer: new Restorer({
-        consumer: this.#restoreConsumer,
+        consumer: restoreConsumer,
         onProgress: parts.onRestore,
-        onCaughtUp: () => this.#consumer.requestRejoin(),
+        onCaughtUp: () => consumer.requestRejoin(),
+        onFailure,
         acceptableLag: config["acceptable.recovery.lag"],
       }),
       cleanupMs: config["state.cleanup.delay.ms"],
       nowMs: () => host.clock.monotonicMs(),
-      onFailure: (error) => this.#fail(error),
-    });
-    const repartitions = new Set(
-      [...plan.repartitions.keys()].map((name) =>
-        internalTopicName(applicationId, name)
-      ),
-    );
-    this.#purge = new Purge({
-      admin: this.#admin,
-      isOwnTopic: (topic) => repartitions.has(topic),
-      intervalMs: config["repartition.purge.interval.ms"],
     });
   }
 
@@ -176,7 +139,7 @@ export class Worker {
   }
 
   get globals(): GlobalState | null {
-    return this.#globals.state;
+    return this.#globals?.state ?? null;
   }
 
   /** How many partitions a topic has; 0 where that is not known here. */
@@ -196,25 +159,24 @@ export class Worker {
       onState("REBALANCING");
       const isExactlyOnce = settings.isExactlyOnce;
       await Promise.all([
-        this.#globals.load(),
+        this.#globals?.load(),
         // Ends what this instance has left open when it died.
-        isExactlyOnce ? this.#producer.initTransactions() : null,
+        isExactlyOnce ? this.#clients.producer.initTransactions() : null,
       ]);
       this.#consumer.subscribe(topicsToRead(plan, settings.applicationId), {
-        onAssigned: () => this.#tasks.take(),
-        onRevoked: async (partitions) => {
-          if (this.#tasks.isAnyOf(partitions)) await this.#commit();
-          this.#tasks.giveUp(partitions);
+        onAssigned: async () => {
+          await this.#giveUp(this.#tasks.outdatedInputs());
+          this.#tasks.take();
         },
+        onRevoked: (partitions) => this.#giveUp(partitions),
         onLost: () => this.#fail(new LostPlace()),
       });
-      this.#delayCommit();
       while (!this.#isStopping) await this.#round();
       await this.#commit();
       this.#tasks.keep();
-      await this.#leave();
+      await this.#clients.leave();
     } catch (error) {
-      if (this.#parts.leavesAfter(error as Error)) await this.#leave();
+      if (this.#parts.leavesAfter(error as Error)) await this.#clients.leave();
       throw error;
     } finally {
       await this.#end();
@@ -244,7 +206,7 @@ export class Worker {
       while (this.#failure === null && host.clock.monotonicMs() < untilMs) {
         await this.#consumer.poll(POLL_MAX_MS);
       }
-      await this.#leave();
+      await this.#clients.leave();
     } finally {
       await this.#end();
     }
@@ -257,45 +219,92 @@ export class Worker {
     if (pause !== null) await pause;
     if (isBusy) await giveWay(clock);
     const nowMs = clock.monotonicMs();
-    const isDue = nowMs >= this.#commitAtMs;
-    if (isDue || this.#isCommitAsked) await this.#commit();
+    if (this.#commitTimes.leftMs(nowMs) === 0) await this.#commitInPassing();
     this.#purge.run(nowMs);
     this.#rejoinWhenDue();
-    const waitMs = isBusy
-      ? 0
-      : Math.min(POLL_MAX_MS, Math.max(this.#commitAtMs - nowMs, 1));
-    const chunks = await this.#consumer.poll(waitMs);
+    await this.#poll(isBusy);
+  }
+
+  async #poll(isBusy: boolean): Promise<void> {
+    const { host: { clock }, meters } = this.#parts;
+    const startMs = clock.monotonicMs();
+    const leftMs = Math.max(this.#commitTimes.leftMs(startMs), 1);
+    const chunks = await this.#consumer.poll(
+      isBusy ? 0 : Math.min(POLL_MAX_MS, leftMs),
+    );
     if (this.#failure !== null) throw this.#failure;
-    for (const chunk of chunks) this.#tasks.add(chunk);
-    this.#parts.onState(this.#tasks.areReady ? "RUNNING" : "REBALANCING");
+    for (const chunk of chunks) {
+      await this.#parts.beforeRecords?.(chunk.topic, chunk.records);
+      this.#tasks.add(chunk);
+    }
+    meters.polls.record(clock.monotonicMs() - startMs);
+    const wallMs = clock.wallMs();
+    meters.age(wallMs);
+    for (const { engine } of this.#tasks.all) engine.meters.age(wallMs);
   }
 
   /** @returns Whether there is more to do. */
   #process(): boolean {
-    const running = this.#tasks.running;
-    if (running.length === 0) return false;
+    const { host, settings, onState } = this.#parts;
     this.#committer.begin();
+    this.#tasks.tend();
+    const { running, areReady } = this.#tasks;
+    onState(areReady ? "RUNNING" : "REBALANCING");
     const isBusy = this.#turns.run(
       running,
-      () => !this.#isCommitAsked && this.#outbox.hasRoom,
+      () => !this.#commitTimes.isAsked && this.#outbox.hasRoom,
     );
     if (this.#outbox.failure !== null) throw this.#outbox.failure;
+    if (running.some((task) => task.hasChanged)) {
+      this.#commitTimes.changed(host.clock.monotonicMs());
+    }
     this.#tasks.balanceBuffers(
-      this.#parts.settings.config["buffered.records.per.partition"],
+      settings.config["buffered.records.per.partition"],
     );
     return isBusy;
   }
 
-  async #commit(): Promise<void> {
-    this.#isCommitAsked = false;
-    const offsets = await this.#committer.commit(this.#tasks.running);
-    this.#purge.note(offsets);
-    this.#delayCommit();
+  async #giveUp(partitions: readonly Place[]): Promise<void> {
+    if (this.#tasks.isAnyOf(partitions)) await this.#commit();
+    this.#tasks.giveUp(partitions);
   }
 
-  #delayCommit(): void {
-    const { host, settings } = this.#parts;
-    this.#commitAtMs = host.clock.monotonicMs() + settings.commitIntervalMs;
+  /** What a group refuses while it shares out is committed the next time. */
+  async #commitInPassing(): Promise<void> {
+    try {
+      await this.#commit();
+    } catch (error) {
+      const mayWait = error instanceof KafkaError &&
+        error.errorName === "REBALANCE_IN_PROGRESS";
+      if (!mayWait) throw error;
+    }
+  }
+
+  async #commit(): Promise<void> {
+    const { host: { clock }, meters } = this.#parts;
+    const startMs = clock.monotonicMs();
+    this.#commitTimes.committed();
+    const offsets = await this.#committer.commit(this.#tasks.running);
+    this.#purge.note(offsets);
+    this.hasCommitted ||= offsets.length > 0;
+    meters.commits.record(clock.monotonicMs() - startMs);
+  }
+
+  #taskHost(): Omit<TaskHost, "stores"> {
+    const { host, settings, onBadRecord } = this.#parts;
+    const outbox = this.#outbox;
+    return {
+      applicationId: settings.applicationId,
+      cacheBytesMax: settings.config["statestore.cache.max.bytes"],
+      recordBytesMax:
+        readProducerSettings(settings.producer).sender.requestMaxBytes,
+      emitIntervalMs: 1000,
+      wallMs: () => host.clock.wallMs(),
+      emit: outbox.emit.bind(outbox),
+      withPartitionCount: outbox.withPartitionCount.bind(outbox),
+      requestCommit: () => void (this.#commitTimes.isAsked = true),
+      onBadRecord,
+    };
   }
 
   #rejoinWhenDue(): void {
@@ -310,42 +319,13 @@ export class Worker {
     this.#consumer.wakeup();
   }
 
-  /** Has the others take over at once, but where the application named this member. */
-  async #leave(): Promise<void> {
-    const { applicationId, consumer } = this.#parts.settings;
-    if (consumer.has("group.instance.id")) return;
-    const self = { memberId: "", instanceId: this.#instanceId };
-    await this.#admin.removeMembers(applicationId, [self], {
-      reason: "the instance is being closed",
-      timeoutMs: CLOSE_TIMEOUT_MS,
-    }).catch(() => {
-      // They do so when its session ends.
-    });
-  }
-
   /** Takes back what was not committed, and ends all connections. */
   async #end(): Promise<void> {
-    this.#tasks.close();
-    this.#globals.close();
-    this.#restoreConsumer.close();
-    await Promise.allSettled([
-      this.#producer.close({ timeoutMs: CLOSE_TIMEOUT_MS }),
-      this.#consumer.close({ timeoutMs: CLOSE_TIMEOUT_MS }),
-    ]);
+    try {
+      this.#tasks.close();
+    } finally {
+      this.#globals?.close();
+      await this.#clients.close();
+    }
   }
-}
-
-/** The group has done without this instance: it has to begin again. */
-export class LostPlace extends Error {
-  override readonly name = "LostPlace";
-  constructor() {
-    super("The group has given the tasks of this instance to others");
-  }
-}
-
-/** As Java prints a UUID. */
-export function uuidText(id: string): string {
-  const hex = encodeHex(decodeBase64Url(id));
-  return [[0, 8], [8, 12], [12, 16], [16, 20], [20, 32]]
-    .map(([from, to]) => hex.slice(from, to)).join("-");
 }

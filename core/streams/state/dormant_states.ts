@@ -43,6 +43,7 @@ export class DormantStates {
 
   /** Deletes what nobody has asked for in all this time. */
   cleanUp(delayMs: number): void {
+    if (this.#states.size === 0) return;
     const beforeMs = this.#nowMs() - delayMs;
     const old = [...this.#states].filter(([, { sinceMs }]) =>
       sinceMs < beforeMs

@@ -9,15 +9,19 @@ import { decodeLatin1, decodeUtf8, encodeUtf8 } from "../../base/bytes.ts";
 import type { Database, EntryChange } from "../../host/database.ts";
 import type { ByteTable, ByteTables } from "../stores/byte_table.ts";
 
-/** What waits in memory before it goes to the database, commit or not. */
-const WAITING_MAX_BYTES = 4 << 20;
-const CHANGE_OVERHEAD_BYTES = 64;
+/** How old the state on the disk may be: what is missing there is in the cluster. */
+export const STATE_COMMIT_MS = 5000;
+/** What waits in the memory of an instance before it goes to its databases. */
+const WAITING_MAX_BYTES = 8 << 20;
+const CHANGE_OVERHEAD_BYTES = 256;
 /** Entries that a range reads at once, at first and at most. */
 const [PAGE_FIRST, PAGE_MAX] = [16, 512];
 /** Begins the names of the stores' tables. */
 const STORE = "store ";
 /** Has by changelog how far it is in the stores. */
 const OFFSETS = "offsets";
+/** Has what the file is of: see state_marks.ts. */
+const MARKS = "marks";
 
 /** How far a changelog is in the stores. */
 export interface Progress {
@@ -32,13 +36,46 @@ function progressOf(bytes: Uint8Array): Progress {
   return { offset: Number(offset), topicId };
 }
 
+/** The states that share one limit for what waits in memory. */
+export class WaitingRoom {
+  readonly states = new Set<TaskState>();
+  bytes = 0;
+
+  add(bytes: number): void {
+    this.bytes += bytes;
+    if (this.bytes <= WAITING_MAX_BYTES) return;
+    for (const state of this.states) state.write();
+  }
+}
+
 export class TaskState implements ByteTables {
   readonly #database: Database;
   readonly #tables = new Map<string, StateTable>();
+  readonly #room: WaitingRoom;
   #waitingBytes = 0;
 
-  constructor(database: Database) {
+  constructor(database: Database, room = new WaitingRoom()) {
     this.#database = database;
+    this.#room = room;
+    room.states.add(this);
+  }
+
+  /**
+   * Marks the file, from its next commit on.
+   *
+   * @returns How its own marks differ, in words; `null` where they fit.
+   */
+  mark(marks: ReadonlyMap<string, string>): string | null {
+    for (const [what, wanted] of marks) {
+      const key = encodeUtf8(what);
+      const known = this.#database.get(MARKS, key);
+      if (known === null) {
+        this.#database.write(MARKS, [[key, encodeUtf8(wanted)]]);
+      } else if (decodeUtf8(known) !== wanted) {
+        return `its ${what} is "${decodeUtf8(known)}", not "${wanted}"`;
+      }
+    }
+    return null;
   }
 
   open(name: string): ByteTable {
@@ -46,7 +83,7 @@ export class TaskState implements ByteTables {
     if (table === undefined) {
       table = new StateTable(this.#database, STORE + name, (bytes) => {
         this.#waitingBytes += bytes;
-        if (this.#waitingBytes > WAITING_MAX_BYTES) this.write();
+        this.#room.add(bytes);
       });
       this.#tables.set(name, table);
     }
@@ -86,6 +123,7 @@ export class TaskState implements ByteTables {
   /** Hands what waits in memory to the database. */
   write(): void {
     for (const table of this.#tables.values()) table.write();
+    this.#room.bytes -= this.#waitingBytes;
     this.#waitingBytes = 0;
   }
 
@@ -110,6 +148,7 @@ export class TaskState implements ByteTables {
 
   /** Ends without what was not committed. */
   close(): void {
+    if (this.#room.states.delete(this)) this.#room.bytes -= this.#waitingBytes;
     this.#database.close();
   }
 }
@@ -172,7 +211,10 @@ class StateTable implements ByteTable {
 
   write(): void {
     if (this.#waiting.size === 0) return;
-    const changes = [...this.#waiting.values()];
+    // In their order, neighbours find their page in memory.
+    const changes = [...this.#waiting.keys()].sort().map((id) =>
+      this.#waiting.get(id)!
+    );
     this.#waiting = new Map();
     this.#database.write(this.#name, changes);
   }
@@ -182,9 +224,12 @@ class StateTable implements ByteTable {
   }
 
   #change(key: Uint8Array, value: Uint8Array | null): void {
-    const countBefore = this.#waiting.size;
-    this.#waiting.set(decodeLatin1(key), [key, value]);
-    if (this.#waiting.size === countBefore) return;
-    this.#onBytes(key.length + (value?.length ?? 0) + CHANGE_OVERHEAD_BYTES);
+    const id = decodeLatin1(key);
+    const before = this.#waiting.get(id);
+    this.#waiting.set(id, [key, value]);
+    const more = before === undefined
+      ? key.length + CHANGE_OVERHEAD_BYTES
+      : -(before[1]?.length ?? 0);
+    this.#onBytes((value?.length ?? 0) + more);
   }
 }

@@ -1,6 +1,7 @@
 // What stores know of the task that they belong to.
 
 import type { RecordHeader } from "../message.ts";
+import type { TaskMeters } from "../metrics/task_meters.ts";
 import type { ByteTables } from "./byte_table.ts";
 
 export type { Stamped } from "./store_api.ts";
@@ -17,7 +18,7 @@ export interface RecordContext {
 
 /** Bytes that all caches of a task hold together. */
 export interface CacheBudget {
-  readonly bytesMax: number;
+  bytesMax: number;
   bytes: number;
 }
 
@@ -27,6 +28,7 @@ export interface StoreContext {
   record: RecordContext;
   readonly partition: number;
   readonly budget: CacheBudget;
+  readonly meters: TaskMeters;
   readonly tables: ByteTables;
   /** The changelog's name on the cluster, which serdes are told as their topic. */
   readonly changelog: string;

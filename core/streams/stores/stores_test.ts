@@ -4,6 +4,7 @@
 import { deepStrictEqual, strictEqual } from "node:assert/strict";
 import fc from "fast-check";
 import { NO_HEADERS } from "../../record/record.ts";
+import { TaskMeters } from "../metrics/task_meters.ts";
 import { serdes } from "../serdes.ts";
 import { planStore, type StoreDraft } from "../topology/store_plans.ts";
 import { KeyValueStore } from "./key_value_store.ts";
@@ -28,6 +29,7 @@ function contextOf(cacheBytes: number): StoreContext & { changes: Change[] } {
     },
     partition: 0,
     budget: { bytesMax: cacheBytes, bytes: 0 },
+    meters: new TaskMeters(0),
     tables: new MemoryTables(),
     changelog: "changelog",
     log: (key, value, timestampMs, headers = NO_HEADERS) => {
@@ -40,7 +42,7 @@ const plan = (draft: Partial<StoreDraft> = {}) =>
   planStore({ name: "s", of: "keyValue", ...TYPES, hasCache: true, ...draft });
 
 const key = fc.constantFrom("", "a", "aa", "b", "ä");
-const cacheBytes = fc.constantFrom(0, 100, 10_000);
+const cacheBytes = fc.constantFrom(0, 300, 10_000);
 
 Deno.test("a key-value store is a map, whatever its cache holds", () => {
   const steps = fc.array(fc.oneof(

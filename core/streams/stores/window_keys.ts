@@ -12,8 +12,8 @@ import { newBytes } from "../../base/new_bytes.ts";
 
 const INT32_BYTES = 4;
 const INT64_BYTES = 8;
-const WINDOW_SUFFIX_BYTES = INT64_BYTES + INT32_BYTES;
-const SESSION_SUFFIX_BYTES = 2 * INT64_BYTES;
+export const WINDOW_SUFFIX_BYTES = INT64_BYTES + INT32_BYTES;
+export const SESSION_SUFFIX_BYTES = 2 * INT64_BYTES;
 /** The highest sequence number; the next one is 0. */
 export const SEQUENCE_MAX = 0x7fffffff;
 

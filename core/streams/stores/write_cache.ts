@@ -9,8 +9,8 @@
 import type { CacheBudget, RecordContext } from "./store_context.ts";
 import { SortedMap } from "./sorted_map.ts";
 
-/** For the links between entries, and the map's. */
-const ENTRY_OVERHEAD_BYTES = 24;
+/** For an entry's links and its record's context: about what Kafka Streams counts. */
+const ENTRY_OVERHEAD_BYTES = 96;
 
 /** What is known of a key; `value: null` where it was deleted, or never there. */
 export interface CacheEntry<K, V> {
@@ -100,9 +100,7 @@ export class WriteCache<K, V> {
       }
       node.changedBy = by;
     }
-    while (this.#budget.bytes > this.#budget.bytesMax && this.#oldest) {
-      this.#evict(this.#oldest);
-    }
+    this.#trim();
   }
 
   /** Entries in the order of their ids, both ends included. */
@@ -124,6 +122,13 @@ export class WriteCache<K, V> {
   /** Writes all changes. */
   flush(): void {
     this.#flush(null);
+    this.#trim();
+  }
+
+  #trim(): void {
+    while (this.#budget.bytes > this.#budget.bytesMax && this.#oldest) {
+      this.#evict(this.#oldest);
+    }
   }
 
   /** What was used last is often asked for again at once. */

@@ -33,10 +33,10 @@ export function createGlobalState(
   }
   return {
     topics: [...tasks.keys()],
-    update(topic, _partition, record) {
+    update(topic, partition, record) {
       const task = tasks.get(topic);
       assert(task !== undefined, `no global table reads ${topic}`);
-      task.add(topic, [record]);
+      task.add(topic, [{ ...record, partition }]);
       task.process();
     },
     store<S>(name: string): S {

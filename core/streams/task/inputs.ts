@@ -7,7 +7,7 @@ import { assert } from "../../base/assert.ts";
 import { JavaPriorityQueue } from "../java/priority_queue.ts";
 import type { SourceNode } from "../topology/plan.ts";
 import { matchesWhole } from "../topology/topic_pattern.ts";
-import { type MaySkip, type ReadRecord, RecordQueue } from "./record_queue.ts";
+import { type ReadRecord, RecordQueue, type Rejects } from "./record_queue.ts";
 import type { Position } from "./task_api.ts";
 import type { InputRecord } from "./task_host.ts";
 
@@ -20,7 +20,7 @@ export interface NextRecord {
 /** The topics of a task. */
 export class Inputs {
   readonly #partition: number;
-  readonly #maySkip: MaySkip;
+  readonly #rejects: Rejects;
   readonly #queues = new Map<string, RecordQueue>();
   /** Those with a waiting record. */
   readonly #ready = new JavaPriorityQueue<RecordQueue>((a, b) =>
@@ -29,18 +29,13 @@ export class Inputs {
   /** Sources whose topics show only with their records. */
   readonly #patterns: (SourceNode & { readonly topics: RegExp })[] = [];
 
-  constructor(partition: number, maySkip: MaySkip) {
+  constructor(partition: number, rejects: Rejects) {
     this.#partition = partition;
-    this.#maySkip = maySkip;
+    this.#rejects = rejects;
   }
 
   get topics(): readonly string[] {
     return [...this.#queues.keys()];
-  }
-
-  get emptyTopics(): readonly string[] {
-    return [...this.#queues.values()].filter(({ size }) => size === 0)
-      .map(({ topic }) => topic);
   }
 
   /** Reads the topics of a source. */
@@ -103,7 +98,7 @@ export class Inputs {
       topic,
       source,
       this.#partition,
-      this.#maySkip,
+      this.#rejects,
     );
     this.#queues.set(topic, queue);
     return queue;

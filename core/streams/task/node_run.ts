@@ -3,11 +3,14 @@
 
 import { NO_HEADERS } from "../../record/record.ts";
 import type { Message, RecordHeader, Source } from "../message.ts";
+import type { TaskMeters } from "../metrics/task_meters.ts";
+import { settled } from "../operators/settled.ts";
 import type { OperatorContext } from "../operator_context.ts";
 import type { Processor } from "../processor.ts";
 import type { RecordContext } from "../stores/store_context.ts";
-import type { ProcessorNode, SinkNode } from "../topology/plan.ts";
+import type { ProcessorNode } from "../topology/plan.ts";
 import { ProcessingError } from "./processing_error.ts";
+import type { TaskHost } from "./task_host.ts";
 
 type AnyMessage = Message<unknown, unknown>;
 
@@ -15,12 +18,12 @@ type AnyMessage = Message<unknown, unknown>;
 export interface NodeHost {
   readonly id: string;
   readonly partition: number;
-  readonly emitIntervalMs: number;
+  readonly host: TaskHost;
+  readonly meters: TaskMeters;
+  readonly turnMs: number;
   record: RecordContext;
   readonly streamTimeMs: number;
-  wallMs(): number;
   store(name: string): unknown;
-  requestCommit(): void;
   schedule(
     node: string,
     ms: number,
@@ -30,10 +33,8 @@ export interface NodeHost {
   emittedMs(store: string): number | undefined;
   setEmittedMs(store: string, timeMs: number): void;
   atEnd(node: string, run: () => void): void;
-  /** Writes a record to the topic of a sink. */
-  send(sink: SinkNode, record: AnyMessage): void;
-  /** Whether to go on without a record that a node has failed on. */
-  maySkip(error: ProcessingError): boolean;
+  /** What to call where a node fails on the present record: it throws, or has it skipped. */
+  blame(step: "process" | "produce", node: string): (cause: unknown) => void;
 }
 
 /** A node that takes records. */
@@ -65,41 +66,24 @@ function withTime(
   return { topic, partition, offset, timestampMs, headers };
 }
 
-/** Writes to a topic. */
-export class SinkRun implements NodeRun {
-  readonly name: string;
-  readonly #host: NodeHost;
-  readonly #node: SinkNode;
-
-  constructor(host: NodeHost, node: SinkNode) {
-    this.name = node.name;
-    this.#host = host;
-    this.#node = node;
-  }
-
-  process(record: AnyMessage): void {
-    this.#host.send(this.#node, record);
-  }
-}
-
 /** Runs a processor, and is its context. */
 export class ProcessorRun
   implements NodeRun, OperatorContext<unknown, unknown> {
   readonly name: string;
   readonly children: NodeRun[] = [];
-  readonly #host: NodeHost;
+  readonly #task: NodeHost;
   readonly #stores: readonly string[];
   readonly #processor: Processor<unknown, unknown, unknown, unknown>;
 
-  constructor(host: NodeHost, node: ProcessorNode) {
+  constructor(task: NodeHost, node: ProcessorNode) {
     this.name = node.name;
-    this.#host = host;
+    this.#task = task;
     this.#stores = node.stores;
     this.#processor = node.make();
   }
 
   start(): void {
-    this.#processor.init?.(this);
+    settled(this.#processor.init?.(this));
   }
 
   close(): void {
@@ -107,14 +91,13 @@ export class ProcessorRun
   }
 
   process(record: AnyMessage): void {
-    const present = this.#host.record;
+    const present = this.#task.record;
     try {
-      this.#processor.process(record);
+      settled(this.#processor.process(record));
     } catch (error) {
       if (error instanceof ProcessingError) throw error;
-      const failure = new ProcessingError(this.name, this.source, error);
-      this.#host.record = present;
-      if (!this.#host.maySkip(failure)) throw failure;
+      this.#task.record = present;
+      this.#task.blame("process", this.name)(error);
     }
   }
 
@@ -123,52 +106,56 @@ export class ProcessorRun
   }
 
   get partition(): number {
-    return this.#host.partition;
+    return this.#task.partition;
   }
 
   get taskId(): string {
-    return this.#host.id;
+    return this.#task.id;
   }
 
   get record(): RecordContext {
-    return this.#host.record;
+    return this.#task.record;
   }
 
   set record(record: RecordContext) {
-    this.#host.record = record;
+    this.#task.record = record;
   }
 
   get source(): Source | null {
-    const { topic, partition, offset } = this.#host.record;
+    const { topic, partition, offset } = this.#task.record;
     return topic === null ? null : { topic, partition, offset };
   }
 
   get streamTimeMs(): number {
-    return this.#host.streamTimeMs;
+    return this.#task.streamTimeMs;
   }
 
   get wallTimeMs(): number {
-    return this.#host.wallMs();
+    return this.#task.host.wallMs();
   }
 
   get emitIntervalMs(): number {
-    return this.#host.emitIntervalMs;
+    return this.#task.host.emitIntervalMs;
   }
 
   emittedMs(store: string): number | undefined {
-    return this.#host.emittedMs(store);
+    return this.#task.emittedMs(store);
   }
 
   setEmittedMs(store: string, timeMs: number): void {
-    this.#host.setEmittedMs(store, timeMs);
+    this.#task.setEmittedMs(store, timeMs);
+  }
+
+  drop(): void {
+    this.#task.meters.dropped.count++;
   }
 
   atEnd(run: () => void): void {
-    this.#host.atEnd(this.name, run);
+    this.#task.atEnd(this.name, run);
   }
 
   store<S>(name: string): S {
-    const store = this.#host.store(name);
+    const store = this.#task.store(name);
     if (store === undefined) {
       throw new Error(
         `there is no store ${name}; the operator has ` +
@@ -181,12 +168,12 @@ export class ProcessorRun
   }
 
   commit(): void {
-    this.#host.requestCommit();
+    this.#task.host.requestCommit();
   }
 
   forward(record: AnyMessage, to?: string): void {
     if (to === undefined) {
-      forwardTo(this.#host, this.children, record);
+      forwardTo(this.#task, this.children, record);
       return;
     }
     const child = this.children.find(({ name }) => name === to);
@@ -196,7 +183,7 @@ export class ProcessorRun
         `there is no child ${to} to forward to, only ${names || "none"}`,
       );
     }
-    forwardTo(this.#host, [child], record);
+    forwardTo(this.#task, [child], record);
   }
 
   every(
@@ -207,6 +194,6 @@ export class ProcessorRun
     if (!(ms >= 1)) {
       throw new Error(`expected an interval of at least 1 ms, got ${ms}`);
     }
-    return this.#host.schedule(this.name, ms, clock, run);
+    return this.#task.schedule(this.name, ms, clock, run);
   }
 }

@@ -11,7 +11,7 @@ export class ProcessingError extends Error {
   constructor(node: string, from: Source | null, cause: unknown) {
     const reason = cause instanceof Error ? cause.message : String(cause);
     const place = from === null
-      ? "in a timer"
+      ? "in a timer or in init"
       : `at ${from.topic}-${from.partition}, offset ${from.offset}`;
     super(`${node}: ${reason} (${place})`, { cause });
     this.node = node;

@@ -5,6 +5,7 @@
 // follows it: then it has one without a message, for the task to note how far it is.
 
 import type { Message, Source } from "../message.ts";
+import { settled } from "../operators/settled.ts";
 import type { SourceNode } from "../topology/plan.ts";
 import { ProcessingError } from "./processing_error.ts";
 import type { InputRecord } from "./task_host.ts";
@@ -15,19 +16,20 @@ export interface ReadRecord {
   readonly message: Message<unknown, unknown> | null;
 }
 
-/** Decides on a record that cannot be read. */
-export type MaySkip = (
-  error: ProcessingError,
-  from: Source,
-  record: InputRecord,
-) => boolean;
+/** What becomes of records that the topology does not get. */
+export interface Rejects {
+  /** For one that its `timestamp` option drops. */
+  drop(): void;
+  /** For one that cannot be read. @throws {ProcessingError} Unless it may be skipped. */
+  fail(error: ProcessingError, from: Source, record: InputRecord): void;
+}
 
 /** First in, first out. */
 export class RecordQueue {
   readonly topic: string;
   readonly source: SourceNode;
   readonly #partition: number;
-  readonly #maySkip: MaySkip;
+  readonly #rejects: Rejects;
   #records: readonly InputRecord[] = [];
   #later: (readonly InputRecord[])[] = [];
   #index = 0;
@@ -42,12 +44,12 @@ export class RecordQueue {
     topic: string,
     source: SourceNode,
     partition: number,
-    maySkip: MaySkip,
+    rejects: Rejects,
   ) {
     this.topic = topic;
     this.source = source;
     this.#partition = partition;
-    this.#maySkip = maySkip;
+    this.#rejects = rejects;
   }
 
   /** Records that wait. */
@@ -118,8 +120,12 @@ export class RecordQueue {
         headers,
       };
       if (timestamp !== null) {
-        message.timestampMs = timestamp({ ...message }, this.partitionMs);
-        return message.timestampMs < 0 ? null : message;
+        message.timestampMs = wholeMs(
+          timestamp({ ...message }, this.partitionMs),
+        );
+        if (message.timestampMs >= 0) return message;
+        this.#rejects.drop();
+        return null;
       }
       if (timestampMs >= 0) return message;
       throw new RangeError(
@@ -128,10 +134,20 @@ export class RecordQueue {
       );
     } catch (error) {
       const { topic } = this;
-      const from = { topic, partition: this.#partition, offset: record.offset };
+      const { partition = this.#partition, offset } = record;
+      const from = { topic, partition, offset };
       const failure = new ProcessingError(this.source.name, from, error);
-      if (this.#maySkip(failure, from, record)) return null;
-      throw failure;
+      this.#rejects.fail(failure, from, record);
+      return null;
     }
   }
+}
+
+/** What a `timestamp` option has given; NaN would stop the task's time for good. */
+function wholeMs(given: number): number {
+  if (Number.isFinite(settled(given))) return Math.floor(given);
+  throw new TypeError(
+    `the \`timestamp\` option gave ${given} (${typeof given}): expected ` +
+      "milliseconds since 1970, or -1 to drop the record",
+  );
 }

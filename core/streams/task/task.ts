@@ -3,30 +3,23 @@
 
 import { assert } from "../../base/assert.ts";
 import { NO_HEADERS } from "../../record/record.ts";
-import type { Message, Source } from "../message.ts";
+import type { Source } from "../message.ts";
+import { TaskMeters } from "../metrics/task_meters.ts";
+import { settled } from "../operators/settled.ts";
 import type { RecordContext } from "../stores/store_context.ts";
 import {
   internalTopicName,
-  type SinkNode,
-  type SourceNode,
   type Subtopology,
   type TopologyPlan,
 } from "../topology/plan.ts";
 import { Inputs } from "./inputs.ts";
-import {
-  forwardTo,
-  type NodeHost,
-  type NodeRun,
-  ProcessorRun,
-  SinkRun,
-} from "./node_run.ts";
+import { forwardTo, type NodeHost } from "./node_run.ts";
 import { ProcessingError } from "./processing_error.ts";
 import type { GlobalState, Position, Task, TaskId } from "./task_api.ts";
 import type { InputRecord, TaskHost } from "./task_host.ts";
+import { makeNodes, type TaskNodes } from "./task_nodes.ts";
 import { TaskStores } from "./task_stores.ts";
 import { Timers } from "./timers.ts";
-
-type AnyMessage = Message<unknown, unknown>;
 
 /** While nothing is processed. */
 const NO_RECORD: RecordContext = {
@@ -37,30 +30,22 @@ const NO_RECORD: RecordContext = {
   headers: NO_HEADERS,
 };
 
-/** A source, and those that it hands its records to. */
-interface SourceRun {
-  readonly node: SourceNode;
-  readonly children: NodeRun[];
-}
-
 class TaskRun implements Task, NodeHost {
   readonly id: string;
   readonly partition: number;
-  readonly emitIntervalMs: number;
+  readonly host: TaskHost;
+  readonly meters: TaskMeters;
+  turnMs: number;
   record = NO_RECORD;
   streamTimeMs = -1;
 
-  readonly #host: TaskHost;
   readonly #globals: GlobalState | null;
   readonly #stores: TaskStores;
-  readonly #sources = new Map<string, SourceRun>();
-  readonly #processors: ProcessorRun[] = [];
+  readonly #nodes: TaskNodes;
   readonly #inputs: Inputs;
   readonly #timers = { stream: new Timers(), wall: new Timers() };
   readonly #emitted = new Map<string, number>();
   readonly #endings: (() => void)[] = [];
-  /** Names on the cluster of topics that the topology writes for itself. */
-  readonly #names = new Map<string, string>();
   #raw: InputRecord | null = null;
 
   constructor(
@@ -72,19 +57,24 @@ class TaskRun implements Task, NodeHost {
   ) {
     this.id = `${id.subtopology ?? 0}_${id.partition}`;
     this.partition = id.partition;
-    this.emitIntervalMs = host.emitIntervalMs;
-    this.#host = host;
+    this.host = host;
+    this.turnMs = host.wallMs();
+    this.meters = new TaskMeters(this.turnMs);
     this.#globals = globals;
-    this.#inputs = new Inputs(
-      id.partition,
-      (error, from, raw) => this.#maySkip("decode", error, from, raw),
-    );
-    for (const name of plan.repartitions.keys()) {
-      this.#names.set(name, internalTopicName(host.applicationId, name));
-    }
+    this.#inputs = new Inputs(id.partition, {
+      drop: () => void this.meters.dropped.count++,
+      fail: (error, from, raw) => this.#skipOrThrow("decode", error, from, raw),
+    });
     const stores = parts.flatMap((part) => part.stores);
     this.#stores = new TaskStores(stores, host, this, id.partition);
-    this.#build(parts);
+    const nameOf = (topic: string) =>
+      plan.repartitions.has(topic)
+        ? internalTopicName(host.applicationId, topic)
+        : topic;
+    this.#nodes = makeNodes(this, parts.flatMap((part) => part.nodes), nameOf);
+    for (const { node } of this.#nodes.sources.values()) {
+      this.#inputs.addSource(node, nameOf);
+    }
   }
 
   get topics(): readonly string[] {
@@ -97,6 +87,7 @@ class TaskRun implements Task, NodeHost {
 
   restore(store: string, records: readonly InputRecord[]): void {
     this.#stores.restore(store, records);
+    this.meters.restored.count += records.length;
   }
 
   resume(
@@ -111,7 +102,9 @@ class TaskRun implements Task, NodeHost {
   }
 
   start(): void {
-    for (const processor of this.#processors) processor.start();
+    for (const processor of this.#nodes.processors) {
+      this.#runFree(processor.name, -1, () => processor.start());
+    }
   }
 
   add(topic: string, records: readonly InputRecord[]): void {
@@ -122,28 +115,38 @@ class TaskRun implements Task, NodeHost {
     return this.#inputs.buffered(topic);
   }
 
-  get emptyTopics(): readonly string[] {
-    return this.#inputs.emptyTopics;
-  }
-
   process(): Source | null {
     const polled = this.#inputs.poll();
     if (polled === null) return null;
     const { queue, next: { record, message } } = polled;
-    const { offset } = record;
-    const from = { topic: queue.topic, partition: this.partition, offset };
-    if (message === null) return from;
-    this.streamTimeMs = Math.max(this.streamTimeMs, message.timestampMs);
+    const { topic, source } = queue;
+    const { offset, partition = this.partition } = record;
+    if (message === null) return { topic, partition, offset };
+    const { timestampMs, headers = NO_HEADERS } = message;
+    const { children, meters } = this.#nodes.sources.get(source.name)!;
+    const from = { topic, partition, offset, timestampMs, headers };
+    this.streamTimeMs = Math.max(this.streamTimeMs, timestampMs);
+    this.meters.lateness.record(this.streamTimeMs - timestampMs);
+    meters.record(topic, record.key, record.value, this.turnMs - timestampMs);
     this.#raw = record;
-    this.#run(queue.source, from, message);
+    this.record = from;
+    forwardTo(this, children, message);
     this.record = NO_RECORD;
     return from;
+  }
+
+  get isTimerDue(): boolean {
+    return this.#timers.stream.isDue(this.streamTimeMs);
   }
 
   punctuate(): boolean {
     const byStream = this.streamTimeMs >= 0 &&
       this.#runDue("stream", this.streamTimeMs);
-    return this.#runDue("wall", this.#host.wallMs()) || byStream;
+    return this.#runDue("wall", this.host.wallMs()) || byStream;
+  }
+
+  limitCaches(bytesMax: number): void {
+    this.#stores.budget.bytesMax = bytesMax;
   }
 
   flush(): void {
@@ -168,15 +171,7 @@ class TaskRun implements Task, NodeHost {
   }
 
   close(): void {
-    for (const processor of this.#processors) processor.close();
-  }
-
-  wallMs(): number {
-    return this.#host.wallMs();
-  }
-
-  requestCommit(): void {
-    this.#host.requestCommit();
+    for (const processor of this.#nodes.processors) processor.close();
   }
 
   schedule(
@@ -185,7 +180,7 @@ class TaskRun implements Task, NodeHost {
     clock: "stream" | "wall",
     run: (nowMs: number) => void,
   ): () => void {
-    const dueMs = clock === "stream" ? 0 : this.#host.wallMs() + ms;
+    const dueMs = clock === "stream" ? 0 : this.host.wallMs() + ms;
     return this.#timers[clock].add(node, dueMs, ms, run);
   }
 
@@ -201,63 +196,23 @@ class TaskRun implements Task, NodeHost {
     this.#endings.push(() => this.#runFree(node, this.streamTimeMs, run));
   }
 
-  send(sink: SinkNode, record: AnyMessage): void {
-    const { key, value, timestampMs } = record;
-    const given = typeof sink.topic === "string"
-      ? sink.topic
-      : sink.topic(value, key);
-    const topic = this.#names.get(given) ?? given;
-    let keyBytes: Uint8Array | null, valueBytes: Uint8Array | null;
-    let partition: number | null = null;
-    try {
-      keyBytes = key === null ? null : sink.key.encode(key, topic);
-      valueBytes = value === null ? null : sink.value.encode(value, topic);
-      if (sink.partition !== null) {
-        const count = this.#host.partitionCount(topic);
-        partition = sink.partition(key, value, count);
-      }
-    } catch (error) {
-      const failure = new ProcessingError(sink.name, this.#from(), error);
-      if (this.#maySkip("produce", failure)) return;
-      throw failure;
-    }
-    const headers = record.headers ?? NO_HEADERS;
-    this.#host
-      .emit(topic, partition, keyBytes, valueBytes, timestampMs, headers);
-  }
-
-  maySkip(error: ProcessingError): boolean {
-    return this.#maySkip("process", error);
-  }
-
-  #build(parts: readonly Subtopology[]): void {
-    const children = new Map<string, NodeRun[]>();
-    for (const node of parts.flatMap((part) => part.nodes)) {
-      if (node.kind === "source") {
-        const run: SourceRun = { node, children: [] };
-        children.set(node.name, run.children);
-        this.#sources.set(node.name, run);
-        this.#inputs
-          .addSource(node, (topic) => this.#names.get(topic) ?? topic);
-        continue;
-      }
-      let run: NodeRun;
-      if (node.kind === "sink") run = new SinkRun(this, node);
-      else {
-        const processor = new ProcessorRun(this, node);
-        children.set(node.name, processor.children);
-        this.#processors.push(processor);
-        run = processor;
-      }
-      for (const parent of node.parents) children.get(parent)!.push(run);
-    }
-  }
-
-  #run(source: SourceNode, from: Source, message: AnyMessage): void {
-    const { topic, partition, offset } = from;
-    const { timestampMs, headers = NO_HEADERS } = message;
-    this.record = { topic, partition, offset, timestampMs, headers };
-    forwardTo(this, this.#sources.get(source.name)!.children, message);
+  blame(step: "process" | "produce", node: string): (cause: unknown) => void {
+    const { topic, partition, offset, timestampMs, headers } = this.record;
+    const raw = this.#raw;
+    return (cause) => {
+      if (topic === null) throw new ProcessingError(node, null, cause);
+      const from = { topic, partition, offset };
+      // The bytes are gone of a record whose result a cache has held back.
+      const known = raw?.offset === offset
+        ? raw
+        : { offset, timestampMs, headers, key: null, value: null };
+      this.#skipOrThrow(
+        step,
+        new ProcessingError(node, from, cause),
+        from,
+        known,
+      );
+    };
   }
 
   #runDue(clock: "stream" | "wall", nowMs: number): boolean {
@@ -272,7 +227,7 @@ class TaskRun implements Task, NodeHost {
     this.record = { ...NO_RECORD, timestampMs };
     this.#raw = null;
     try {
-      run();
+      settled(run());
     } catch (error) {
       if (error instanceof ProcessingError) throw error;
       throw new ProcessingError(node, null, error);
@@ -281,19 +236,14 @@ class TaskRun implements Task, NodeHost {
     }
   }
 
-  #from(): Source | null {
-    const { topic, partition, offset } = this.record;
-    return topic === null ? null : { topic, partition, offset };
-  }
-
-  #maySkip(
+  #skipOrThrow(
     step: "decode" | "process" | "produce",
     error: ProcessingError,
-    from = this.#from(),
-    raw = this.#raw,
-  ): boolean {
-    if (from === null || raw === null) return false;
-    return this.#host.onBadRecord?.(step, error, from, raw) === "skip";
+    from: Source,
+    raw: InputRecord,
+  ): void {
+    if (this.host.onBadRecord?.(step, error, from, raw) !== "skip") throw error;
+    this.meters.dropped.count++;
   }
 }
 

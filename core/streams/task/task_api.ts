@@ -10,6 +10,7 @@
 //   task.close();
 
 import type { Source } from "../message.ts";
+import type { TaskMeters } from "../metrics/task_meters.ts";
 import type { StorePlan } from "../topology/plan.ts";
 import type { InputRecord } from "./task_host.ts";
 
@@ -37,6 +38,11 @@ export interface Task {
   readonly topics: readonly string[];
   /** The stores that have to be there before the start. */
   readonly stores: readonly StorePlan[];
+  readonly meters: TaskMeters;
+  /** The wall clock when its turn began, which the ages of records are measured by. */
+  turnMs: number;
+  /** Whether a timer by stream time waits for `punctuate`. */
+  readonly isTimerDue: boolean;
 
   /** Brings records of a store's changelog, in their order, into the store. */
   restore(store: string, records: readonly InputRecord[]): void;
@@ -52,8 +58,6 @@ export interface Task {
   add(topic: string, records: readonly InputRecord[]): void;
   /** How many records of a topic wait. */
   buffered(topic: string): number;
-  /** Topics without a waiting record: an earlier one may still come there. */
-  readonly emptyTopics: readonly string[];
   /**
    * Processes the waiting record with the lowest time, and all that follows from it.
    *
@@ -64,6 +68,8 @@ export interface Task {
   process(): Source | null;
   /** Runs what is due, by stream time and wall clock. @returns Whether anything ran. */
   punctuate(): boolean;
+  /** Gives its caches another limit. */
+  limitCaches(bytesMax: number): void;
   /** Writes what the caches hold back, to changelogs and to processors downstream. */
   flush(): void;
   /**

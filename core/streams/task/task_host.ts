@@ -6,6 +6,8 @@ import type { StoreFactory } from "../stores/byte_table.ts";
 
 /** A record as it was read. */
 export interface InputRecord {
+  /** Where it is not the task's own, as in a global table. */
+  readonly partition?: number;
   readonly offset: number;
   readonly timestampMs: number;
   readonly key: Uint8Array | null;
@@ -29,6 +31,8 @@ export interface TaskHost {
   readonly cacheBytesMax: number;
   /** The least time between two looks for windows that have closed. */
   readonly emitIntervalMs: number;
+  /** The largest record that can be written. */
+  readonly recordBytesMax: number;
   wallMs(): number;
   /**
    * Takes a record for a topic; names of internal topics are those of the cluster.
@@ -43,8 +47,8 @@ export interface TaskHost {
     timestampMs: number,
     headers: readonly RecordHeader[],
   ): void;
-  /** How many partitions a topic has that records are sent to. */
-  partitionCount(topic: string): number;
+  /** Tells how many partitions a topic has: at once, or in turn as soon as that is known. */
+  withPartitionCount(topic: string, use: (count: number) => void): void;
   /** A processor asks for a commit as soon as the present record is done. */
   requestCommit(): void;
   /** Decides on a bad record; all fail without it. */

@@ -2,9 +2,11 @@
 
 import type { RecordHeader } from "../message.ts";
 import { NO_HEADERS } from "../../record/record.ts";
+import type { TaskMeters } from "../metrics/task_meters.ts";
 import { openStore } from "../stores/open_store.ts";
 import type {
   CacheBudget,
+  Change,
   RecordContext,
   StoreContext,
   TaskStore,
@@ -15,11 +17,13 @@ import type { InputRecord, TaskHost } from "./task_host.ts";
 /** Where the stores find the record that is being processed. */
 export interface RecordHolder {
   record: RecordContext;
+  readonly meters: TaskMeters;
 }
 
 /** A store as its task sees it. */
 class OpenStore implements StoreContext {
   readonly budget: CacheBudget;
+  readonly meters: TaskMeters;
   readonly tables;
   readonly changelog: string;
   readonly partition: number;
@@ -36,6 +40,7 @@ class OpenStore implements StoreContext {
   ) {
     const { changelog } = plan;
     this.budget = budget;
+    this.meters = task.meters;
     this.partition = partition;
     this.tables = host.stores.tables(plan.isPersistent);
     this.changelog = changelog?.isSource
@@ -61,7 +66,8 @@ class OpenStore implements StoreContext {
     headers: readonly RecordHeader[] = NO_HEADERS,
   ): void {
     if (!this.#isLogged) return;
-    const timeMs = timestampMs ?? this.#host.wallMs();
+    // What a processor writes in its `init` has no record's time.
+    const timeMs = Math.max(timestampMs ?? this.#host.wallMs(), 0);
     const { partition, changelog } = this;
     this.#host.emit(changelog, partition, key, value, timeMs, headers);
   }
@@ -70,6 +76,7 @@ class OpenStore implements StoreContext {
 /** All stores of a task. */
 export class TaskStores {
   readonly plans: readonly StorePlan[];
+  readonly budget: CacheBudget;
   readonly #stores = new Map<string, TaskStore>();
 
   constructor(
@@ -80,6 +87,8 @@ export class TaskStores {
   ) {
     this.plans = plans;
     const budget = { bytesMax: host.cacheBytesMax, bytes: 0 };
+    this.budget = budget;
+    task.meters.own.gauge("cache-size-bytes-total", () => budget.bytes);
     for (const plan of plans) {
       const context = new OpenStore(plan, host, task, budget, partition);
       this.#stores.set(plan.name, openStore(plan, context));
@@ -92,13 +101,9 @@ export class TaskStores {
 
   restore(name: string, records: readonly InputRecord[]): void {
     this.#stores.get(name)!.restore(
-      records.filter((record) => record.key !== null)
-        .map(({ key, value, timestampMs, headers }) => ({
-          key: key!,
-          value,
-          timestampMs,
-          headers,
-        })),
+      records.filter((record): record is InputRecord & Change =>
+        record.key !== null
+      ),
     );
   }
 

@@ -28,6 +28,10 @@ export class Timers {
     };
   }
 
+  isDue(nowMs: number): boolean {
+    return (this.#queue.peek()?.dueMs ?? Infinity) <= nowMs;
+  }
+
   /** Runs what is due, each timer once, however many of its times have passed. */
   runDue(
     nowMs: number,

@@ -1,0 +1,65 @@
+// The clients of one life of an instance.
+
+import { Admin } from "../../client/admin.ts";
+import type { GroupAssignor } from "../../client/assignor.ts";
+import { type Consumer, createConsumer } from "../../client/consumer.ts";
+import {
+  createGroupConsumer,
+  type GroupConsumer,
+} from "../../client/group_consumer.ts";
+import { createProducer, type Producer } from "../../client/producer.ts";
+import type { ClientHost } from "../../host/host.ts";
+import type { InstanceState } from "../state/instance_state.ts";
+import { leaveByName, uuidText } from "./member_name.ts";
+import type { StreamsSettings } from "./settings.ts";
+
+const CLOSE_TIMEOUT_MS = 10_000;
+
+export interface ClientsParts {
+  readonly host: ClientHost;
+  readonly settings: StreamsSettings;
+  readonly instance: InstanceState;
+  /** As `claimName` gave it. */
+  readonly memberName: string | null;
+}
+
+export class Clients {
+  readonly consumer: GroupConsumer;
+  readonly restoreConsumer: Consumer;
+  readonly producer: Producer;
+  readonly admin: Admin;
+  readonly #parts: ClientsParts;
+
+  constructor(parts: ClientsParts, assignor: GroupAssignor) {
+    const { host, settings, instance, memberName } = parts;
+    const consumer = new Map(settings.consumer);
+    if (memberName !== null) consumer.set("group.instance.id", memberName);
+    const producer = new Map(settings.producer);
+    if (settings.isExactlyOnce) {
+      const id = `${settings.applicationId}-${uuidText(instance.id)}-1`;
+      producer.set("transactional.id", id);
+    }
+    this.#parts = parts;
+    this.consumer = createGroupConsumer(host, consumer, [assignor]);
+    this.restoreConsumer = createConsumer(host, settings.restoreConsumer);
+    this.producer = createProducer(host, producer);
+    this.admin = new Admin(this.consumer.cluster);
+  }
+
+  /** Has the others take over at once, but where the application named this member. */
+  async leave(): Promise<void> {
+    const { settings, memberName } = this.#parts;
+    if (memberName !== null) {
+      await leaveByName(this.admin, settings, memberName);
+    }
+  }
+
+  /** Aborts an open transaction, and ends all connections. */
+  async close(): Promise<void> {
+    this.restoreConsumer.close();
+    await Promise.allSettled([
+      this.producer.close({ timeoutMs: CLOSE_TIMEOUT_MS }),
+      this.consumer.close({ timeoutMs: CLOSE_TIMEOUT_MS }),
+    ]);
+  }
+}

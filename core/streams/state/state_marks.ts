@@ -1,0 +1,28 @@
+// What a task's file says of itself, so that it is never read as something else.
+
+import type { StorePlan } from "../topology/plan.ts";
+
+/** Rises when tables or their bytes change. */
+const FORMAT = "1";
+
+/** By what they tell of, in words that fit into a message. */
+export function marksOf(
+  applicationId: string,
+  stores: readonly StorePlan[],
+): Map<string, string> {
+  return new Map([
+    ["format", FORMAT],
+    ["application", applicationId],
+    ...stores.filter(({ isPersistent }) => isPersistent)
+      .map((store) => [`store ${store.name}`, layoutOf(store)] as const),
+  ]);
+}
+
+function layoutOf(store: StorePlan): string {
+  return [
+    store.of,
+    store.hasTimestamps && "with times",
+    store.isByTime && "by time",
+    store.retentionMs !== null && `for ${store.retentionMs} ms`,
+  ].filter(Boolean).join(" ");
+}

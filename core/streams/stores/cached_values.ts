@@ -1,0 +1,164 @@
+// The way of a store's values, whatever its keys are:
+//
+//   put → cache, where there is one → table and changelog → the operator that listens
+
+import type { StoreMeters } from "../metrics/task_meters.ts";
+import type { StorePlan } from "../topology/plan.ts";
+import type {
+  Change,
+  RecordContext,
+  Stamped,
+  StoreContext,
+} from "./store_context.ts";
+import type { ChangeListener } from "./table_store.ts";
+import { type Held, heldBytes, ValueFormat } from "./value_format.ts";
+import { type CacheEntry, WriteCache } from "./write_cache.ts";
+
+/** What lies below the cache. */
+export interface Backing<K> {
+  /** Whether what was read stays in the cache. */
+  readonly cachesReads: boolean;
+  /** The text that the cache has a key by. */
+  idOf(key: K): string;
+  bytesOf(key: K): Uint8Array;
+  get(key: Uint8Array): Uint8Array | null;
+  /** `null` deletes. */
+  put(key: Uint8Array, value: Uint8Array | null): void;
+}
+
+/** A key and what the cache knows of it; `null`: deleted. */
+export type Cached<K, V> = readonly [K, Stamped<V> | null];
+
+export class CachedValues<K, V> {
+  readonly format: ValueFormat<V>;
+  readonly #hasTimes: boolean;
+  readonly #context: StoreContext;
+  readonly #backing: Backing<K>;
+  readonly #meters: StoreMeters;
+  readonly #cache: WriteCache<K, Held> | null;
+  #listener: ChangeListener<K, V> | null = null;
+  #wantsOld = false;
+
+  constructor(plan: StorePlan, context: StoreContext, backing: Backing<K>) {
+    const { budget, changelog } = context;
+    this.#hasTimes = plan.hasTimestamps;
+    this.format = new ValueFormat<V>(plan.value, changelog, this.#hasTimes);
+    this.#context = context;
+    this.#backing = backing;
+    this.#meters = context.meters.store(plan);
+    this.#cache = plan.hasCache && budget.bytesMax > 0
+      ? new WriteCache(budget, (entry, by) => this.#writeEntry(entry, by))
+      : null;
+  }
+
+  /** As `TableStore.onChange`. */
+  onChange(listener: ChangeListener<K, V>, wantsOld: boolean): boolean {
+    if (this.#cache === null) return false;
+    this.#listener = listener;
+    this.#wantsOld = wantsOld;
+    return true;
+  }
+
+  get(key: K): Stamped<V> | null {
+    const backing = this.#backing;
+    this.#meters.gets.count++;
+    if (this.#cache === null) return this.#read(backing.bytesOf(key));
+    const id = backing.idOf(key);
+    const cached = this.#cache.get(id);
+    this.#meters.hits!.record(cached === undefined ? 0 : 1);
+    if (cached !== undefined) return this.#release(cached);
+    const found = this.#read(backing.bytesOf(key));
+    // A question from outside must not push changes out: no transaction may be open.
+    const isProcessing = this.#context.record.timestampMs >= 0;
+    if (found !== null && backing.cachesReads && isProcessing) {
+      this.#hold(id, key, found, null);
+    }
+    return found;
+  }
+
+  /** @param timestampMs The present record's time where it is left out. */
+  put(key: K, value: V | null, timestampMs?: number): void {
+    const by = this.#context.record;
+    const stamped = value === null
+      ? null
+      : { value, timestampMs: timestampMs ?? by.timestampMs };
+    this.#meters.puts.count++;
+    if (this.#cache === null) this.#write(this.#backing.bytesOf(key), stamped);
+    else this.#hold(this.#backing.idOf(key), key, stamped, by);
+  }
+
+  /** What the cache has between two keys, by the order of their ids. */
+  *cached(from: K, to: K): IterableIterator<Cached<K, V>> {
+    const backing = this.#backing;
+    this.#meters.gets.count++;
+    const entries = this.#cache?.range(backing.idOf(from), backing.idOf(to));
+    for (const entry of entries ?? []) yield [entry.key, this.#release(entry)];
+  }
+
+  /** What the table does not have yet, of the keys that are wanted. */
+  *changed(isWanted: (key: K) => boolean): IterableIterator<Cached<K, V>> {
+    for (const entry of this.#cache?.changed() ?? []) {
+      if (isWanted(entry.key)) yield [entry.key, this.#release(entry)];
+    }
+  }
+
+  restore(changes: readonly Change[]): void {
+    for (const { key, value, timestampMs } of changes) {
+      this.#backing.put(key, value && this.format.wrap(value, timestampMs));
+    }
+  }
+
+  flush(): void {
+    this.#cache?.flush();
+  }
+
+  #hold(
+    id: string,
+    key: K,
+    stamped: Stamped<V> | null,
+    by: RecordContext | null,
+  ): void {
+    const held = stamped === null ? null : this.format.hold(stamped);
+    this.#cache!.put(id, key, held, by, id.length + heldBytes(held));
+  }
+
+  #release({ value }: CacheEntry<K, Held>): Stamped<V> | null {
+    return value === null ? null : this.format.release(value);
+  }
+
+  /** Writes a change that the cache held back, and tells the operator of it. */
+  #writeEntry(entry: CacheEntry<K, Held>, by: RecordContext): void {
+    const key = this.#backing.bytesOf(entry.key);
+    const stamped = this.#release(entry);
+    const listener = this.#listener;
+    const asksOld = listener !== null && (stamped === null || this.#wantsOld);
+    const old = asksOld ? this.#read(key) : null;
+    if (listener !== null && stamped === null && old === null) return;
+    const present = this.#context.record;
+    this.#context.record = by;
+    try {
+      this.#write(key, stamped);
+      listener?.(entry.key, stamped, this.#wantsOld ? old : null, by);
+    } finally {
+      this.#context.record = present;
+    }
+  }
+
+  #read(key: Uint8Array): Stamped<V> | null {
+    const bytes = this.#backing.get(key);
+    return bytes === null ? null : this.format.unwrap(bytes);
+  }
+
+  #write(key: Uint8Array, stamped: Stamped<V> | null): void {
+    const presentMs = this.#context.record.timestampMs;
+    if (stamped === null) {
+      this.#backing.put(key, null);
+      this.#context.log(key, null, presentMs);
+      return;
+    }
+    const { timestampMs } = stamped;
+    const value = this.format.encode(stamped.value);
+    this.#backing.put(key, this.format.wrap(value, timestampMs));
+    this.#context.log(key, value, this.#hasTimes ? timestampMs : presentMs);
+  }
+}
