@@ -5,8 +5,6 @@
 // promises. All options take a `name` for the operator's node.
 
 export type * from "./api/builder.ts";
-export type * from "./api/groups.ts";
+export type * from "./api/operators.ts";
 export type * from "./api/options.ts";
-export type * from "./api/stream.ts";
-export type * from "./api/table.ts";
 export type { Message, RecordHeader } from "./message.ts";

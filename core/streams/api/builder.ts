@@ -2,8 +2,7 @@
 
 import type { Topology } from "../topology/topology.ts";
 import type { Consumed, Stored } from "./options.ts";
-import type { KStream } from "./stream.ts";
-import type { GlobalKTable, KTable } from "./table.ts";
+import type { GlobalKTable, KStream, KTable } from "./operators.ts";
 
 /** A store that processors share. */
 export interface StoreOptions<K, V> extends Stored<K, V> {

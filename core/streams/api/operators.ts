@@ -1,0 +1,227 @@
+// Streams, tables and groups: the operators of each give one of the others.
+
+import type { Processor } from "../processor.ts";
+import type { Windowed } from "../serde.ts";
+import type {
+  Aggregation,
+  Branches,
+  Emit,
+  Fn,
+  Fold,
+  ForeignKey,
+  GlobalLookup,
+  Joiner,
+  JointAggregation,
+  Named,
+  ProcessorOptions,
+  Produced,
+  Serdes,
+  SessionWindows,
+  SlidingWindows,
+  Stored,
+  StreamJoined,
+  Suppression,
+  TableAggregation,
+  TableLookup,
+  TimeWindows,
+} from "./options.ts";
+
+/** A sequence of records. */
+export interface KStream<K, V> {
+  filter<S extends V>(
+    test: (value: V, key: K) => value is S,
+    options?: Named,
+  ): KStream<K, S>;
+  filter(test: Fn<K, V, boolean>, options?: Named): KStream<K, V>;
+  filterNot(test: Fn<K, V, boolean>, options?: Named): KStream<K, V>;
+  map<K2, V2>(
+    to: Fn<K, V, readonly [K2, V2]>,
+    options?: Named,
+  ): KStream<K2, V2>;
+  mapValues<V2>(to: Fn<K, V, V2>, options?: Named): KStream<K, V2>;
+  flatMap<K2, V2>(
+    to: Fn<K, V, Iterable<readonly [K2, V2]>>,
+    options?: Named,
+  ): KStream<K2, V2>;
+  flatMapValues<V2>(
+    to: Fn<K, V, Iterable<V2>>,
+    options?: Named,
+  ): KStream<K, V2>;
+  selectKey<K2>(to: Fn<K, V, K2>, options?: Named): KStream<K2, V>;
+  /** Does something with each record, and hands it on. */
+  peek(use: Fn<K, V, void>, options?: Named): KStream<K, V>;
+  /** Does something with each record, and ends there. */
+  forEach(use: Fn<K, V, void>, options?: Named): void;
+  /** Records of both, as they come. */
+  merge(other: KStream<K, V>, options?: Named): KStream<K, V>;
+  /** Each record goes to the first branch whose test is true. */
+  split<B extends string>(
+    branches: Branches<K, V, B>,
+    options?: Named,
+  ): Record<B, KStream<K, V>>;
+  /** Sends all records through a topic of the application's own. */
+  repartition(
+    options?: Produced<K, V> & { readonly partitions?: number },
+  ): KStream<K, V>;
+  to(topic: string | Fn<K, V, string>, options?: Produced<K, V>): void;
+  /** The latest value of each key; null deletes. */
+  toTable(options?: Stored<K, NonNullable<V>>): KTable<K, NonNullable<V>>;
+  groupByKey(options?: Serdes<K, V>): KGroupedStream<K, V>;
+  groupBy<K2>(
+    to: Fn<K, V, K2>,
+    options?: Serdes<K2, V>,
+  ): KGroupedStream<K2, V>;
+
+  join<W, O>(
+    other: KStream<K, W>,
+    join: Joiner<K, V, W, O>,
+    options: StreamJoined<K, V, W>,
+  ): KStream<K, O>;
+  join<W, O>(
+    table: KTable<K, W>,
+    join: Joiner<K, V, W, O>,
+    options?: TableLookup<K, V>,
+  ): KStream<K, O>;
+  join<G, W, O>(
+    table: GlobalKTable<G, W>,
+    join: Joiner<K, V, W, O>,
+    options: GlobalLookup<K, V, G>,
+  ): KStream<K, O>;
+  /** As `join`, with null where the other side has nothing. */
+  leftJoin<W, O>(
+    other: KStream<K, W>,
+    join: Joiner<K, V, W | null, O>,
+    options: StreamJoined<K, V, W>,
+  ): KStream<K, O>;
+  leftJoin<W, O>(
+    table: KTable<K, W>,
+    join: Joiner<K, V, W | null, O>,
+    options?: TableLookup<K, V>,
+  ): KStream<K, O>;
+  leftJoin<G, W, O>(
+    table: GlobalKTable<G, W>,
+    join: Joiner<K, V, W | null, O>,
+    options: GlobalLookup<K, V, G>,
+  ): KStream<K, O>;
+  /** As `leftJoin`, for both sides. */
+  outerJoin<W, O>(
+    other: KStream<K, W>,
+    join: Joiner<K, V | null, W | null, O>,
+    options: StreamJoined<K, V, W>,
+  ): KStream<K, O>;
+
+  /** Runs a processor; each task makes its own. */
+  process<K2, V2>(
+    make: () => Processor<K, V, K2, V2>,
+    options?: ProcessorOptions,
+  ): KStream<K2, V2>;
+  /** As `process`, for one that keeps all keys as they are. */
+  processValues<V2>(
+    make: () => Processor<K, V, K, V2>,
+    options?: ProcessorOptions,
+  ): KStream<K, V2>;
+}
+
+/** Folds of the values of a group, or of each of its windows. */
+export interface Aggregations<K, V, R> {
+  count(options?: Stored<K, number>): KTable<R, number>;
+  reduce(add: Fold<K, V, V>, options?: Stored<K, V>): KTable<R, V>;
+  aggregate<A>(options: Aggregation<K, V, A>): KTable<R, A>;
+}
+
+/** Folds of sessions, which may grow together. */
+export interface SessionAggregations<K, V>
+  extends Omit<Aggregations<K, V, Windowed<K>>, "aggregate"> {
+  aggregate<A>(
+    options: Aggregation<K, V, A> & { readonly merge: Fold<K, A, A> },
+  ): KTable<Windowed<K>, A>;
+}
+
+/** Records by key, to be folded. */
+export interface KGroupedStream<K, V> extends Aggregations<K, V, K> {
+  windowedBy(
+    windows: TimeWindows | SlidingWindows,
+    options?: Emit,
+  ): Aggregations<K, V, Windowed<K>>;
+  windowedBy(
+    windows: SessionWindows,
+    options?: Emit,
+  ): SessionAggregations<K, V>;
+  /** Begins an aggregate of several streams. */
+  cogroup<A>(add: Fold<K, V, A>): Cogrouped<K, A>;
+}
+
+/** Several grouped streams that are folded into one aggregate. */
+export interface Cogrouped<K, A> {
+  cogroup<V>(group: KGroupedStream<K, V>, add: Fold<K, V, A>): Cogrouped<K, A>;
+  aggregate(options: JointAggregation<K, A>): KTable<K, A>;
+  windowedBy(
+    windows: TimeWindows | SlidingWindows,
+  ): { aggregate(options: JointAggregation<K, A>): KTable<Windowed<K>, A> };
+  windowedBy(windows: SessionWindows): {
+    aggregate(
+      options: JointAggregation<K, A> & { readonly merge: Fold<K, A, A> },
+    ): KTable<Windowed<K>, A>;
+  };
+}
+
+/** The latest value of each key. */
+export interface KTable<K, V> {
+  filter(test: Fn<K, V, boolean>, options?: Stored<K, V>): KTable<K, V>;
+  filterNot(test: Fn<K, V, boolean>, options?: Stored<K, V>): KTable<K, V>;
+  mapValues<V2>(to: Fn<K, V, V2>, options?: Stored<K, V2>): KTable<K, V2>;
+  /** Its changes; null where a key was deleted. */
+  toStream(options?: Named): KStream<K, V | null>;
+  groupBy<K2, V2>(
+    to: Fn<K, V, readonly [K2, V2]>,
+    options?: Serdes<K2, V2>,
+  ): KGroupedTable<K2, V2>;
+  /** Holds changes back; only the last of each key goes out. */
+  suppress(options: Suppression): KTable<K, V>;
+
+  join<F, W, O>(
+    other: KTable<F, W>,
+    join: Joiner<K, V, W, O>,
+    options: ForeignKey<K, V, F, NoInfer<O>>,
+  ): KTable<K, O>;
+  join<W, O>(
+    other: KTable<K, W>,
+    join: Joiner<K, V, W, O>,
+    options?: Stored<K, NoInfer<O>>,
+  ): KTable<K, O>;
+  /** As `join`, with null where the other table has nothing. */
+  leftJoin<F, W, O>(
+    other: KTable<F, W>,
+    join: Joiner<K, V, W | null, O>,
+    options: ForeignKey<K, V, F, NoInfer<O>>,
+  ): KTable<K, O>;
+  leftJoin<W, O>(
+    other: KTable<K, W>,
+    join: Joiner<K, V, W | null, O>,
+    options?: Stored<K, NoInfer<O>>,
+  ): KTable<K, O>;
+  /** As `leftJoin`, for both tables. */
+  outerJoin<W, O>(
+    other: KTable<K, W>,
+    join: Joiner<K, V | null, W | null, O>,
+    options?: Stored<K, NoInfer<O>>,
+  ): KTable<K, O>;
+}
+
+/** Rows of a table by another key, to be folded. */
+export interface KGroupedTable<K, V> {
+  count(options?: Stored<K, number>): KTable<K, number>;
+  reduce(
+    add: Fold<K, V, V>,
+    subtract: Fold<K, V, V>,
+    options?: Stored<K, V>,
+  ): KTable<K, V>;
+  aggregate<A>(options: TableAggregation<K, V, A>): KTable<K, A>;
+}
+
+/** A table that each instance has whole. */
+export interface GlobalKTable<K, V> {
+  readonly serdes: Serdes<K, V>;
+  /** The name to ask for it by. */
+  readonly store: string;
+}
