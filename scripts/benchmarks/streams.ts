@@ -7,24 +7,28 @@
 //
 // short: KQ_BENCH_ROUNDS=1 KQ_BENCH_LINES=50000 scripts/bench streams
 
-import { fileURLToPath } from "node:url";
-import { createAdmin, createProducer } from "../../library.ts";
-import { kafkaClassPath, toolArgs } from "../conformance/apache_kafka.ts";
-import { withProgram } from "../conformance/java_program.ts";
-import { startKq, stop } from "./brokers.ts";
-import { cpuSeconds } from "./probe.ts";
+import { SimRandom } from "../../core/testing/sim_random.ts";
+import { createProducer } from "../../library.ts";
+import { cpuSeconds, memoryMb } from "./probe.ts";
+import {
+  CONFIG,
+  kill,
+  renewTopics,
+  secondsToOutput,
+  type Side,
+  SIDES,
+  type Start,
+  untilCommitted,
+  withPrograms,
+} from "./streams_programs.ts";
 import { middle, printTable, ROUNDS, type Row } from "./table.ts";
 
-const PORT = Number(Deno.env.get("KQ_PORTS")?.split("-")[0] ?? 29496);
-const SERVER = `127.0.0.1:${PORT}`;
 const WORDS_A_LINE = 10;
 const VOCABULARY = 20_000;
 const COMMIT_MS = 5000;
-const LOOK_MS = 200;
+const STARTS = 5;
 const GUARANTEES = ["at_least_once", "exactly_once_v2"] as const;
-const SIDES = ["kq", "java"] as const;
 
-type Side = typeof SIDES[number];
 type Guarantee = typeof GUARANTEES[number];
 
 interface Figures {
@@ -34,69 +38,19 @@ interface Figures {
 }
 
 const lineCount = Number(Deno.env.get("KQ_BENCH_LINES") ?? "200000");
-const kq = Deno.args[0] ?? "dist/kq";
-const classPath = await kafkaClassPath();
-if (classPath === null) {
-  console.error(
-    "bench: Kafka Streams cannot be had here: it takes Java, Maven",
-  );
-  Deno.exit(1);
-}
-const javaPath = await withProgram(classPath, "WordLoad");
-const work = await Deno.makeTempDir({ prefix: "kq-bench-" });
-const config = { "bootstrap.servers": SERVER };
-
-function start(
-  side: Side,
-  application: string,
-  guarantee: Guarantee,
-): Deno.ChildProcess {
-  const state = `${work}/state-${application}`;
-  // With exactly_once_v2 both commit every 100 ms by themselves.
-  const commitMs = guarantee === "at_least_once" ? COMMIT_MS : 100;
-  const words = fileURLToPath(new URL("words.ts", import.meta.url));
-  const overrides = {
-    "application.id": application,
-    "processing.guarantee": guarantee,
-    "commit.interval.ms": String(commitMs),
-    "state.dir": state,
-  };
-  const [command, args] = side === "kq"
-    ? [kq, [
-      ...["streams", "run", words, "-b", SERVER],
-      ...Object.entries(overrides).flatMap(([key, value]) => [
-        "--override",
-        `${key}=${value}`,
-      ]),
-    ]]
-    : [
-      "java",
-      toolArgs(javaPath, "WordLoad", [
-        SERVER,
-        application,
-        guarantee,
-        String(commitMs),
-        state,
-      ]),
-    ];
-  return new Deno.Command(command, { args, stdout: "null", stderr: "null" })
-    .spawn();
-}
 
 /** Writes lines of words at random, the same for all. */
 async function feed(count: number): Promise<void> {
   const producer = createProducer({
-    ...config,
+    ...CONFIG,
     "linger.ms": "20",
     "batch.size": "200000",
   });
-  let state = 16;
-  const draw = () =>
-    (state = state * 1_103_515_245 + 12_345 & 0x7fff_ffff) / 0x8000_0000;
+  const random = new SimRandom(16);
   for (let i = 0; i < count; i++) {
     const value = Array.from(
       { length: WORDS_A_LINE },
-      () => `word${Math.floor(draw() * VOCABULARY)}`,
+      () => `word${Math.floor(random.next() * VOCABULARY)}`,
     ).join(" ");
     await producer.sendNoWait({ topic: "lines", partition: 0, value });
   }
@@ -105,42 +59,29 @@ async function feed(count: number): Promise<void> {
 
 /** Waits until an application has committed so many lines, and all their words. */
 async function untilCounted(application: string, lines: number): Promise<void> {
-  const admin = createAdmin(config);
-  const topic = `${application}-words-repartition`;
-  const wanted = { lines, [topic]: lines * WORDS_A_LINE };
-  for (let isDone = false; !isDone;) {
-    await new Promise((done) => setTimeout(done, LOOK_MS));
-    const [{ value }] = await admin.listGroupOffsets([{
-      group: application,
-      partitions: null,
-    }]);
-    isDone = Object.entries(wanted).every(([name, count]) =>
-      value?.some((place) => place.topic === name && place.offset >= count)
-    );
-  }
-  admin.close();
-}
-
-function residentMb(pid: number): number {
-  const status = Deno.readTextFileSync(`/proc/${pid}/status`);
-  return Number(/VmHWM:\s+(\d+)/.exec(status)![1]) / 1024;
+  await untilCommitted(application, {
+    lines,
+    [`${application}-words-repartition`]: lines * WORDS_A_LINE,
+  });
 }
 
 async function measure(
+  start: Start,
   side: Side,
   guarantee: Guarantee,
   round: number,
 ): Promise<Figures> {
-  const admin = createAdmin(config);
-  const topics = ["lines", "counts"];
-  await admin.deleteTopics(topics);
-  await admin.createTopics(
-    topics.map((name) => ({ name, partitionCount: 1 })),
-  );
-  admin.close();
+  await renewTopics("lines", "counts");
   const application = `${side}-${guarantee.replaceAll("_", "-")}-${round}`;
   await feed(lineCount);
-  const program = start(side, application, guarantee);
+  const program = start(side, "words", {
+    "application.id": application,
+    "processing.guarantee": guarantee,
+    // With exactly_once_v2 both commit every 100 ms by themselves.
+    "commit.interval.ms": String(
+      guarantee === "at_least_once" ? COMMIT_MS : 100,
+    ),
+  });
   try {
     await untilCounted(application, lineCount);
     const [beforeMs, beforeCpu] = [performance.now(), cpuSeconds(program.pid)];
@@ -151,11 +92,10 @@ async function measure(
     return {
       wordsPerSecond: words / seconds,
       wordsPerCpuSecond: words / (cpuSeconds(program.pid) - beforeCpu),
-      residentMb: residentMb(program.pid),
+      residentMb: memoryMb(program.pid, "VmHWM"),
     };
   } finally {
-    program.kill("SIGKILL");
-    await program.status;
+    await kill(program);
   }
 }
 
@@ -184,15 +124,31 @@ function rowsOf(
   ];
 }
 
-const broker = await startKq(kq, PORT, `${work}/kq`, {
-  "group.initial.rebalance.delay.ms": "0",
-});
-const taken = new Map<string, Figures[]>();
-try {
+/** A new application of kq's with a line that waits for it, and all defaults. */
+async function firstRecord(start: Start): Promise<Row> {
+  const taken: number[] = [];
+  for (let round = 0; round < STARTS; round++) {
+    await renewTopics("lines", "counts");
+    await feed(1);
+    const config = { "application.id": `first-${round}` };
+    taken.push(
+      await secondsToOutput("counts", () => start("kq", "words", config)),
+    );
+  }
+  return {
+    figure: "from `run` to the first count, s",
+    kq: middle(taken),
+    kafka: null,
+    most: 0.5,
+  };
+}
+
+await withPrograms(async (start) => {
+  const taken = new Map<string, Figures[]>();
   for (let round = 0; round < ROUNDS; round++) {
     for (const guarantee of GUARANTEES) {
       for (const side of round % 2 === 0 ? SIDES : SIDES.toReversed()) {
-        const figures = await measure(side, guarantee, round);
+        const figures = await measure(start, side, guarantee, round);
         console.error(
           `bench: ${side}, ${guarantee}: ${JSON.stringify(figures)}`,
         );
@@ -202,10 +158,10 @@ try {
     }
   }
   printTable(
-    GUARANTEES.flatMap((guarantee) => rowsOf(guarantee, taken)),
+    [
+      ...GUARANTEES.flatMap((guarantee) => rowsOf(guarantee, taken)),
+      await firstRecord(start),
+    ],
     "Kafka Streams",
   );
-} finally {
-  await stop(broker);
-  await Deno.remove(work, { recursive: true });
-}
+});

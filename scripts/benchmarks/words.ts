@@ -1,4 +1,4 @@
-// Counts words, as scripts/conformance/clients/WordLoad.java does with Kafka Streams.
+// Counts words, as scripts/conformance/clients/StreamsLoad.java does with Kafka Streams.
 
 import { serdes, streamsBuilder } from "kq";
 

@@ -1,10 +1,12 @@
 // Instances of a stream application are killed with kill -9 while Apache Kafka's own
-// system test feeds them: StreamsEosTest of Kafka Streams 3.9.1 is generator and judge,
-// kq the application and the broker. The broker is killed, too, where asked.
+// system tests feed and judge them; kq is the application and the broker. The broker is
+// killed, too, where asked.
 //
-//   every record counts once    in what committed readers see of five outputs
+//   plain, complex (default)    StreamsEosTest: every record counts once
+//   smoke                       StreamsSmokeTest: windows, suppression, joins; feeds for 90 s
+//   relational                  RelationalSmokeTest: joins by foreign keys; feeds for 60 s
 //
-//   deno run -A scripts/kills/streams_kills.ts --seed 7 --seconds 300 --broker-kills 3
+//   deno run -A scripts/kills/streams_kills.ts plain --seed 7 --seconds 300 --broker-kills 3
 //
 // Takes Java and Maven. Ends with 1 where the judge is not content, and leaves the files
 // where they are.
@@ -13,60 +15,50 @@
 
 import { createAdmin } from "../../library.ts";
 import { SimRandom } from "../../core/testing/sim_random.ts";
+import { toolArgs } from "../conformance/apache_kafka.ts";
 import {
-  cacheDirectory,
-  kafkaClassPath,
-  toolArgs,
-} from "../conformance/apache_kafka.ts";
-import { BrokerProcess, KqProcess, numberFlags, pause } from "./kq_process.ts";
+  BrokerProcess,
+  KilledProcess,
+  KqProcess,
+  numberFlags,
+  pause,
+} from "./kq_process.ts";
+import { judgePath, JUDGES, PACKAGE } from "./streams_judges.ts";
 
-const flags = numberFlags(Deno.args, {
+const isNamed = Object.hasOwn(JUDGES, Deno.args[0]);
+const judge = JUDGES[isNamed ? Deno.args[0] : "complex"];
+const flags = numberFlags(Deno.args.slice(isNamed ? 1 : 0), {
   seed: Math.floor(Math.random() * 1e9),
   seconds: 120,
   instances: 3,
   partitions: 5,
   "broker-kills": 0,
 });
-const JAR = "org.apache.kafka:kafka-streams:3.9.1:jar:test";
-const JUDGE = "org.apache.kafka.streams.tests.StreamsEosTest";
 const GROUP = "EosTest";
-const TOPICS = ["data", "echo", "min", "sum", "repartition", "max", "cnt"];
-const APPLICATION = new URL("eos_topology.ts", import.meta.url).pathname;
+const APPLICATION = new URL(judge.application, import.meta.url).pathname;
 /** What the last transactions may take, and copies that still warm up. */
 const SETTLE_MS = 120_000;
 
 const random = new SimRandom(flags.seed);
 const work = await Deno.makeTempDir({ prefix: "kq-streams-kills-" });
-const broker = new BrokerProcess(work, ["group.initial.rebalance.delay.ms=0"]);
+const broker = new BrokerProcess(work, [
+  "group.initial.rebalance.delay.ms=0",
+  // The last records of StreamsSmokeTest are two days ahead.
+  `log.message.timestamp.after.max.ms=${Number.MAX_SAFE_INTEGER}`,
+]);
 const config = { "bootstrap.servers": broker.address };
 const properties = `${work}/judge.properties`;
+const judgeLog = `${work}/judge.out`;
 
 const between = (lowMs: number, highMs: number) =>
   lowMs + random.next() * (highMs - lowMs);
 
-async function judgePath(): Promise<string> {
-  const classPath = await kafkaClassPath();
-  const directory = `${cacheDirectory()}/kafka-streams-test-3.9.1`;
-  const fetched = classPath !== null &&
-    (await new Deno.Command("mvn", {
-      args: [
-        ...["-q", "-B", "dependency:copy", `-Dartifact=${JAR}`],
-        `-DoutputDirectory=${directory}`,
-      ],
-      stdout: "null",
-      stderr: "null",
-    }).output()).success;
-  if (!fetched) throw new Error("the judge takes Java and Maven");
-  return `${directory}/*:${classPath}`;
-}
-
-function judge(classPath: string, command: string): Deno.Command {
-  return new Deno.Command("java", {
-    args: toolArgs(classPath, JUDGE, [properties, command]),
-    stdin: "null",
-    stdout: "piped",
-    stderr: "null",
-  });
+function runJudge(classPath: string, args: readonly string[]): KilledProcess {
+  return new KilledProcess([
+    "java",
+    `-Dorg.slf4j.simpleLogger.log.${PACKAGE}=info`,
+    ...toolArgs(classPath, `${PACKAGE}.${judge.main}`, args),
+  ], { out: judgeLog, err: judgeLog });
 }
 
 function instance(index: number): KqProcess {
@@ -78,7 +70,7 @@ function instance(index: number): KqProcess {
 }
 
 /** Waits until the application has committed all that it was given. */
-async function untilDone(): Promise<void> {
+async function untilDone(inputs: readonly string[]): Promise<void> {
   const admin = createAdmin(config);
   const untilMs = performance.now() + SETTLE_MS;
   for (let open = 1; open > 0; await pause(500)) {
@@ -95,7 +87,7 @@ async function untilDone(): Promise<void> {
       ) => [`${place.topic} ${place.partition}`, place.offset]),
     );
     const ends = await admin.listOffsets(
-      ["data", "repartition"].flatMap((topic) =>
+      inputs.flatMap((topic) =>
         Array.from({ length: flags.partitions }, (_, partition) => ({
           topic,
           partition,
@@ -120,16 +112,17 @@ console.log(`seed ${flags.seed}, files in ${work}`);
 await broker.start();
 const admin = createAdmin(config);
 await admin.createTopics(
-  TOPICS.map((name) => ({ name, partitionCount: flags.partitions })),
+  judge.topics.map((name) => ({ name, partitionCount: flags.partitions })),
 );
 admin.close();
-const generator = judge(classPath, "run").spawn();
+const generator = runJudge(classPath, judge.feed(properties, broker.address));
 const instances = Array.from(
   { length: flags.instances },
   (_, i) => instance(i),
 );
 const endMs = performance.now() + flags.seconds * 1000;
 let killCount = 0;
+let endedCount = 0;
 let brokerKillsLeft = flags["broker-kills"];
 while (performance.now() < endMs) {
   await pause(between(4000, 14_000));
@@ -139,20 +132,30 @@ while (performance.now() < endMs) {
     await broker.start();
   }
   const index = Math.floor(random.next() * instances.length);
+  if (instances[index].hasEnded) endedCount++;
   await instances[index].end("SIGKILL");
   killCount++;
   await pause(between(0, 3000));
   instances[index] = instance(index);
 }
-generator.kill("SIGTERM");
-await generator.output();
-await untilDone();
+if (judge.afterwards === undefined) await generator.finished;
+else {
+  await generator.end("SIGTERM");
+  await untilDone(judge.afterwards.inputs);
+}
 const codes = await Promise.all(instances.map((each) => each.end("SIGTERM")));
-const { stdout } = await judge(classPath, "verify-complex").output();
-const verdict = new TextDecoder().decode(stdout).trimEnd().split("\n").at(-1);
+if (judge.afterwards !== undefined) {
+  await runJudge(classPath, [properties, judge.afterwards.command]).finished;
+}
+const verdict = judge.content.exec(await Deno.readTextFile(judgeLog))?.[0];
 await broker.end("SIGTERM");
-console.log(`${killCount} instances killed; the judge says ${verdict}`);
-const isRight = verdict === "ALL-RECORDS-DELIVERED" &&
-  codes.every((code) => code === 0);
+const failedCount = endedCount + codes.filter((code) => code !== 0).length;
+console.log(
+  `${killCount} instances and ${
+    flags["broker-kills"] - brokerKillsLeft
+  } brokers killed, ${failedCount} instances failed; ` +
+    `${judge.main} says ${verdict ?? `no: see ${judgeLog}`}`,
+);
+const isRight = verdict !== undefined && failedCount === 0;
 if (isRight) await Deno.remove(work, { recursive: true });
 Deno.exit(isRight ? 0 : 1);

@@ -1,7 +1,6 @@
-// Counts words with Kafka Streams as it is configured by default, for scripts/benchmarks/streams.ts: scripts/benchmarks/words.ts
-// is the same program for kq.
+// The applications of scripts/benchmarks/words.ts and latest.ts for Kafka Streams, as it is configured by default.
 //
-// usage: java WordLoad.java BOOTSTRAP APPLICATION_ID GUARANTEE COMMIT_INTERVAL_MS STATE_DIRECTORY
+// usage: java StreamsLoad.java words|latest KEY=VALUE...
 
 import java.util.Arrays;
 import java.util.Properties;
@@ -13,23 +12,32 @@ import org.apache.kafka.streams.kstream.Grouped;
 import org.apache.kafka.streams.kstream.Materialized;
 import org.apache.kafka.streams.kstream.Produced;
 
-public class WordLoad {
-    public static void main(String[] args) {
-        Properties config = new Properties();
-        config.put("bootstrap.servers", args[0]);
-        config.put("application.id", args[1]);
-        config.put("processing.guarantee", args[2]);
-        config.put("commit.interval.ms", args[3]);
-        config.put("state.dir", args[4]);
-        config.put("default.key.serde", Serdes.StringSerde.class.getName());
-        config.put("default.value.serde", Serdes.StringSerde.class.getName());
-        StreamsBuilder builder = new StreamsBuilder();
+public class StreamsLoad {
+    static void words(StreamsBuilder builder) {
         builder.stream("lines", Consumed.with(Serdes.String(), Serdes.String()))
             .flatMapValues(line -> Arrays.asList(line.toLowerCase().split(" ")))
             .groupBy((key, word) -> word, Grouped.as("words"))
             .count(Materialized.as("counts"))
             .toStream()
             .to("counts", Produced.with(Serdes.String(), Serdes.Long()));
+    }
+
+    static void latest(StreamsBuilder builder) {
+        var latest = builder.table("rows", Materialized.as("latest"));
+        builder.stream("questions").join(latest, (question, value) -> value).to("answers");
+    }
+
+    public static void main(String[] args) {
+        Properties config = new Properties();
+        for (int i = 1; i < args.length; i++) {
+            String[] pair = args[i].split("=", 2);
+            config.put(pair[0], pair[1]);
+        }
+        config.put("default.key.serde", Serdes.StringSerde.class.getName());
+        config.put("default.value.serde", Serdes.StringSerde.class.getName());
+        StreamsBuilder builder = new StreamsBuilder();
+        if (args[0].equals("words")) words(builder);
+        else latest(builder);
         KafkaStreams streams = new KafkaStreams(builder.build(), config);
         Runtime.getRuntime().addShutdownHook(new Thread(streams::close));
         streams.start();
