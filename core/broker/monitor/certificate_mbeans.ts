@@ -4,7 +4,7 @@
 
 import { decodeLatin1 } from "../../base/bytes.ts";
 import { type MbeanRow, Rows, subjects } from "../../monitor/mbean.ts";
-import { derValues } from "../../security/tls/der.ts";
+import { derValues } from "../../base/der.ts";
 import { derOf, pemBlocks } from "../../security/tls/pem.ts";
 import { subjectOf } from "../../security/tls/subject.ts";
 import type { Broker } from "../broker.ts";
