@@ -9,7 +9,7 @@ import * as consumers from "./core/client/consumer.ts";
 import * as groupConsumers from "./core/client/group_consumer.ts";
 import * as producers from "./core/client/producer.ts";
 import { nodeDatabases } from "./core/host/node_databases.ts";
-import { nodeHost } from "./core/host/node_host.ts";
+import { nodeHost, nodeWarning } from "./core/host/node_host.ts";
 import * as streams from "./core/streams/runtime/streams.ts";
 
 export * from "./core/client/admin_types.ts";
@@ -147,5 +147,13 @@ export function createStreams(
   hooks?: streams.Hooks,
 ): streams.Streams {
   const host = { ...nodeHost(), databases: nodeDatabases() };
-  return streams.createStreams(host, topology, config, hooks);
+  const onWarning = hooks?.onWarning ??
+    nodeWarning;
+  if (host.databases === null) {
+    onWarning(
+      "this Node has no SQLite, so states are in memory and read anew at each start: " +
+        "use Node 22.13 or later, or npm install @photostructure/sqlite@1",
+    );
+  }
+  return streams.createStreams(host, topology, config, { ...hooks, onWarning });
 }

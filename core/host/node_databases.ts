@@ -1,4 +1,5 @@
-// Databases in SQLite, by the module that Deno and Node (from 22.13 on) have built in.
+// Databases in SQLite, by the module that Deno and Node (from 22.13 on) have built in, or
+// by a package with the same interface where the program has installed it.
 //
 // A commit ends in the page cache: it survives the process, and after a power cut the
 // database is that of an earlier commit, never half of one.
@@ -22,12 +23,13 @@ const ROWS_AT_ONCE = 64;
 const PAGE_CACHE_KIB = 2048;
 /** Begins the names of tables, so that none of them is one of SQLite's own. */
 const PREFIX = "t:";
+const EMPTY_BLOB = new Uint8Array(1).subarray(0, 0);
 const FILES_OF_DATABASE = ["", "-wal", "-shm", "-journal"];
 
 /** The databases of this machine; `null` where the runtime has no SQLite. */
 export function nodeDatabases(): Databases | null {
-  const sqlite = process.getBuiltinModule("node:sqlite") as Sqlite | undefined;
-  if (sqlite === undefined) return null;
+  const sqlite = process.getBuiltinModule("node:sqlite") ?? installedSqlite();
+  if (sqlite === null) return null;
   const files = process.getBuiltinModule("node:fs");
   const { dirname } = process.getBuiltinModule("node:path");
   return {
@@ -52,6 +54,21 @@ export function nodeDatabases(): Databases | null {
   };
 }
 
+function installedSqlite(): Sqlite | null {
+  const { createRequire } = process.getBuiltinModule("node:module");
+  try {
+    return createRequire(import.meta.url)("@photostructure/sqlite");
+  } catch (error) {
+    if ((error as { code?: string }).code === "MODULE_NOT_FOUND") return null;
+    throw error;
+  }
+}
+
+/** Node takes no bytes for NULL where no memory is behind them. */
+function blob(bytes: Uint8Array): Uint8Array {
+  return bytes.length === 0 ? EMPTY_BLOB : bytes;
+}
+
 function guarded<T>(path: string, job: () => T): T {
   try {
     return job();
@@ -59,11 +76,14 @@ function guarded<T>(path: string, job: () => T): T {
     // Deno gives no code with it.
     const { message } = error as Error;
     const isLocked = /is locked$/.test(message);
+    const advice = /malformed/.test(message)
+      ? "; delete this file to have it made anew"
+      : "";
     throw new HostError(
       isLocked ? "locked" : "io",
       isLocked
         ? `${path}: another process has this database open`
-        : `${path}: ${message}`,
+        : `${path}: ${message}${advice}`,
       { cause: error },
     );
   }
@@ -122,7 +142,7 @@ class SqliteDatabase implements Database {
     if (statements === undefined) return null;
     const row = guarded(
       this.#path,
-      () => statements.get.get(key),
+      () => statements.get.get(blob(key)),
     ) as unknown as Row | undefined;
     return row?.v ?? null;
   }
@@ -140,7 +160,7 @@ class SqliteDatabase implements Database {
       statement = this.#db.prepare(`SELECT k, v FROM ${quoted(table)} ${sql}`);
       statements.ranges.set(sql, statement);
     }
-    const limits = [from, to].filter((limit) => limit !== null);
+    const limits = [from, to].filter((limit) => limit !== null).map(blob);
     const rows = guarded(
       this.#path,
       () => statement.all(...limits, countMax),
@@ -154,10 +174,10 @@ class SqliteDatabase implements Database {
       let waiting: Uint8Array[] = [];
       for (const [key, value] of changes) {
         if (value === null) {
-          statements.delete.run(key);
+          statements.delete.run(blob(key));
           continue;
         }
-        waiting.push(key, value);
+        waiting.push(blob(key), blob(value));
         if (waiting.length < 2 * ROWS_AT_ONCE) continue;
         statements.putMany.run(...waiting);
         waiting = [];

@@ -9,3 +9,8 @@ import { systemHost } from "./system_host.ts";
 export function nodeHost(): ClientHost {
   return { ...systemHost, net: new NodeNet() };
 }
+
+/** A line on stderr, in the way that programs can silence or listen to. */
+export function nodeWarning(line: string): void {
+  process.emitWarning(line, "kq");
+}
