@@ -11,7 +11,7 @@ import type {
   StoreContext,
 } from "./store_context.ts";
 import type { ChangeListener } from "./table_store.ts";
-import { type Held, heldBytes, ValueFormat } from "./value_format.ts";
+import { ValueFormat } from "./value_format.ts";
 import { type CacheEntry, WriteCache } from "./write_cache.ts";
 
 /** What lies below the cache. */
@@ -35,7 +35,7 @@ export class CachedValues<K, V> {
   readonly #context: StoreContext;
   readonly #backing: Backing<K>;
   readonly #meters: StoreMeters;
-  readonly #cache: WriteCache<K, Held> | null;
+  readonly #cache: WriteCache<K> | null;
   #listener: ChangeListener<K, V> | null = null;
   #wantsOld = false;
 
@@ -71,7 +71,8 @@ export class CachedValues<K, V> {
     // A question from outside must not push changes out: no transaction may be open.
     const isProcessing = this.#context.record.timestampMs >= 0;
     if (found !== null && backing.cachesReads && isProcessing) {
-      this.#hold(id, key, found, null);
+      const held = this.format.hold(found.value);
+      this.#cache.put(id, key, held, found.timestampMs, null);
     }
     return found;
   }
@@ -79,12 +80,14 @@ export class CachedValues<K, V> {
   /** @param timestampMs The present record's time where it is left out. */
   put(key: K, value: V | null, timestampMs?: number): void {
     const by = this.#context.record;
-    const stamped = value === null
-      ? null
-      : { value, timestampMs: timestampMs ?? by.timestampMs };
+    timestampMs ??= by.timestampMs;
     this.#meters.puts.count++;
-    if (this.#cache === null) this.#write(this.#backing.bytesOf(key), stamped);
-    else this.#hold(this.#backing.idOf(key), key, stamped, by);
+    if (this.#cache === null) {
+      const stamped = value === null ? null : { value, timestampMs };
+      return this.#write(this.#backing.bytesOf(key), stamped);
+    }
+    const held = value === null ? null : this.format.hold(value);
+    this.#cache.put(this.#backing.idOf(key), key, held, timestampMs, by);
   }
 
   /** What the cache has between two keys, by the order of their ids. */
@@ -112,22 +115,14 @@ export class CachedValues<K, V> {
     this.#cache?.flush();
   }
 
-  #hold(
-    id: string,
-    key: K,
-    stamped: Stamped<V> | null,
-    by: RecordContext | null,
-  ): void {
-    const held = stamped === null ? null : this.format.hold(stamped);
-    this.#cache!.put(id, key, held, by, id.length + heldBytes(held));
-  }
-
-  #release({ value }: CacheEntry<K, Held>): Stamped<V> | null {
-    return value === null ? null : this.format.release(value);
+  #release({ value, timestampMs }: CacheEntry<K>): Stamped<V> | null {
+    return value === null
+      ? null
+      : { value: this.format.release(value), timestampMs };
   }
 
   /** Writes a change that the cache held back, and tells the operator of it. */
-  #writeEntry(entry: CacheEntry<K, Held>, by: RecordContext): void {
+  #writeEntry(entry: CacheEntry<K>, by: RecordContext): void {
     const key = this.#backing.bytesOf(entry.key);
     const stamped = this.#release(entry);
     const listener = this.#listener;

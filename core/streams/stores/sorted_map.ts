@@ -37,6 +37,11 @@ export class SortedMap<V> {
     if (this.#values.delete(key)) this.#keys?.delete(key);
   }
 
+  /** In any order. */
+  values(): IterableIterator<V> {
+    return this.#values.values();
+  }
+
   clear(): void {
     this.#values.clear();
     this.#keys = null;

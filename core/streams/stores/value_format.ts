@@ -12,9 +12,6 @@ import type { Stamped } from "./store_context.ts";
 
 const TIME_BYTES = 8;
 
-/** A value as a cache holds it. */
-export type Held = Stamped<unknown>;
-
 /** What a store does with its values. */
 export class ValueFormat<V> {
   readonly #serde: Serde<V>;
@@ -56,24 +53,14 @@ export class ValueFormat<V> {
       : this.#serde.decode(this.encode(value), this.#topic);
   }
 
-  hold(stamped: Stamped<V>): Held {
-    return this.#serde.isImmutable ? stamped : {
-      value: this.encode(stamped.value),
-      timestampMs: stamped.timestampMs,
-    };
+  /** A value as a cache holds it. */
+  hold(value: V): unknown {
+    return this.#serde.isImmutable ? value : this.encode(value);
   }
 
-  release(held: Held): Stamped<V> {
-    return this.#serde.isImmutable ? held as Stamped<V> : {
-      value: this.#serde.decode(held.value as Uint8Array, this.#topic),
-      timestampMs: held.timestampMs,
-    };
+  release(held: unknown): V {
+    return this.#serde.isImmutable
+      ? held as V
+      : this.#serde.decode(held as Uint8Array, this.#topic);
   }
-}
-
-/** About how many bytes a held value takes. */
-export function heldBytes(held: Held | null): number {
-  const value = held?.value;
-  const isLong = typeof value === "string" || value instanceof Uint8Array;
-  return TIME_BYTES + (isLong ? value.length : TIME_BYTES);
 }

@@ -4,205 +4,191 @@
 // in the order of those last changes. What has not been used for longest goes when all
 // caches of a task hold too much; a change that has to go takes all others with it.
 //
+// Both orders are numbers in the entries, sorted when they are needed, and a change is
+// copied into its entry: a record then touches one object, and leaves nothing for the
+// garbage collector to keep.
+//
 // Source: KIP-63; Kafka Streams developer guide, "Memory management".
 
-import type { CacheBudget, RecordContext } from "./store_context.ts";
+import { NO_HEADERS } from "../../record/record.ts";
+import type { RecordHeader } from "../message.ts";
 import { SortedMap } from "./sorted_map.ts";
+import type { CacheBudget, RecordContext } from "./store_context.ts";
 
-/** For an entry's links and its record's context: about what Kafka Streams counts. */
-const ENTRY_OVERHEAD_BYTES = 96;
+/** For an entry's time and its record's context: about what Kafka Streams counts. */
+const ENTRY_OVERHEAD_BYTES = 104;
+const NUMBER_BYTES = 8;
+const UNCHANGED = 0;
 
-/** What is known of a key; `value: null` where it was deleted, or never there. */
-export interface CacheEntry<K, V> {
-  readonly id: string;
+/** What is known of a key. */
+export interface CacheEntry<K> {
   readonly key: K;
-  readonly value: V | null;
+  /** As `ValueFormat.hold` gave it; `null` where it was deleted. */
+  readonly value: unknown;
+  readonly timestampMs: number;
 }
 
-/** An entry in two lists: of all by their use, of the changed ones by their change. */
-interface Node<K, V> extends CacheEntry<K, V> {
-  value: V | null;
-  /** Of the record that changed it; `null` where it is as in the store. */
-  changedBy: RecordContext | null;
-  sizeBytes: number;
-  newer: Node<K, V> | null;
-  older: Node<K, V> | null;
-  changedLater: Node<K, V> | null;
-  changedEarlier: Node<K, V> | null;
+class Entry<K> implements CacheEntry<K> {
+  value: unknown = null;
+  timestampMs = -1;
+  sizeBytes = 0;
+  /** The cache's ticks of its last use and change. */
+  usedAt = 0;
+  changedAt = UNCHANGED;
+  #topic: string | null = null;
+  #partition = -1;
+  #offset = -1;
+  #recordMs = -1;
+  #headers: readonly RecordHeader[] = NO_HEADERS;
+
+  constructor(readonly id: string, readonly key: K) {}
+
+  change(tick: number, by: RecordContext): void {
+    this.changedAt = tick;
+    this.#topic = by.topic;
+    this.#partition = by.partition;
+    this.#offset = by.offset;
+    this.#recordMs = by.timestampMs;
+    this.#headers = by.headers;
+  }
+
+  /** Counts as written. @returns The record that changed it last. */
+  settle(): RecordContext {
+    const headers = this.#headers;
+    this.changedAt = UNCHANGED;
+    this.#headers = NO_HEADERS;
+    return {
+      topic: this.#topic,
+      partition: this.#partition,
+      offset: this.#offset,
+      timestampMs: this.#recordMs,
+      headers,
+    };
+  }
 }
 
 /** Writes a change; `by` is the record that was the last to change it. */
-export type CacheWriter<K, V> = (
-  entry: CacheEntry<K, V>,
-  by: RecordContext,
-) => void;
+export type CacheWriter<K> = (entry: CacheEntry<K>, by: RecordContext) => void;
 
 /** The cache of one store. */
-export class WriteCache<K, V> {
+export class WriteCache<K> {
   readonly #budget: CacheBudget;
-  readonly #write: CacheWriter<K, V>;
-  readonly #nodes = new SortedMap<Node<K, V>>();
-  #newest: Node<K, V> | null = null;
-  #oldest: Node<K, V> | null = null;
-  #changedFirst: Node<K, V> | null = null;
-  #changedLast: Node<K, V> | null = null;
+  readonly #write: CacheWriter<K>;
+  readonly #entries = new SortedMap<Entry<K>>();
+  #tick = 0;
+  /** What was used last is often asked for again at once. */
+  #last: Entry<K> | undefined;
+  #changed: Entry<K>[] = [];
+  /** All entries as of a tick, the one that was unused for longest last. */
+  #byUse: Entry<K>[] = [];
+  #sortedAt = 0;
+  #isFlushing = false;
 
-  constructor(budget: CacheBudget, write: CacheWriter<K, V>) {
+  constructor(budget: CacheBudget, write: CacheWriter<K>) {
     this.#budget = budget;
     this.#write = write;
   }
 
-  get(id: string): CacheEntry<K, V> | undefined {
-    const node = this.#find(id);
-    if (node !== undefined) this.#use(node);
-    return node;
+  get(id: string): CacheEntry<K> | undefined {
+    const entry = this.#last = this.#entries.get(id);
+    if (entry !== undefined) entry.usedAt = ++this.#tick;
+    return entry;
   }
 
   /**
    * Notes what a key has.
    *
    * @param by The record that has changed it; `null` where the store says so.
-   * @param sizeBytes Of key and value, about.
    */
   put(
     id: string,
     key: K,
-    value: V | null,
+    value: unknown,
+    timestampMs: number,
     by: RecordContext | null,
-    sizeBytes: number,
   ): void {
-    let node = this.#find(id);
-    if (node === undefined) {
-      node = {
-        id,
-        key,
-        value,
-        changedBy: null,
-        sizeBytes,
-        newer: null,
-        older: null,
-        changedLater: null,
-        changedEarlier: null,
-      };
-      this.#nodes.set(id, node);
-      this.#budget.bytes += sizeBytes + ENTRY_OVERHEAD_BYTES;
-      this.#link(node);
-    } else {
-      this.#budget.bytes += sizeBytes - node.sizeBytes;
-      node.value = value;
-      node.sizeBytes = sizeBytes;
-      this.#use(node);
-    }
+    let entry = this.#last?.id === id ? this.#last : this.#entries.get(id);
+    if (entry === undefined) this.#entries.set(id, entry = new Entry(id, key));
+    const isLong = typeof value === "string" || value instanceof Uint8Array;
+    const sizeBytes = ENTRY_OVERHEAD_BYTES + id.length +
+      (isLong ? value.length : NUMBER_BYTES);
+    this.#budget.bytes += sizeBytes - entry.sizeBytes;
+    entry.sizeBytes = sizeBytes;
+    entry.value = value;
+    entry.timestampMs = timestampMs;
+    entry.usedAt = ++this.#tick;
     if (by !== null) {
-      if (node !== this.#changedLast) {
-        if (node.changedBy !== null) this.#unlinkChanged(node);
-        this.#linkChanged(node);
-      }
-      node.changedBy = by;
+      if (entry.changedAt === UNCHANGED) this.#changed.push(entry);
+      entry.change(this.#tick, by);
     }
-    this.#trim();
+    if (this.#budget.bytes > this.#budget.bytesMax) this.#trim();
   }
 
   /** Entries in the order of their ids, both ends included. */
-  range(
-    from: string | null,
-    to: string | null,
-    isDescending = false,
-  ): IterableIterator<CacheEntry<K, V>> {
-    return this.#nodes.range({ from, to, isDescending });
+  range(from: string, to: string): IterableIterator<CacheEntry<K>> {
+    return this.#entries.range({ from, to });
   }
 
-  /** Those that the store does not have yet, the last change last. */
-  *changed(): IterableIterator<CacheEntry<K, V>> {
-    for (let node = this.#changedFirst; node; node = node.changedLater) {
-      yield node;
-    }
+  /** Those that the store may not have yet. */
+  changed(): readonly CacheEntry<K>[] {
+    return [...new Set(this.#changed)];
   }
 
   /** Writes all changes. */
   flush(): void {
-    this.#flush(null);
+    this.#flush();
     this.#trim();
   }
 
   #trim(): void {
-    while (this.#budget.bytes > this.#budget.bytesMax && this.#oldest) {
-      this.#evict(this.#oldest);
+    // Those downstream may read this store while it writes.
+    if (this.#isFlushing) return;
+    while (
+      this.#budget.bytes > this.#budget.bytesMax && this.#entries.size > 0
+    ) {
+      const entry = this.#longestUnused();
+      if (entry.changedAt !== UNCHANGED) this.#flush(entry);
+      if (entry.changedAt === UNCHANGED) this.#remove(entry);
     }
   }
 
-  /** What was used last is often asked for again at once. */
-  #find(id: string): Node<K, V> | undefined {
-    return this.#newest?.id === id ? this.#newest : this.#nodes.get(id);
-  }
-
-  #evict(node: Node<K, V>): void {
-    this.#remove(node);
-    if (node.changedBy !== null) this.#flush(node);
-  }
-
-  /** @param first One that is in the cache no more. */
-  #flush(first: Node<K, V> | null): void {
-    const changes: [Node<K, V>, RecordContext][] = [];
-    if (first !== null) {
-      changes.push([first, first.changedBy!]);
-      this.#unlinkChanged(first);
-    }
-    let node = this.#changedFirst;
-    while (node !== null) {
-      const { changedLater } = node;
-      changes.push([node, node.changedBy!]);
-      node.changedBy = node.changedLater = node.changedEarlier = null;
-      node = changedLater;
-    }
-    this.#changedFirst = this.#changedLast = null;
-    for (const [node, by] of changes) this.#write(node, by);
-    for (const [node] of changes) {
-      const isDeleted = node.value === null && node.changedBy === null;
-      if (isDeleted && node !== first) this.#remove(node);
+  #longestUnused(): Entry<K> {
+    for (;;) {
+      const entry = this.#byUse.pop();
+      if (entry === undefined) {
+        this.#byUse = [...this.#entries.values()].sort((a, b) =>
+          b.usedAt - a.usedAt
+        );
+        this.#sortedAt = this.#tick;
+      } else if (entry.usedAt <= this.#sortedAt) return entry;
     }
   }
 
-  #remove(node: Node<K, V>): void {
-    if (this.#nodes.get(node.id) !== node) return;
-    this.#unlink(node);
-    this.#nodes.delete(node.id);
-    this.#budget.bytes -= node.sizeBytes + ENTRY_OVERHEAD_BYTES;
+  /** @param first One that has to go. */
+  #flush(first?: Entry<K>): void {
+    if (first !== undefined) first.changedAt = -1;
+    const changes = [...this.#changed].sort((a, b) =>
+      a.changedAt - b.changedAt
+    );
+    this.#isFlushing = true;
+    try {
+      for (const entry of changes) this.#write(entry, entry.settle());
+    } finally {
+      this.#isFlushing = false;
+    }
+    this.#changed = this.#changed.slice(changes.length);
+    for (const entry of changes) {
+      if (entry.value === null && entry.changedAt === UNCHANGED) {
+        this.#remove(entry);
+      }
+    }
   }
 
-  #use(node: Node<K, V>): void {
-    if (node === this.#newest) return;
-    this.#unlink(node);
-    this.#link(node);
-  }
-
-  #link(node: Node<K, V>): void {
-    node.newer = null;
-    node.older = this.#newest;
-    if (this.#newest !== null) this.#newest.newer = node;
-    this.#newest = node;
-    this.#oldest ??= node;
-  }
-
-  #unlink({ newer, older }: Node<K, V>): void {
-    if (newer === null) this.#newest = older;
-    else newer.older = older;
-    if (older === null) this.#oldest = newer;
-    else older.newer = newer;
-  }
-
-  #linkChanged(node: Node<K, V>): void {
-    node.changedLater = null;
-    node.changedEarlier = this.#changedLast;
-    if (this.#changedLast !== null) this.#changedLast.changedLater = node;
-    this.#changedLast = node;
-    this.#changedFirst ??= node;
-  }
-
-  #unlinkChanged({ changedLater, changedEarlier }: Node<K, V>): void {
-    if (changedLater === null) this.#changedLast = changedEarlier;
-    else changedLater.changedEarlier = changedEarlier;
-    if (changedEarlier === null) this.#changedFirst = changedLater;
-    else changedEarlier.changedLater = changedLater;
+  #remove(entry: Entry<K>): void {
+    if (entry.sizeBytes === 0) return;
+    if (entry === this.#last) this.#last = undefined;
+    this.#entries.delete(entry.id);
+    this.#budget.bytes -= entry.sizeBytes;
+    entry.sizeBytes = 0;
   }
 }
