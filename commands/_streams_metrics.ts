@@ -3,13 +3,15 @@
 //   stream-task-metrics, dropped-records-total, task-id=0_1
 //     ─► kafka_streams_stream_task_metrics_dropped_records_total{task_id="0_1"}
 
-import type { Address } from "../core/host/host.ts";
-import type { HttpServer } from "../core/host/http.ts";
-import { serveHttp } from "../core/host/node_http.ts";
+import type { Address, Host } from "../core/host/host.ts";
+import { type HttpAnswer, plainAnswer } from "../core/http/http_answer.ts";
+import { type HttpServer, startHttpServer } from "../core/http/http_server.ts";
+import { only } from "../core/monitor/mbean.ts";
+import { Pace } from "../core/monitor/pace.ts";
 import {
-  METRICS_TYPE,
+  metricsAnswer,
   metricsText,
-  type Sample,
+  type Series,
 } from "../core/monitor/prometheus.ts";
 import type { StreamsMetric } from "../core/streams/metrics/meters.ts";
 import type { Streams } from "../core/streams/runtime/streams.ts";
@@ -19,33 +21,31 @@ const LEVELS = ["restore-remaining-records-total", "cache-size-bytes-total"];
 
 /** @throws {HostError} Where the address cannot be listened on. */
 export function serveMetrics(
+  host: Host,
   address: Address,
   streams: Streams,
 ): Promise<HttpServer> {
-  return serveHttp(address, async (exchange) => {
-    const [status, text] = answerTo(exchange.path, streams);
-    exchange.begin(status, { "content-type": METRICS_TYPE });
-    await exchange.write(text);
-    exchange.end();
-  });
+  return startHttpServer(
+    host,
+    address,
+    ({ path }) =>
+      Promise.resolve(answerTo(path, streams, new Pace(host.clock))),
+  );
 }
 
-function answerTo(
-  path: string,
-  streams: Streams,
-): [status: number, text: string] {
+function answerTo(path: string, streams: Streams, pace: Pace): HttpAnswer {
   const { state } = streams;
   switch (path) {
     case "/metrics":
-      return [200, metricsText(streams.metrics().map(sampleOf))];
+      return metricsAnswer(metricsText(streams.metrics().map(asSeries)), pace);
     case "/readyz":
-      return [state === "RUNNING" ? 200 : 503, `${state}\n`];
+      return plainAnswer(state === "RUNNING" ? 200 : 503, state);
     default:
-      return [404, "there are /metrics and /readyz\n"];
+      return plainAnswer(404, "there are /metrics and /readyz");
   }
 }
 
-function sampleOf({ group, name, tags, value }: StreamsMetric): Sample {
+function asSeries({ group, name, tags, value }: StreamsMetric): Series {
   const plain = (text: string) => text.replaceAll("-", "_");
   return {
     name: plain(`kafka-streams-${group}-${name}`),
@@ -55,6 +55,8 @@ function sampleOf({ group, name, tags, value }: StreamsMetric): Sample {
     labels: Object.fromEntries(
       Object.entries(tags).map(([tag, text]) => [plain(tag), text]),
     ),
-    value,
+    help: `kafka.streams:type=${group}`,
+    subjects: only(null),
+    read: () => value,
   };
 }

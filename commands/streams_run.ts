@@ -73,6 +73,7 @@ export default command({
     );
     const server = metrics &&
       await (await import("./_streams_metrics.ts")).serveMetrics(
+        context.host,
         metrics,
         streams,
       );
@@ -81,7 +82,7 @@ export default command({
     if (context.interrupted.aborted) stop();
     else await streams.start().catch(() => {});
     await streams.ended;
-    await server?.close();
+    server?.close();
     if (streams.failure !== null) {
       const hint = streams.failure instanceof ProcessingError &&
           program.hooks.onBadRecord === undefined
