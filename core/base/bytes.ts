@@ -62,13 +62,20 @@ export function encodeUtf8(text: string): Uint8Array<ArrayBuffer> {
  */
 export function decodeUtf8(bytes: Uint8Array): string {
   if (bytes.length > SHORT_TEXT) return strictDecoder.decode(bytes);
-  let text = "";
+  return shortText(bytes, 127) ?? strictDecoder.decode(bytes);
+}
+
+/** One for each length: a text that is made at once is flat, and leaves no garbage. */
+const codeLists: number[][] = [];
+
+/** A character for each byte; `null` where one is above a limit. */
+function shortText(bytes: Uint8Array, codeMax: number): string | null {
+  const codes = codeLists[bytes.length] ??= [...bytes];
   for (let i = 0; i < bytes.length; i++) {
-    const code = bytes[i];
-    if (code > 127) return strictDecoder.decode(bytes);
-    text += String.fromCharCode(code);
+    if (bytes[i] > codeMax) return null;
+    codes[i] = bytes[i];
   }
-  return text;
+  return String.fromCharCode.apply(null, codes);
 }
 
 /** The text of UTF-8 bytes, with U+FFFD for what is not UTF-8. */
@@ -81,13 +88,7 @@ export function decodeUtf8Lossy(bytes: Uint8Array): string {
  * another code page.
  */
 export function decodeLatin1(bytes: Uint8Array): string {
-  if (bytes.length <= SHORT_TEXT) {
-    let text = "";
-    for (let i = 0; i < bytes.length; i++) {
-      text += String.fromCharCode(bytes[i]);
-    }
-    return text;
-  }
+  if (bytes.length <= SHORT_TEXT) return shortText(bytes, 255)!;
   const pieces: string[] = [];
   for (let start = 0; start < bytes.length; start += 8192) {
     // `apply` takes a quarter of the time of `...`.

@@ -7,17 +7,17 @@
 const WHOLE_BYTES = 8192;
 const PIECE_BYTES_MAX = 512;
 
-let whole = new Uint8Array(WHOLE_BYTES);
+let whole = new ArrayBuffer(WHOLE_BYTES);
 let position = 0;
 
 /** A byte array of zeroes, as `new Uint8Array(size)` gives it, but for its `buffer`. */
 export function newBytes(size: number): Uint8Array<ArrayBuffer> {
   if (size > PIECE_BYTES_MAX) return new Uint8Array(size);
   if (position + size > WHOLE_BYTES) {
-    whole = new Uint8Array(WHOLE_BYTES);
+    whole = new ArrayBuffer(WHOLE_BYTES);
     position = 0;
   }
   const start = position;
   position += size;
-  return whole.subarray(start, position);
+  return new Uint8Array(whole, start, size);
 }
