@@ -27,7 +27,7 @@ ended() {
   broker=
 }
 
-start
+start KAFKA_NODE_ID=1
 await_broker inside kq cluster info
 echo a | quietly inside sh -c 'kq topic create orders && kq produce orders'
 expect "clients are told localhost" 1 "$(grep -c 'told localhost:9092' broker.log)"

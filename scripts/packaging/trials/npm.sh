@@ -18,14 +18,18 @@ expect "the package is all that stays of an installation" kq "$(ls "$work/prefix
 cd "$work/program"
 echo '{ "name": "program", "private": true, "type": "module" }' >package.json
 quietly npm install "$work"/kq-*.tgz typescript@5.9.3 @types/node@20.19.25
-cp "$root/scripts/packaging/example.ts" .
-quietly node_modules/.bin/tsc --strict --module nodenext --target es2022 --types node --outDir compiled example.ts
+cp "$root/scripts/packaging/example.ts" "$root/scripts/packaging/streams_example.ts" .
+quietly node_modules/.bin/tsc --strict --module nodenext --target es2022 --types node --outDir compiled ./*.ts
 
 port=$(a_port)
-node_modules/.bin/kq broker start --override "listeners=PLAINTEXT://127.0.0.1:$port" --override "log.dirs=$work/data" 2>"$work/broker.log" &
+node_modules/.bin/kq broker start --override "listeners=PLAINTEXT://127.0.0.1:$port" --override "log.dirs=$work/data" \
+  --override group.initial.rebalance.delay.ms=0 2>"$work/broker.log" &
 broker=$!
 await_broker node_modules/.bin/kq cluster info -b "127.0.0.1:$port"
 wanted="created, TOPIC_ALREADY_EXISTS, 0, 1, two apples, a pear, two apples, a pear"
 expect "the library in Node" "$wanted" "$(node compiled/example.js "127.0.0.1:$port" node 2>&1)"
 deno=$(ls node_modules/@deno/*/deno)
 expect "the library in Deno" "$wanted" "$("$deno" run --quiet --check -A example.ts "127.0.0.1:$port" deno 2>&1)"
+# Whether its state comes from the disk depends on Node's version.
+expect "streams in Node" "be: 4" "$(node --no-warnings compiled/streams_example.js "127.0.0.1:$port" in-node state 2>&1 | sed 's/, from.*//')"
+expect "streams in Deno" "be: 4, from the disk" "$("$deno" run --quiet -A streams_example.ts "127.0.0.1:$port" in-deno state 2>&1)"

@@ -7,6 +7,10 @@ expect() {
     printf 'FAIL %s: %s\n  wanted: %s\n  got:    %s\n' "$kind" "$1" "$2" "$3"
   fi
 }
+# Prints the counts; fails where anything has.
+total() {
+  awk '{ passed += $1; failed += $3 } END { print passed " passed, " failed " failed"; exit failed > 0 }' "$results"
+}
 # quietly COMMAND…: its output only where it fails.
 quietly() {
   "$@" >"$work/log" 2>&1 || { status=$?; printf 'FAIL %s\n' "$*"; tail -n 40 "$work/log"; return "$status"; }
