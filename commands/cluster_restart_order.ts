@@ -19,7 +19,16 @@ export default command({
     "kq wait cluster --healthy. Changes nothing.\n\n" +
     "Exits with 3 where a restart would hurt.",
   args: [],
-  flags: { ...outputFlags, ...connectionFlags },
+  flags: {
+    yes: {
+      kind: "switch",
+      short: "y",
+      doc:
+        "Put up with whom it hurts: exit with 0 where the cluster is healthy",
+    },
+    ...outputFlags,
+    ...connectionFlags,
+  },
   examples: ["kq cluster restart-order", "kq cluster restart-order -o name"],
   run: async (context, { flags }) => {
     const { health, nodes } = await withAdmin(context, flags, async (admin) => {
@@ -51,7 +60,7 @@ export default command({
       context.note(`wait first, by kq wait cluster --healthy: ${problems}`);
     }
     const isSafe = health.problems.length === 0 &&
-      rows.every(({ hurts }) => hurts === null);
+      (flags.yes || rows.every(({ hurts }) => hurts === null));
     return isSafe ? ExitCode.DONE : ExitCode.REFUSED;
   },
 });

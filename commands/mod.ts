@@ -285,6 +285,16 @@ export const commands: CommandTable = [
     load: () => import("./cluster_info.ts"),
   },
   {
+    name: "doctor",
+    summary: "Find what is wrong with a cluster or a configuration",
+    load: () => import("./doctor.ts"),
+  },
+  {
+    name: "top",
+    summary: "Watch the rates of brokers, topics and groups, and lag",
+    load: () => import("./top.ts"),
+  },
+  {
     name: "cluster health",
     summary: "Say whether all is well with controller, leaders and replicas",
     load: () => import("./cluster_health.ts"),

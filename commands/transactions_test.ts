@@ -1,22 +1,15 @@
 // Transactions, as whole command lines against a broker in this process.
 
 import { deepEqual, equal, match } from "node:assert/strict";
-import { encodeUtf8 } from "../core/base/bytes.ts";
 import { run } from "../core/cli/run.ts";
-import { createAdmin } from "../core/client/admin.ts";
 import { createProducer, type Producer } from "../core/client/producer.ts";
 import { denoHost } from "../core/host/deno_host.ts";
-import { encodeBatch } from "../core/record/record_batch.ts";
-import { exchange } from "../core/rpc/exchange.ts";
 import {
   startTestBroker,
   type TestBroker,
 } from "../core/testing/command_world.ts";
 import { FakeProcess } from "../core/testing/fake_process.ts";
-import {
-  produceRequest,
-  produceResponse,
-} from "../core/wire/kafka/messages/produce.ts";
+import { leaveHanging } from "../core/testing/hanging_transaction.ts";
 import { commands } from "./mod.ts";
 
 interface Scene {
@@ -342,51 +335,6 @@ Deno.test("txn list filters by state, producer and age; txn describe tells of ea
     match(await fails("txn list -r", 2), /--regex needs a pattern/);
     match(await fails("txn describe", 2), /TRANSACTIONAL-ID is missing/);
   }));
-
-/** Writes a transactional batch that no coordinator knows of, as a lost request may. */
-async function leaveHanging(
-  { broker }: Scene,
-  { producerId, producerEpoch = 0, ageMs }: {
-    readonly producerId: number;
-    readonly producerEpoch?: number;
-    readonly ageMs: number;
-  },
-): Promise<void> {
-  const admin = createAdmin(denoHost(), {
-    "bootstrap.servers": broker.address,
-  });
-  const { cluster } = admin;
-  const deadlineMs = cluster.deadline();
-  await cluster.fetchMetadata(["t"], { deadlineMs });
-  const { leader } = cluster.metadata.topics.get("t")!.partitions[0];
-  const records = encodeBatch({
-    records: [{
-      offset: 0,
-      timestampMs: Date.now() - ageMs,
-      key: null,
-      value: encodeUtf8("hanging"),
-      headers: [],
-    }],
-    producerId,
-    producerEpoch,
-    baseSequence: 0,
-    isTransactional: true,
-  });
-  const { responses } = await cluster.callNode(
-    leader,
-    exchange(produceRequest, produceResponse),
-    {
-      transactionalId: "lost",
-      acks: -1,
-      timeoutMs: 5000,
-      topicData: [{ name: "t", partitionData: [{ index: 0, records }] }],
-    },
-    // From 12 on the leader itself asks the coordinator.
-    { deadlineMs, versionMax: 11 },
-  );
-  equal(responses[0].partitionResponses[0].errorCode, 0);
-  admin.close();
-}
 
 Deno.test("txn find-hanging finds what no coordinator will end, and txn abort ends it", () =>
   withBroker(async (scene) => {

@@ -62,7 +62,7 @@ async function firstAddress(names: NameService, name: string) {
   return addresses.find((address) => !address.includes(":")) ?? addresses[0];
 }
 
-/** An IPv6 address may name its interface, as `fe80::1%eth0` does. */
-function isAddress(host: string): boolean {
+/** False for a name. An IPv6 address may name its interface, as `fe80::1%eth0` does. */
+export function isAddress(host: string): boolean {
   return host.includes(":") || /^\d+(\.\d+){3}$/.test(host);
 }

@@ -13,6 +13,7 @@ import {
   openEmbeddedCoordinator,
 } from "../ensemble/embedded.ts";
 import type { KafkaError } from "../wire/kafka/errors.ts";
+import { altered } from "./altered.ts";
 import { type SimHost, simHost } from "./sim_host.ts";
 
 export const TEST_ENDPOINTS = [{
@@ -66,13 +67,7 @@ export function sessionWith(
   znodes: ZnodeClient,
   changes: Partial<ZnodeClient>,
 ): ZnodeClient {
-  return new Proxy(znodes, {
-    get(target, key) {
-      const source = key in changes ? changes : target;
-      const member: unknown = Reflect.get(source, key, source);
-      return typeof member === "function" ? member.bind(source) : member;
-    },
-  });
+  return altered(znodes, changes);
 }
 
 export async function textOf(

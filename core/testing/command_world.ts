@@ -4,6 +4,7 @@
 import { commands } from "../../commands/mod.ts";
 import { run } from "../cli/run.ts";
 import { denoHost } from "../host/deno_host.ts";
+import type { Host } from "../host/host.ts";
 import { FakeProcess, type FakeProcessOptions } from "./fake_process.ts";
 
 /** What a command line did. */
@@ -16,11 +17,11 @@ export interface CommandResult {
 /** Runs a command line to its end. */
 export async function runCommand(
   argv: readonly string[],
-  options: FakeProcessOptions = {},
+  options: FakeProcessOptions & { readonly host?: Host } = {},
 ): Promise<CommandResult> {
   const process = new FakeProcess(options);
   const exitCode = await run(argv, {
-    host: denoHost(),
+    host: options.host ?? denoHost(),
     process,
     table: commands,
   });

@@ -2,6 +2,7 @@
 // with: one server after the other.
 
 import { abortRows } from "./release_aborts.ts";
+import { diagnosisRows } from "./release_diagnosis.ts";
 import { accessRows } from "./release_access.ts";
 import { applicationRows } from "./release_applications.ts";
 import { clusterRows } from "./release_cluster.ts";
@@ -23,6 +24,7 @@ export const RELEASES = "releases";
 export const releaseRows: readonly ReleaseRow[] = [
   ...commandRows,
   ...clusterRows,
+  ...diagnosisRows,
   ...accessRows,
   ...applicationRows,
   ...abortRows,

@@ -1,0 +1,195 @@
+// Checks of kq doctor: who gets in without a login, and what will keep out those with one.
+
+import { asError } from "../core/client/client_error.ts";
+import type { ClusterNode } from "../core/client/metadata.ts";
+import { brokerConfig } from "../core/config/broker_config.ts";
+import { configOfListener } from "../core/config/listener_keys.ts";
+import { brokerListeners } from "../core/config/listeners.ts";
+import { openListeners } from "../core/config/open_listeners.ts";
+import { readConfig } from "../core/config/table.ts";
+import type { Host } from "../core/host/host.ts";
+import {
+  type CertificateEnd,
+  endOf,
+  shownCertificate,
+} from "../core/host/node_certificates.ts";
+import { formatAddress } from "../core/rpc/client.ts";
+import { documentAt } from "../core/security/sasl/documents.ts";
+import { parseJwks } from "../core/security/sasl/jwks.ts";
+import { identityOf } from "../core/security/tls/key_store.ts";
+import { pemBlocks } from "../core/security/tls/pem.ts";
+import { tlsServerOf } from "../core/security/tls/server_tls.ts";
+import {
+  type Check,
+  DAY_MS,
+  type ExaminedFile,
+  type Findings,
+  ofEach,
+} from "./_doctor_check.ts";
+import {
+  type ExaminedCluster,
+  NotTold,
+  type Texts,
+} from "./_doctor_cluster.ts";
+
+const SOON_MS = 30 * DAY_MS;
+const JWKS = "sasl.oauthbearer.jwks.endpoint.url";
+const PROTOCOLS = "listener.security.protocol.map";
+const CONTROLLERS = "controller.listener.names";
+
+export const securityChecks: readonly Check[] = [{
+  name: "open-listeners",
+  ofFile: ({ path, open }) => openFindings(path, open),
+  ofCluster: (cluster) =>
+    ofEach(cluster.brokers, (node) => openOfBroker(cluster, node)),
+}, {
+  name: "certificates",
+  ofFile: certificatesOfFile,
+  ofCluster: (cluster) =>
+    ofEach(cluster.brokers, async (node) =>
+      ending(
+        cluster.host,
+        `broker ${node.id}`,
+        await certificatesOfBroker(cluster, node),
+      )),
+}, {
+  name: "jwks",
+  ofFile: ({ host, texts }) =>
+    ofEach(jwksOf(texts), (url) => missingKeys(host, url)),
+  ofCluster: (cluster) =>
+    ofEach(
+      cluster.brokers,
+      async ({ id }) =>
+        ofEach(jwksOf(await cluster.brokerTexts(id)), (url) => {
+          if (/^https?:/i.test(url)) return missingKeys(cluster.host, url);
+          throw new NotTold(`${url} is on the broker's machine`);
+        }),
+    ),
+}];
+
+/** @param lines As a broker says them at its start: what is so, then what to do. */
+function openFindings(who: string, lines: readonly string[]): Findings {
+  return lines.map((line) => {
+    const [what, ...mend] = line.split("; ");
+    return {
+      what: `${who}: ${what}`,
+      why: "whoever reaches it can get at the records",
+      mend: mend.join("; "),
+    };
+  });
+}
+
+async function openOfBroker(
+  cluster: ExaminedCluster,
+  node: ClusterNode,
+): Promise<Findings> {
+  const judge = (texts: Texts) =>
+    openFindings(
+      `broker ${node.id}`,
+      openListeners(readConfig(brokerConfig, texts), texts),
+    );
+  try {
+    const texts = await cluster.brokerTexts(node.id);
+    const isKq = await cluster.beans(node.id, "kq:type=Process") !== null;
+    return judge(listenerTexts(texts, isKq));
+  } catch (error) {
+    // One listener is known all the same: that which has let this client in.
+    const { ssl, login } = cluster.admin.cluster.settings;
+    if (ssl !== null || login !== null) throw error;
+    const listeners = `PLAINTEXT://${formatAddress(node)}`;
+    return [asError(error), ...judge(new Map([["listeners", listeners]]))];
+  }
+}
+
+/** Only the keys that decide it: another release's others may be none that kq takes. */
+function listenerTexts(all: Texts, isKq: boolean): Texts {
+  const texts = new Map(
+    [...all].filter(([key]) =>
+      /ssl\.client\.auth$|sasl\.enabled\.mechanisms$/.test(key) ||
+      key === PROTOCOLS ||
+      (isKq && [CONTROLLERS, "process.roles"].includes(key))
+    ),
+  );
+  const former = {
+    host: all.get("host.name") ?? "",
+    port: Number(all.get("port")),
+  };
+  const listeners = all.get("listeners") ??
+    `PLAINTEXT://${formatAddress(former)}`;
+  // The same addresses, in the form that needs no advertised.listeners beside it.
+  texts.set("listeners", listeners.replaceAll(/\/\/0\.0\.0\.0:/g, "//:"));
+  // Apache Kafka's controllers listen, too, and without encryption unless told.
+  for (const name of all.get(CONTROLLERS)?.match(/[^,\s]+/g) ?? []) {
+    const known = texts.get(PROTOCOLS) ?? "";
+    if (known.toUpperCase().includes(`${name.toUpperCase()}:`)) continue;
+    texts.set(PROTOCOLS, `${known},${name}:PLAINTEXT`);
+  }
+  return texts;
+}
+
+function certificatesOfFile(
+  { host, config, texts }: ExaminedFile,
+): Promise<Findings> {
+  return ofEach(brokerListeners(config), async ({ name, securityProtocol }) => {
+    if (!securityProtocol.endsWith("SSL")) return [];
+    const own = configOfListener(config, texts, name);
+    const { identity } = await tlsServerOf(name, own, "none", host);
+    const chain = pemBlocks(identity.chain).map(({ text }) => endOf(text));
+    return ending(host, `listener ${name}`, chain);
+  });
+}
+
+/** Of all listeners where it is kq's; else of the one that this client uses. */
+async function certificatesOfBroker(
+  cluster: ExaminedCluster,
+  node: ClusterNode,
+): Promise<CertificateEnd[]> {
+  const beans = await cluster.beans(node.id, "kq:type=Certificate,*");
+  if (beans !== null) {
+    return beans.map(({ attributes }) => ({
+      subject: String(attributes.Subject),
+      notAfterMs: Number(attributes.NotAfterMs),
+    }));
+  }
+  const { ssl, apiTimeoutMs } = cluster.admin.cluster.settings;
+  if (ssl === null) throw new NotTold("these brokers show them only over TLS");
+  const identity = await identityOf(ssl, cluster.host);
+  return [await shownCertificate(node, identity, apiTimeoutMs)];
+}
+
+function ending(
+  { clock }: Host,
+  who: string,
+  certificates: readonly CertificateEnd[],
+): Findings {
+  const nowMs = clock.wallMs();
+  return certificates.filter(({ notAfterMs }) => notAfterMs < nowMs + SOON_MS)
+    .map(({ subject, notAfterMs }) => ({
+      what: `the certificate ${subject} of ${who} ` +
+        `${notAfterMs < nowMs ? "ended" : "ends"} on ` +
+        new Date(notAfterMs).toISOString().slice(0, 10),
+      why: "from then on no client connects",
+      mend: "replace its file, then kq broker reload",
+    }));
+}
+
+function jwksOf(texts: Texts): Set<string> {
+  const named = [...texts].filter(([key, url]) => key.endsWith(JWKS) && url);
+  return new Set(named.map(([, url]) => url.trim()));
+}
+
+async function missingKeys(host: Host, url: string): Promise<Findings> {
+  let reason = "it has none for signatures";
+  try {
+    if (parseJwks(await documentAt(host, JWKS, url)()).length > 0) return [];
+  } catch (error) {
+    reason = asError(error).message;
+  }
+  return [{
+    // A password or a query may be a secret.
+    what: `no keys for tokens come from ${url} (${reason})`
+      .replaceAll(/(?<=\/\/)[^/\s]*@|\?[^\s)]*/g, ""),
+    why: "logins by OAUTHBEARER fail after a restart or a change of keys",
+    mend: `bring it back, or correct ${JWKS}`,
+  }];
+}

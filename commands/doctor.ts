@@ -1,0 +1,128 @@
+// kq doctor
+
+import { command, type CommandContext } from "../core/cli/command.ts";
+import { ExitCode } from "../core/cli/exit_code.ts";
+import {
+  connectionFlags,
+  type FlagValues,
+  outputFlags,
+} from "../core/cli/flags.ts";
+import { UsageError } from "../core/cli/usage_error.ts";
+import type { Admin } from "../core/client/admin.ts";
+import { ConfigError } from "../core/config/config_error.ts";
+import { denoNames as names } from "../core/host/deno_names.ts";
+import { withAdmin } from "./_admin.ts";
+import { brokerConfigFlags, namedBrokerConfig } from "./_broker_config.ts";
+import {
+  type Check,
+  examine,
+  type ExaminedFile,
+  type Outcome,
+  outcomesOf,
+} from "./_doctor_check.ts";
+import { CHECKS } from "./_doctor_checks.ts";
+import { ExaminedCluster, NotTold } from "./_doctor_cluster.ts";
+import { addressCheck, networkChecks } from "./_doctor_network.ts";
+import { isUnwell, printReport } from "./_doctor_report.ts";
+
+const checkFlag = {
+  kind: "choice",
+  of: CHECKS.map(({ name }) => name),
+  many: true,
+  value: "CHECK",
+} as const;
+
+export default command({
+  details:
+    "One line a finding: what is so, why it hurts, and what mends it. Looks at any Kafka\n" +
+    "cluster; with FILE at that configuration and this machine, and at a cluster only where\n" +
+    "a flag names one. Changes nothing.\n\n" +
+    "Exits with 1 where something is found or a check fails, with 7 where no broker answers.",
+  args: [{ name: "FILE", doc: "A broker's server.properties", optional: true }],
+  flags: {
+    only: { ...checkFlag, doc: "Run this check alone" },
+    skip: { ...checkFlag, doc: "Leave this check out" },
+    ...brokerConfigFlags,
+    ...outputFlags,
+    ...connectionFlags,
+  },
+  examples: [
+    "kq doctor",
+    "kq doctor server.properties",
+    "kq doctor --skip replication -o json",
+  ],
+  run: async (context, { flags, args }) => {
+    const hasFile = args.length + flags.override.length > 0 ||
+      flags["from-env"];
+    const hasCluster = !hasFile || flags.X.length > 0 ||
+      (flags["bootstrap-server"] ?? flags["command-config"] ??
+          flags.profile) !==
+        undefined;
+    const checks = CHECKS.filter(({ name, ofFile, ofCluster }) =>
+      (flags.only.length === 0 || flags.only.includes(name)) &&
+      !flags.skip.includes(name) &&
+      (hasFile && ofFile || hasCluster && ofCluster)
+    );
+    if (checks.length === 0) {
+      throw new UsageError(
+        `none of these checks is for ${hasCluster ? "a cluster" : "a file"}`,
+      );
+    }
+    const read = hasFile ? readFile(context, args[0], flags) : null;
+    const file = read instanceof ConfigError ? null : read;
+    const outcomes = await (hasCluster
+      ? withAdmin(context, flags, (admin) =>
+        both(context, checks, file, admin))
+      : examine(checks, file, null));
+    if (read instanceof ConfigError) {
+      outcomes.unshift(...refusalOf(read));
+    }
+    await printReport(context, flags.output, outcomes);
+    return outcomes.some(isUnwell) ? ExitCode.FAILED : ExitCode.DONE;
+  },
+});
+
+function readFile(
+  context: CommandContext,
+  path: string | undefined,
+  flags: FlagValues<typeof brokerConfigFlags>,
+): ExaminedFile | ConfigError {
+  try {
+    const loaded = namedBrokerConfig(context, path, flags);
+    const { host } = context;
+    return { ...loaded, path: path ?? "the configuration", host, names };
+  } catch (error) {
+    if (error instanceof ConfigError) return error;
+    throw error;
+  }
+}
+
+function refusalOf({ message }: ConfigError): Outcome[] {
+  return outcomesOf("keys", [{
+    what: message,
+    why: "kq does not start with it",
+    mend: "correct it, and ask again for the other checks",
+  }]);
+}
+
+/** Where no broker is where it says, the rest would wait, or tell of another cluster. */
+async function both(
+  { host }: CommandContext,
+  checks: readonly Check[],
+  file: ExaminedFile | null,
+  admin: Admin,
+): Promise<Outcome[]> {
+  const cluster = await ExaminedCluster.open(host, names, admin);
+  const first = checks.filter((check) => networkChecks.includes(check));
+  const outcomes = await examine(first, file, cluster);
+  const lost = outcomes.filter((each) =>
+    each.check === addressCheck.name && isUnwell(each)
+  );
+  const nobody = () => Promise.reject(new NotTold("no broker is reached"));
+  const rest = checks.filter((check) => !first.includes(check)).map((check) =>
+    lost.length < cluster.brokers.length
+      ? check
+      : { ...check, ofCluster: check.ofCluster && nobody }
+  );
+  return [...outcomes, ...await examine(rest, file, cluster)];
+}

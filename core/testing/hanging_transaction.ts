@@ -1,0 +1,57 @@
+// A transaction that hangs in the first partition of the topic `t`.
+
+import { equal } from "node:assert/strict";
+import { encodeUtf8 } from "../base/bytes.ts";
+import { createAdmin } from "../client/admin.ts";
+import { denoHost } from "../host/deno_host.ts";
+import { encodeBatch } from "../record/record_batch.ts";
+import { exchange } from "../rpc/exchange.ts";
+import {
+  produceRequest,
+  produceResponse,
+} from "../wire/kafka/messages/produce.ts";
+
+/** Writes a transactional batch that no coordinator knows of, as a lost request may. */
+export async function leaveHanging(
+  { broker }: { readonly broker: { readonly address: string } },
+  { producerId, producerEpoch = 0, ageMs }: {
+    readonly producerId: number;
+    readonly producerEpoch?: number;
+    readonly ageMs: number;
+  },
+): Promise<void> {
+  const admin = createAdmin(denoHost(), {
+    "bootstrap.servers": broker.address,
+  });
+  const { cluster } = admin;
+  const deadlineMs = cluster.deadline();
+  await cluster.fetchMetadata(["t"], { deadlineMs });
+  const { leader } = cluster.metadata.topics.get("t")!.partitions[0];
+  const records = encodeBatch({
+    records: [{
+      offset: 0,
+      timestampMs: Date.now() - ageMs,
+      key: null,
+      value: encodeUtf8("hanging"),
+      headers: [],
+    }],
+    producerId,
+    producerEpoch,
+    baseSequence: 0,
+    isTransactional: true,
+  });
+  const { responses } = await cluster.callNode(
+    leader,
+    exchange(produceRequest, produceResponse),
+    {
+      transactionalId: "lost",
+      acks: -1,
+      timeoutMs: 5000,
+      topicData: [{ name: "t", partitionData: [{ index: 0, records }] }],
+    },
+    // From 12 on the leader itself asks the coordinator.
+    { deadlineMs, versionMax: 11 },
+  );
+  equal(responses[0].partitionResponses[0].errorCode, 0);
+  admin.close();
+}
