@@ -2,6 +2,7 @@
 
 import type { CommandContext } from "../core/cli/command.ts";
 import { ExitCode } from "../core/cli/exit_code.ts";
+import type { PrintedRecord } from "../core/cli/printed_record.ts";
 import { ExitError } from "../core/cli/usage_error.ts";
 import type { Consumer, RecordChunk } from "../core/client/consumer.ts";
 import {
@@ -11,12 +12,15 @@ import {
 } from "./_new_partitions.ts";
 import type { Reading } from "./_reading.ts";
 import type { RecordPrinter } from "./_record_printer.ts";
+import type { RecordSearch } from "./_record_search.ts";
 import { type WaitLimits, Waits } from "./_waits.ts";
 
 export interface ReadingLoop {
   readonly consumer: Consumer;
   readonly readings: readonly Reading[];
   readonly printer: RecordPrinter;
+  /** Says which records are printed; without it, all are. */
+  readonly search?: RecordSearch | null;
   /** Stops after so many records. */
   readonly countMax: number;
   /** Gives up when no record comes for this long. */
@@ -55,7 +59,7 @@ export async function readAll(
     if (change !== null) follow(change, consumer, open);
     closeFinished(consumer, open);
     const isDone = open.size === 0 && changes === null;
-    if (isDone || leftCount <= 0) break;
+    if (isDone || leftCount <= 0 || loop.search?.isSpent) break;
     const waitMs = Math.min(
       POLL_MS,
       lastMs + idleMs - host.clock.monotonicMs(),
@@ -64,7 +68,7 @@ export async function readAll(
     for (const chunk of chunks) {
       const reading = open.get(keyOf(chunk));
       if (reading === undefined) continue;
-      leftCount -= await print(chunk, reading, printer, leftCount);
+      leftCount -= await print(chunk, reading, loop, leftCount);
     }
     await out.flush();
     waits.look(consumer.obstacles());
@@ -82,6 +86,7 @@ export async function readAll(
     }
   }
   await printer.end();
+  if (loop.search) context.note(loop.search.summary(countMax));
   return interrupted.aborted ? ExitCode.INTERRUPTED : ExitCode.DONE;
 }
 
@@ -119,7 +124,7 @@ function closeFinished(consumer: Consumer, open: Map<string, Reading>): void {
 async function print(
   chunk: RecordChunk,
   reading: Reading,
-  printer: RecordPrinter,
+  { printer, search }: ReadingLoop,
   countMax: number,
 ): Promise<number> {
   const { topic, partition, leaderEpoch, timestampType } = chunk;
@@ -127,13 +132,16 @@ async function print(
   for (const record of chunk.records) {
     if (count >= countMax || record.offset >= reading.to) break;
     if (record.offset < reading.from) continue;
-    await printer.print({
+    if (search?.isSpent) break;
+    const printed: PrintedRecord = {
       ...record,
       topic,
       partition,
       leaderEpoch,
       timestampType: record.timestampMs < 0 ? "NoTimestampType" : timestampType,
-    });
+    };
+    if (search?.finds(printed) === false) continue;
+    await printer.print(printed);
     count++;
   }
   return count;

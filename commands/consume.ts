@@ -22,6 +22,7 @@ import {
 } from "./_reading.ts";
 import { readAll } from "./_reading_loop.ts";
 import { recordPrinter } from "./_record_printer.ts";
+import type { SearchFlags } from "./_record_search.ts";
 import { partitionsOf } from "./_topic_partitions.ts";
 import { lookingUp, waitLimits } from "./_waits.ts";
 
@@ -52,6 +53,24 @@ const FLAGS = {
     min: 0,
     value: "N",
     doc: "Stop after N records",
+  },
+  grep: {
+    kind: "text",
+    many: true,
+    value: "TEXT",
+    doc: "Only records with this in key, value or a header, in either case",
+  },
+  where: {
+    kind: "text",
+    many: true,
+    value: "CONDITION",
+    doc: "Only records of which this holds, such as 'value.order.id == 7'",
+  },
+  "max-scanned": {
+    kind: "whole",
+    min: 1,
+    value: "N",
+    doc: "Stop after looking at N records, printed or not",
   },
   "idle-timeout": {
     kind: "duration",
@@ -99,6 +118,8 @@ export default command({
     "In a format, %t is the topic, %p partition, %o offset, %d timestamp, %k key,\n" +
     "%v value, %h{%k=%v } headers, %e leader epoch, %K and %V sizes. Modifiers:\n" +
     "%v{hex}, {base64}, {json}; %V{big32} and so on; %d{strftime[%F %T]}.\n\n" +
+    "A condition compares key, value, header.NAME, their JSON fields (value.items[0].sku),\n" +
+    "partition, offset or timestamp by == != < <= > >= contains, with and, or, not.\n\n" +
     "With --group, offsets are committed once their records have been written, so\n" +
     "that each is printed at least once. TOPIC:N reads for a group without joining it.",
   args: [{
@@ -112,6 +133,7 @@ export default command({
     "kq consume orders --from-offset 2",
     "kq consume orders --from-offset @-1h --until-end -o ndjson",
     "kq consume orders:0 -s -10 -n 10 -f '%o %k=%v\\n'",
+    "kq consume orders --where 'value.order.id == 7' --until-end",
     "kq consume orders --group billing",
     "kq consume orders --isolation-level read_committed --until-end",
   ],
@@ -133,6 +155,7 @@ export default command({
         ? null
         : parseOffset(flags["to-offset"], nowMs),
     };
+    const search = await searchOf(flags, nowMs);
     const config = await clientConfig(context, flags);
     if (flags["isolation-level"] !== undefined) {
       config.set("isolation.level", flags["isolation-level"]);
@@ -153,6 +176,11 @@ export default command({
       args.some((text) => text.includes(":"));
     const group = flags.group ?? config.get("group.id");
     if (group !== undefined) {
+      if (search !== null) {
+        throw new UsageError(
+          "a search takes no group, which would lose the records that are passed over",
+        );
+      }
       const { readAsGroup } = await import("./_group_reading.ts");
       config.set("group.id", group);
       return await readAsGroup(context, {
@@ -212,6 +240,7 @@ export default command({
         consumer,
         readings,
         printer,
+        search,
         countMax,
         idleMs: flags["idle-timeout"] ?? Infinity,
         limits,
@@ -228,6 +257,14 @@ export default command({
     }
   },
 });
+
+async function searchOf(flags: SearchFlags, nowMs: number) {
+  const isSearch = flags.grep.length + flags.where.length > 0 ||
+    flags["max-scanned"] !== undefined;
+  if (!isSearch) return null;
+  const { RecordSearch } = await import("./_record_search.ts");
+  return new RecordSearch(flags, nowMs);
+}
 
 function startText(flags: {
   readonly "from-offset": string | undefined;
