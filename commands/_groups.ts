@@ -97,10 +97,15 @@ export interface FailedGroup {
   readonly error: Error;
 }
 
-/** Groups with their members and how far they are behind, in as few requests as may be. */
+/**
+ * Groups with their members and how far they are behind, in as few requests as may be.
+ *
+ * @param leaderless `skip` leaves the lag of partitions without a leader unknown at once.
+ */
 export async function groupLags(
   admin: Admin,
   names: readonly string[],
+  leaderless: "wait" | "skip" = "wait",
 ): Promise<(GroupLag | FailedGroup)[]> {
   if (names.length === 0) return [];
   const [described, offsets] = await Promise.all([
@@ -135,11 +140,15 @@ export async function groupLags(
     }
     return { group: value!, rows };
   });
-  const bounds = await boundsOf(admin, [...places.values()]);
+  const all = [...places.values()];
+  const bounds = await boundsOf(
+    admin,
+    leaderless === "wait" ? all : await withLeaders(admin, all),
+  );
   return wholes.map((whole): GroupLag | FailedGroup => {
     if (whole.rows === undefined) return whole;
     const partitions = [...whole.rows.values()].map((row): PartitionLag => {
-      const { start, end } = bounds.get(partitionKey(row))!;
+      const { start, end } = bounds.get(partitionKey(row)) ?? row;
       const lag = row.committed === null || end === null
         ? null
         : Math.max(end - Math.max(Number(row.committed), start ?? 0), 0);
@@ -157,6 +166,21 @@ export async function groupLags(
       ),
     };
   });
+}
+
+async function withLeaders(
+  admin: Admin,
+  places: readonly TopicPartition[],
+): Promise<TopicPartition[]> {
+  const topics = await admin.describeTopics([
+    ...new Set(places.map(({ topic }) => topic)),
+  ]);
+  const led = new Set(
+    topics.flatMap(({ partitions }) => partitions).filter(({ leader }) =>
+      leader >= 0
+    ).map(partitionKey),
+  );
+  return places.filter((place) => led.has(partitionKey(place)));
 }
 
 export interface Bounds {

@@ -7,6 +7,7 @@ import type { Admin } from "../core/client/admin.ts";
 import { configMap, type ConfigTexts } from "../core/client/client_settings.ts";
 import { createConsumer } from "../core/client/consumer.ts";
 import { partitionKey } from "../core/client/metadata.ts";
+import { KafkaError } from "../core/wire/kafka/errors.ts";
 import { boundsOf, type GroupLag, type PartitionLag } from "./_groups.ts";
 
 /** The longest that the records of all partitions are waited for. */
@@ -53,6 +54,11 @@ export async function unreadAges(
       }
       consumer.assign([...open.values()]);
     }
+  } catch (error) {
+    // Who may only describe a topic still gets the lag in records.
+    const isRefused = error instanceof KafkaError &&
+      error.errorName === "TOPIC_AUTHORIZATION_FAILED";
+    if (!isRefused) throw error;
   } finally {
     consumer.close();
   }

@@ -70,7 +70,7 @@ async function minInSyncOf(
 }
 
 /** Nothing from brokers that lack the call, or do not answer it to this user. */
-async function whereTold<T>(answer: Promise<T[]>): Promise<T[]> {
+export async function whereTold<T>(answer: Promise<T[]>): Promise<T[]> {
   try {
     return await answer;
   } catch (error) {

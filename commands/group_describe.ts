@@ -62,7 +62,7 @@ export default command({
     try {
       return await sayingWaits(context, admin.cluster, async () => {
         const names = await chosenGroups(admin, args, flags);
-        const lags = await groupLags(admin, names);
+        const lags = await groupLags(admin, names, "skip");
         const found = lags.filter((lag) => lag.error === null);
         const sampleMs = flags.sample ?? SAMPLE_MS;
         const moving = found.filter(({ group, partitions }) =>

@@ -1,10 +1,13 @@
 // kq group list
 
-import { command } from "../core/cli/command.ts";
+import { command, type CommandContext } from "../core/cli/command.ts";
+import { ExitCode } from "../core/cli/exit_code.ts";
 import { connectionFlags, outputFlags } from "../core/cli/flags.ts";
-import { printRows } from "../core/cli/rows.ts";
+import { printable, printRows, type Row } from "../core/cli/rows.ts";
 import { UsageError } from "../core/cli/usage_error.ts";
-import { topicPattern, withAdmin } from "./_admin.ts";
+import type { Admin } from "../core/client/admin.ts";
+import { errorField, errorText, topicPattern, withAdmin } from "./_admin.ts";
+import { groupLags, sumOf } from "./_groups.ts";
 
 export default command({
   args: [{
@@ -28,10 +31,19 @@ export default command({
       many: true,
       doc: "Only groups whose members speak this protocol",
     },
+    lag: { kind: "switch", doc: "Show members, lag and topics too" },
+    topic: {
+      kind: "text",
+      doc: "Only groups that read this topic, with their lag in it",
+    },
     ...outputFlags,
     ...connectionFlags,
   },
-  examples: ["kq group list", "kq group list --state Empty -o name"],
+  examples: [
+    "kq group list",
+    "kq group list --topic orders",
+    "kq group list --state Empty -o name",
+  ],
   run: async (context, { flags, args }) => {
     if (flags.regex && args.length === 0) {
       throw new UsageError("--regex needs a pattern");
@@ -42,11 +54,19 @@ export default command({
       )
     );
     const states = flags.state.flatMap((text) => text.split(","));
-    const groups = await withAdmin(context, flags, (admin) =>
-      admin.listGroups({
+    const hasLag = flags.lag || flags.topic !== undefined;
+    const rows = await withAdmin(context, flags, async (admin) => {
+      const all = await admin.listGroups({
         states: states.map((state) => state.trim()),
         types: flags.type,
-      }));
+      });
+      const groups = all.filter(({ group }) =>
+        patterns.length === 0 || patterns.some((pattern) => pattern.test(group))
+      ).map((listing) => ({ ...listing }));
+      return hasLag
+        ? await withLags(context, admin, groups, flags.topic)
+        : groups;
+    });
     await printRows(context.out, flags.output, {
       columns: [
         { field: "group" },
@@ -54,14 +74,45 @@ export default command({
         { field: "type" },
         { field: "protocolType" },
         { field: "coordinator" },
+        ...hasLag
+          ? [{ field: "memberCount" }, { field: "lag" }, { field: "topics" }]
+          : [],
       ],
       nameField: "group",
-      rows: groups
-        .filter(({ group }) =>
-          patterns.length === 0 ||
-          patterns.some((pattern) => pattern.test(group))
-        )
-        .map((listing) => ({ ...listing })),
+      rows,
     });
+    return rows.some((row) => "error" in row) ? ExitCode.FAILED : ExitCode.DONE;
   },
 });
+
+/** @param topic Leaves out the groups that do not read it, and the lag in other topics. */
+async function withLags(
+  context: CommandContext,
+  admin: Admin,
+  groups: readonly (Row & { readonly group: string })[],
+  topic: string | undefined,
+): Promise<Row[]> {
+  const lags = await groupLags(admin, groups.map(({ group }) => group), "skip");
+  return lags.flatMap((found, index): Row[] => {
+    if (found.error !== null) {
+      context.fail(printable(`${found.name}: ${errorText(found.error)}`));
+      return [{
+        ...groups[index],
+        memberCount: null,
+        lag: null,
+        topics: [],
+        ...errorField(found.error),
+      }];
+    }
+    const read = found.partitions.filter((each) =>
+      topic === undefined || each.topic === topic
+    );
+    if (topic !== undefined && read.length === 0) return [];
+    return [{
+      ...groups[index],
+      memberCount: found.group.members.length,
+      lag: sumOf(read.map(({ lag }) => lag)),
+      topics: [...new Set(found.partitions.map((each) => each.topic))],
+    }];
+  });
+}

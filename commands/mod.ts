@@ -10,6 +10,11 @@ export const commands: CommandTable = [
     load: () => import("./broker_start.ts"),
   },
   {
+    name: "broker list",
+    summary: "Show the brokers with their load, disks and certificates",
+    load: () => import("./broker_list.ts"),
+  },
+  {
     name: "broker drain",
     summary: "Empty a broker, so that it can be stopped for good",
     load: () => import("./broker_drain.ts"),

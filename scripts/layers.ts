@@ -132,6 +132,11 @@ export const layers: readonly Layer[] = [
     mayImport: [...UPWARD, "compress", "record", "log", "shards"],
   },
   {
+    name: "console",
+    is: "the page for browsers, its logins, and the commands that it runs",
+    mayImport: ["host", "config", "http", "security", "cli"],
+  },
+  {
     name: "broker",
     is: "the server: from an API key to a handler",
     mayImport: [
@@ -150,6 +155,7 @@ export const layers: readonly Layer[] = [
       "security",
       "http",
       "monitor",
+      "console",
     ],
   },
   {
@@ -193,7 +199,7 @@ export const layers: readonly Layer[] = [
   {
     name: "main",
     is: "from arguments to a command to an exit code",
-    mayImport: ["commands", "cli", "host"],
+    mayImport: ["commands", "cli", "console", "host"],
   },
   {
     name: "library",

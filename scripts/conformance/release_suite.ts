@@ -3,6 +3,7 @@
 
 import { abortRows } from "./release_aborts.ts";
 import { diagnosisRows } from "./release_diagnosis.ts";
+import { surveyRows } from "./release_surveys.ts";
 import { accessRows } from "./release_access.ts";
 import { applicationRows } from "./release_applications.ts";
 import { clusterRows } from "./release_cluster.ts";
@@ -25,6 +26,7 @@ export const releaseRows: readonly ReleaseRow[] = [
   ...commandRows,
   ...clusterRows,
   ...diagnosisRows,
+  ...surveyRows,
   ...accessRows,
   ...applicationRows,
   ...abortRows,

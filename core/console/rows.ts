@@ -1,0 +1,56 @@
+// What the commands that sum a cluster up print as JSON, and the page reads. `null` is
+// what brokers do not tell: those of other makers, or to this user.
+
+/** A second, over the last minute. */
+export type Traffic = {
+  readonly bytesInPerSecond: number | null;
+  readonly bytesOutPerSecond: number | null;
+  readonly recordsInPerSecond: number | null;
+};
+
+/** Of `kq broker list`. */
+export type BrokerRow = Traffic & {
+  readonly id: number;
+  /** `null` for one that has replicas and is away. */
+  readonly address: string | null;
+  readonly rack: string | null;
+  readonly state: "controller" | "up" | "away";
+  readonly leaderCount: number;
+  readonly replicaCount: number;
+  readonly version: string | null;
+  readonly startTimeMs: number | null;
+  /** Of the event loop, from 0 to 1. */
+  readonly busyShare: number | null;
+  readonly residentBytes: number | null;
+  readonly produceP99Ms: number | null;
+  /** Since its start. */
+  readonly bytesIn: number | null;
+  readonly bytesOut: number | null;
+  readonly recordsIn: number | null;
+  readonly directories: readonly DirectoryRow[];
+  readonly certificates: readonly CertificateRow[];
+  /** What somebody should see to, one line each. */
+  readonly problems: readonly string[];
+};
+
+export type DirectoryRow = {
+  readonly path: string;
+  readonly freeBytes: number | null;
+  readonly totalBytes: number | null;
+  /** `null` where it does not fill. */
+  readonly fullInSeconds: number | null;
+};
+
+export type CertificateRow = {
+  readonly listener: string;
+  readonly subject: string;
+  readonly notAfterMs: number;
+};
+
+/** What `kq topic list --usage` adds. */
+export type TopicUsage = Traffic & {
+  /** Of all replicas on brokers that are up. */
+  readonly sizeBytes: number | null;
+  readonly underReplicatedCount: number;
+  readonly unavailableCount: number;
+};
