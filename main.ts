@@ -3,12 +3,16 @@
 
 import { commands } from "./commands/mod.ts";
 import { run } from "./core/cli/run.ts";
+import { RUNNER_WORD } from "./core/console/runner_orders.ts";
 import { denoHost } from "./core/host/deno_host.ts";
 import { denoProcess } from "./core/host/deno_process.ts";
 
-const exitCode = await run(Deno.args, {
+const world = {
   host: denoHost(),
   process: denoProcess(),
   table: commands,
-});
+};
+const exitCode = Deno.args[0] === RUNNER_WORD
+  ? await (await import("./core/console/runner_jobs.ts")).runJobs(world)
+  : await run(Deno.args, world);
 Deno.exit(exitCode);

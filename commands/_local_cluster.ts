@@ -35,6 +35,8 @@ const LOOK_EVERY_MS = 20;
 export interface WantedCluster extends LocalCluster {
   /** As many as there are, or as the number of brokers suggests, where left out. */
   readonly coordinatorCount: number | undefined;
+  /** Of the first broker's console; the others have the next ones. */
+  readonly consolePort: number | undefined;
 }
 
 /** Runs it until it is told to stop. @returns The exit code. */
@@ -62,6 +64,13 @@ export async function runLocalCluster(
     await untilAllKnown(host, addresses, interrupted);
     for (const group of groups) group.speak();
     note(`coordinators on ${connect}, for kq zk and kq coordinator with -z`);
+    const { consolePort } = wanted;
+    if (consolePort !== undefined) {
+      const urls = brokers.map((_, index) =>
+        `http://127.0.0.1:${consolePort + index}`
+      );
+      note(`console on ${urls.join(", ")}`);
+    }
     await context.out.line(`ready on ${addresses.join()}`);
     await context.out.flush();
     await stopped;
@@ -91,7 +100,7 @@ async function configure(
   connect: string;
 }> {
   const { disk } = host;
-  const { directory, port = DEFAULT_PORT } = wanted;
+  const { directory, port = DEFAULT_PORT, consolePort } = wanted;
   const folder = `${directory}/coordinator`;
   const brokerCount = wanted.brokerCount ??
     (configuredBrokers(disk, directory) || DEFAULT_BROKERS);
@@ -118,7 +127,12 @@ async function configure(
     }),
     brokers: files.map((file, index) => ({
       name: `broker ${index + 1}`,
-      words: ["broker", "start", file],
+      words: [
+        "broker",
+        "start",
+        file,
+        ...consolePort ? ["--console-port", `${consolePort + index}`] : [],
+      ],
     })),
   };
 }

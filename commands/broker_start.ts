@@ -23,6 +23,7 @@ import {
   namedBrokerConfig,
 } from "./_broker_config.ts";
 import { configRemarks } from "./_config_remarks.ts";
+import { consoleFlags, consoleOverrides } from "./_console_flags.ts";
 import { serve, serviceManager } from "./_serving.ts";
 import { startError } from "./_start_error.ts";
 import { thisProgram, withLog } from "./_watched_server.ts";
@@ -49,6 +50,7 @@ export default command({
       doc: "The same as the argument",
     },
     ...brokerConfigFlags,
+    ...consoleFlags,
     strict: {
       kind: "switch",
       doc: "Refuse keys that mean nothing in kq and doubtful settings",
@@ -56,6 +58,7 @@ export default command({
   },
   examples: [
     "kq broker start",
+    "kq broker start --console",
     "kq broker start server.properties --override log.dirs=/var/lib/kq",
     "kq broker start --override broker.id=1 --override zookeeper.connect=zk1,zk2,zk3/kafka",
   ],
@@ -65,7 +68,8 @@ export default command({
     if (args[0] !== undefined && flags.config !== undefined) {
       throw new UsageError("the configuration file is given twice");
     }
-    const loaded = namedBrokerConfig(given, path, flags);
+    const override = [...consoleOverrides(flags), ...flags.override];
+    const loaded = namedBrokerConfig(given, path, { ...flags, override });
     let brokerId = Math.max(
       loaded.config["broker.id"],
       loaded.config["node.id"],
@@ -80,6 +84,7 @@ export default command({
     const { broker, close } = await start(context, loaded, manager);
     brokerId = broker.broker.brokerId;
     for (const line of loaded.open) context.note(line, WARN);
+    for (const line of httpLines(broker)) context.note(line);
     const failure = await serve(context, manager, {
       readyLine: readyLine(broker, loaded.config),
       failed: broker.failed,
@@ -107,6 +112,11 @@ async function start(
       config,
       overrides: texts,
       jaas,
+      forConsole: {
+        startAnother: context.process.startAnother.bind(context.process),
+        page: async () =>
+          (await import("../core/host/deno_page.ts")).builtPage(),
+      },
       // Only once the listeners are bound, so that a port in use leaves no trace.
       connectZnodes: async (trace) => {
         if (config["zookeeper.connect"]) {
@@ -146,6 +156,14 @@ function coordinatorDirectory(
 ): string {
   const places = directories.map((each) => `${each}/${COORDINATOR_FOLDER}`);
   return places.find((place) => disk.stat(place) !== null) ?? places[0];
+}
+
+function httpLines({ broker, httpAddresses }: RunningBroker): string[] {
+  return httpAddresses.map(({ url, kind }) =>
+    kind === "open" || broker.config["http.console"] === "off"
+      ? `metrics on ${url}/metrics`
+      : `console on ${url}, metrics on ${url}/metrics`
+  );
 }
 
 function readyLine(broker: RunningBroker, config: BrokerConfig): string {

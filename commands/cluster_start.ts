@@ -4,6 +4,7 @@ import { command, type CommandContext } from "../core/cli/command.ts";
 import { UsageError } from "../core/cli/usage_error.ts";
 import { HostError } from "../core/host/host.ts";
 import { DEFAULT_BROKERS, DEFAULT_PORT } from "./_cluster_files.ts";
+import { consoleFlags, consolePort } from "./_console_flags.ts";
 import { runLocalCluster } from "./_local_cluster.ts";
 
 const DEFAULT_DATA = "./kq-cluster";
@@ -52,9 +53,11 @@ export default command({
       value: "KEY=VALUE",
       doc: "A configuration key of all brokers, kept in their files",
     },
+    ...consoleFlags,
   },
   examples: [
     "kq cluster start",
+    "kq cluster start --console",
     "kq cluster start --brokers 3 --data /tmp/kafka --port 19092",
     "kq cluster start --override default.replication.factor=3 --override min.insync.replicas=2",
   ],
@@ -71,6 +74,7 @@ export default command({
         port: flags.port,
         overrides: flags.override,
         coordinatorCount: flags.coordinators,
+        consolePort: consolePort(flags),
       });
     } finally {
       lock.release();

@@ -18,10 +18,10 @@ import { openCluster } from "../controller/cluster_member.ts";
 import type { ZnodeClient } from "../coordination/znode_client.ts";
 import { OFFSETS_TOPIC } from "../groups/group_coordinator.ts";
 import type { Host } from "../host/host.ts";
-import type { HttpServer } from "../http/http_server.ts";
 import type { Program } from "../monitor/process_mbeans.ts";
 import { ServerLog } from "../monitor/server_log.ts";
-import { startMonitorServers } from "./monitor/monitor_server.ts";
+import type { ConsoleProgram } from "../console/console_routes.ts";
+import { MonitorServer } from "./monitor/monitor_server.ts";
 import { dataDirectories, superUsersOf } from "../config/broker_checks.ts";
 import { wantedReplicas } from "./internal_topic.ts";
 import type { FilePool } from "../log/file_pool.ts";
@@ -90,6 +90,8 @@ export interface BrokerOptions {
   readonly overrides: ReadonlyMap<string, string>;
   /** Sections of a file of logins in Java's form, by name. */
   readonly jaas?: JaasSections;
+  /** Without it there is no console. */
+  readonly forConsole?: ConsoleProgram;
   /** Opens the broker's session with the coordinator. */
   readonly connectZnodes: (trace: Trace) => Promise<ZnodeClient>;
   readonly trace: Trace;
@@ -103,6 +105,7 @@ export interface RunningBroker {
   readonly broker: Broker;
   /** In the order of the configuration. */
   readonly addresses: readonly BoundListener[];
+  readonly httpAddresses: MonitorServer["addresses"];
   /** Resolves, never rejects, when the broker cannot go on; call `shutdown` then. */
   readonly failed: Promise<Error>;
   /**
@@ -177,7 +180,7 @@ class Start {
   #tokens: DelegationTokens | null = null;
   #links: LinkSecurity = UNSECURED;
   /** What answers over HTTP. */
-  #monitors: readonly HttpServer[] = [];
+  readonly #http: MonitorServer;
   #stopFollowing: () => void = () => {};
   #stopped: Promise<boolean> | null = null;
   #isBroken = false;
@@ -200,6 +203,7 @@ class Start {
       mutationWindows: () =>
         windowsOf(this.#configuration.config, "controller.quota"),
     });
+    this.#http = new MonitorServer(options.host, trace);
     this.#ownName = ownNameOf(options.host.net, options.trace);
     this.#listenerTls = new ListenerTls({
       host: options.host,
@@ -233,14 +237,7 @@ class Start {
 
   async run(): Promise<RunningBroker> {
     const { host, config, connectZnodes, trace } = this.#options;
-    this.#monitors = await startMonitorServers(
-      host,
-      httpListeners(config),
-      () =>
-        this.#broker === null
-          ? null
-          : { broker: this.#broker, peers: this.#peers! },
-    );
+    await this.#http.listen(httpListeners(config), this.#listenerTls);
     const wanted = brokerListeners(config);
     const logins = this.#loginsAt(wanted);
     this.#links = linkSecurity({
@@ -300,9 +297,11 @@ class Start {
             new Error("The session has ended"),
           )
         );
-        return this.#openLogs(cluster).then(() =>
-          withholdDamaged(this.#logDirs!, cluster, trace)
-        );
+        this.#http.phase = "recovering";
+        return this.#openLogs(cluster).then(() => {
+          this.#http.phase = "joining";
+          return withholdDamaged(this.#logDirs!, cluster, trace);
+        });
       },
     });
     this.#noteRegistration(cluster);
@@ -311,6 +310,7 @@ class Start {
     return {
       broker: this.#beginToServe(cluster, listeners, logins),
       addresses: listeners,
+      httpAddresses: this.#http.addresses,
       failed: this.#failed,
       shutdown: () => this.#stopped ??= this.#stop(),
     };
@@ -366,7 +366,7 @@ class Start {
 
   /** Takes back what a start that failed has done. */
   async undo(): Promise<void> {
-    for (const monitor of this.#monitors) monitor.close();
+    this.#http.close();
     this.#listenerTls.close();
     await this.#server.close(0);
     this.#access?.store.close();
@@ -615,6 +615,15 @@ class Start {
       certificates: this.#listenerTls,
       pool: () => this.#server.pool,
     });
+    const { overrides: texts, forConsole } = this.#options;
+    this.#http.serve({
+      broker,
+      peers: this.#peers!,
+      logins,
+      endpoints: bound,
+      texts,
+      forConsole,
+    });
     this.#open();
     return broker;
   }
@@ -662,6 +671,7 @@ class Start {
 
   async #stop(): Promise<boolean> {
     this.#monitoring.isStopping = true;
+    this.#http.phase = "stopping";
     if (!this.#isBroken) await this.#leaveLeaders();
     this.#server.stopAccepting();
     this.#broker?.purgatory.expireAll();
@@ -684,7 +694,7 @@ class Start {
       await logDirs.close({ brokerEpoch: cluster.brokerEpoch });
     await this.#quietly("leave the cluster", () => this.#leave(cluster));
     await this.#quietly("end the session", () => this.#znodes!.close());
-    for (const monitor of this.#monitors) monitor.close();
+    this.#http.close();
     return isClean;
   }
 

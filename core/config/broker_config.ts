@@ -256,17 +256,30 @@ export const brokerRowsUsed = {
     importance: "medium",
     doc: "Shortest session timeout that a group member may ask for.",
   },
+  "http.console": {
+    type: "string",
+    default: "read",
+    oneOf: ["read", "write", "off"],
+    doc:
+      "What the console on http.listeners may do, within the rights of its visitor. A key of kq's own.",
+  },
+  "http.host.names": {
+    type: "list",
+    default: [],
+    doc:
+      "Names by which http.listeners is asked, besides addresses, localhost and advertised hosts. A key of kq's own.",
+  },
   "http.listeners": {
     type: "string",
     default: "",
     doc:
-      "Where /metrics, /livez and /readyz are answered, as HOST:PORT by comma. A key of kq's own.",
+      "Where the console, metrics and health are served, as HOST:PORT or https://HOST:PORT by comma. A key of kq's own.",
   },
   "http.metrics.open": {
     type: "boolean",
     default: false,
     doc:
-      "Whether others than this machine may read what http.listeners tells. A key of kq's own.",
+      "Whether others than this machine may read /metrics without a login. A key of kq's own.",
   },
   "inter.broker.listener.name": {
     type: "string",

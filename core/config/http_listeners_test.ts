@@ -12,13 +12,18 @@ const parse = (text: string, isOpen = false) =>
 Deno.test("http.listeners takes this machine's addresses, and others only when told", () => {
   deepStrictEqual(parse(""), []);
   deepStrictEqual(parse("127.0.0.1:9404, [::1]:0"), [
-    { host: "127.0.0.1", port: 9404 },
-    { host: "::1", port: 0 },
+    { host: "127.0.0.1", port: 9404, kind: "local" },
+    { host: "::1", port: 0, kind: "local" },
   ]);
   for (const text of ["0.0.0.0:9404", "broker-1:9404", "127.example:9404"]) {
     throws(() => parse(text), /others than this machine .*http.metrics.open/);
     deepStrictEqual(parse(text, true).length, 1);
   }
+  throws(() => parse("https://0.0.0.0:9404"), /the broker has no users/);
+  deepStrictEqual(
+    parse("https://[::]:1,http://b:2", true).map(({ kind }) => kind),
+    ["https", "open"],
+  );
   for (const text of ["9404", "localhost", "localhost:99999", "a b:1"]) {
     throws(() => parse(text), /http.listeners: expected HOST:PORT/);
   }

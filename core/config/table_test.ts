@@ -49,6 +49,8 @@ const NOT_SHOWN_THERE = [
   "security.strict",
   "follower.replication.throttled.rate",
   "group.consumer.migration.policy",
+  "http.console",
+  "http.host.names",
   "http.listeners",
   "log.format",
   "log.level",

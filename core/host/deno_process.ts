@@ -140,10 +140,15 @@ function startChild(
   }).spawn();
   const streams = [child.stdout, child.stderr];
   const read = Promise.all(streams.map((stream) => readLines(stream, onLine)));
+  const input = child.stdin.getWriter();
   return {
     id: child.pid,
+    writeLine: (line) => {
+      input.write(new TextEncoder().encode(`${line}\n`)).catch(() => {});
+    },
     ended: child.status.then(async ({ code }) => {
       await read;
+      await input.close().catch(() => {});
       return code;
     }),
     signal: (name) => {

@@ -231,6 +231,8 @@ export interface ChildProcess {
   readonly id: number;
   /** Resolves with its exit code once it has ended. */
   readonly ended: Promise<number>;
+  /** Writes to its standard input, for one that does not ask `onParentEnded`; one that has ended gets nothing. */
+  writeLine(line: string): void;
   /** Sends a signal; one that has ended gets none. */
   signal(name: SignalName | "SIGKILL"): void;
 }

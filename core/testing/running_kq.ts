@@ -15,9 +15,10 @@ export class RunningKq {
   /** All that it has printed. */
   output = "";
 
-  constructor(argv: readonly string[]) {
-    this.#child = new Deno.Command(Deno.execPath(), {
-      args: [...RUN, ...argv],
+  /** @param executable A packed kq; the source where left out. */
+  constructor(argv: readonly string[], executable?: string) {
+    this.#child = new Deno.Command(executable ?? Deno.execPath(), {
+      args: [...executable === undefined ? RUN : [], ...argv],
       stdin: "null",
       stdout: "piped",
       stderr: "piped",

@@ -1,68 +1,126 @@
-// A broker's own HTTP addresses:
+// A broker's own HTTP addresses, and what everybody may ask there:
 //
-//   /metrics   all that it counts, as Prometheus reads it
-//   /livez     whether it still answers
+//   /livez     whether it still answers: by the very loop that serves clients
 //   /readyz    whether it serves: 503 with the reason where it does not
 //
-// They answer from the start on, so that one sees why a broker does not serve yet.
+// They answer from the start on, so that one sees why a broker does not serve yet. All
+// other paths are in guarded_routes.ts, which is loaded when one is first asked for.
 
-import type { HttpAddress } from "../../config/http_listeners.ts";
-import type { Host } from "../../host/host.ts";
-import { plainAnswer } from "../../http/http_answer.ts";
-import {
-  type HttpRoute,
-  type HttpServer,
-  startHttpServer,
-} from "../../http/http_server.ts";
-import type { Monitored } from "./metrics_routes.ts";
+import { ERROR, type Trace } from "../../base/trace.ts";
+import type { HttpListener } from "../../config/http_listeners.ts";
+import { type Host, HostError } from "../../host/host.ts";
+import { joinHostPort } from "../../host/node_connection.ts";
+import { type HttpAnswer, plainAnswer } from "../../http/http_answer.ts";
+import { expectMethod, type HttpRequest } from "../../http/http_request.ts";
+import { type HttpServer, startHttpServer } from "../../http/http_server.ts";
+import { describe } from "../failure.ts";
+import type { ListenerTls } from "../listener_tls.ts";
+import type { GuardedRoutes, Served } from "./guarded_routes.ts";
 
-/** @throws {HostError} Where an address cannot be bound; those before it are closed again. */
-export async function startMonitorServers(
-  host: Host,
-  addresses: readonly HttpAddress[],
-  monitored: () => Monitored | null,
-): Promise<HttpServer[]> {
-  let metrics: HttpRoute | null = null;
-  const answer: HttpRoute = async (request) => {
-    const { path } = request;
-    const found = monitored();
-    if (path === "/livez") return plainAnswer(200, "alive");
-    const obstacle = obstacleOf(found);
-    if (path === "/readyz") {
-      return obstacle === null
-        ? plainAnswer(200, "ready")
-        : plainAnswer(503, obstacle);
+/** Why a broker does not serve, at each step of its life. */
+const OBSTACLES = {
+  connecting: "The broker is waiting for its coordinator.",
+  recovering: "The broker is opening and recovering its logs.",
+  joining: "The broker is joining its cluster.",
+  serving: null,
+  stopping: "The broker is stopping.",
+};
+
+export class MonitorServer {
+  phase: keyof typeof OBSTACLES = "connecting";
+  /** Where it answers, such as `http://127.0.0.1:9404`. */
+  readonly addresses: { url: string; kind: HttpListener["kind"] }[] = [];
+  readonly #servers: HttpServer[] = [];
+  #served: Served | null = null;
+  #routes: GuardedRoutes | null = null;
+
+  constructor(private readonly host: Host, private readonly trace: Trace) {}
+
+  /**
+   * @throws {HostError} Where an address cannot be bound.
+   * @throws {ConfigError} Where there are no keys for TLS that can be used.
+   */
+  async listen(
+    listeners: readonly HttpListener[],
+    keys: Pick<ListenerTls, "open">,
+  ): Promise<void> {
+    const secure = listeners.find(({ kind }) => kind === "https");
+    const tls = secure &&
+      await keys.open({
+        ...secure,
+        name: "HTTP",
+        securityProtocol: "SASL_SSL",
+        advertised: null,
+      });
+    for (const listener of listeners) {
+      const { kind, host } = listener;
+      const server = await startHttpServer(
+        this.host,
+        listener,
+        (request) => this.#answer(request, listener),
+        {
+          tls: kind === "https" ? tls : null,
+          onFault: (error) =>
+            this.trace(
+              `A request over HTTP has failed: ${describe(error)}`,
+              ERROR,
+            ),
+        },
+      ).catch(namingKey);
+      this.#servers.push(server);
+      const scheme = kind === "https" ? "https" : "http";
+      this.addresses.push({
+        url: `${scheme}://${joinHostPort(host, server.address.port)}`,
+        kind,
+      });
     }
-    if (!/^\/(metrics$|jolokia(\/|$))/.test(path)) {
-      return plainAnswer(404, "Here are /metrics, /livez and /readyz.");
-    }
-    if (found === null) return plainAnswer(503, obstacle!);
-    const { metricsRoutes } = await import("./metrics_routes.ts");
-    metrics ??= metricsRoutes(found);
-    return metrics(request);
-  };
-  const servers: HttpServer[] = [];
-  try {
-    for (const address of addresses) {
-      servers.push(
-        await startHttpServer(host, address, answer, {
-          onFault: (error) => monitored()?.broker.trace(`HTTP: ${error}`),
-        }),
-      );
-    }
-  } catch (error) {
-    for (const server of servers) server.close();
-    throw error;
   }
-  return servers;
+
+  /** The broker has begun to serve. */
+  serve(served: Served): void {
+    this.#served = served;
+    this.phase = "serving";
+  }
+
+  close(): void {
+    this.#served = null;
+    for (const server of this.#servers) server.close();
+    this.#routes?.close();
+  }
+
+  async #answer(
+    request: HttpRequest,
+    listener: HttpListener,
+  ): Promise<HttpAnswer> {
+    if (request.path === "/livez" || request.path === "/readyz") {
+      expectMethod(request, "GET");
+      return request.path === "/livez"
+        ? plainAnswer(200, "alive")
+        : this.#readiness();
+    }
+    const { GuardedRoutes } = await import("./guarded_routes.ts");
+    if (this.#served === null) return this.#readiness();
+    this.#routes ??= new GuardedRoutes(this.#served);
+    return await this.#routes.answer(request, listener);
+  }
+
+  #readiness(): HttpAnswer {
+    const obstacle = OBSTACLES[this.phase] ?? obstacleOf(this.#served!);
+    return plainAnswer(obstacle === null ? 200 : 503, obstacle ?? "ready");
+  }
 }
 
-/** Why the broker does not serve; `null` where it does. */
-function obstacleOf(monitored: Monitored | null): string | null {
-  if (monitored === null) {
-    return "The broker is opening its logs and joining the cluster.";
-  }
-  const { cluster } = monitored.broker;
+function namingKey(error: unknown): never {
+  if (!(error instanceof HostError)) throw error;
+  throw new HostError(
+    "other",
+    `${error.message}: name another address in http.listeners, or another --console-port`,
+    { cause: error },
+  );
+}
+
+/** Why a broker that has started does not serve; `null` where it does. */
+function obstacleOf({ broker: { cluster } }: Served): string | null {
   if (cluster.isFenced) {
     return "The coordinator has not been heard for so long that others may lead.";
   }

@@ -1,81 +1,191 @@
-import { match, ok, strictEqual } from "node:assert/strict";
-import { decodeUtf8Lossy, encodeUtf8 } from "../../base/bytes.ts";
-import { type Host, sleep } from "../../host/host.ts";
+import { deepEqual, equal, match } from "node:assert/strict";
+import { gzipSync } from "node:zlib";
+import { loadBrokerConfig } from "../../config/broker_config_load.ts";
+import { openEmbeddedCoordinator } from "../../ensemble/embedded.ts";
+import { HostError } from "../../host/host.ts";
 import {
-  batchOf,
-  produceOne,
-  TestBroker,
-} from "../../testing/broker_fixture.ts";
+  askHttp,
+  type Heard,
+  requestBytes,
+} from "../../testing/http_client.ts";
 import { simHost } from "../../testing/sim_host.ts";
-import {
-  findCoordinatorRequest,
-  findCoordinatorResponse,
-} from "../../wire/kafka/messages/find_coordinator.ts";
-import {
-  offsetCommitRequest,
-  offsetCommitResponse,
-} from "../../wire/kafka/messages/offset_commit.ts";
+import { startBroker } from "../server.ts";
+import "./guarded_routes.ts";
 
-const OFFSET_COMMIT = [offsetCommitRequest, offsetCommitResponse] as const;
-const FIND_COORDINATOR = [
-  findCoordinatorRequest,
-  findCoordinatorResponse,
-] as const;
-const ADDRESS = { host: "127.0.0.1", port: 9404 };
+type Ask = (...request: Parameters<typeof requestBytes>) => Promise<Heard>;
 
-/** The answer to one request, with its head. */
-async function ask(host: Host, line: string): Promise<string> {
-  const io = await host.net.connect(ADDRESS);
-  await io.write(encodeUtf8(`${line}\r\nHost: localhost\r\n\r\n`));
-  let text = "";
-  const chunk = new Uint8Array(65_536);
-  for (;;) {
-    const count = await io.read(chunk);
-    if (count === null) return text;
-    text += decodeUtf8Lossy(chunk.subarray(0, count));
+const PAGE = {
+  "/page.js": {
+    type: "text/javascript",
+    gzipped: gzipSync("page").toString("base64"),
+  },
+};
+
+/** @param early Runs while the broker waits for its coordinator. */
+async function withBroker(
+  keys: readonly string[],
+  use: (ask: Ask) => Promise<void>,
+  early?: typeof use,
+) {
+  const sim = simHost(7);
+  const { host } = sim;
+  const ask: Ask = async (...request) =>
+    await askHttp(
+      await host.net.connect({ host: "127.0.0.1", port: 9404 }),
+      requestBytes(...request),
+    );
+  const { config, texts } = loadBrokerConfig({
+    overrides: keys,
+    fallbacks: new Map([["log.dirs", "/logs"], [
+      "http.listeners",
+      "127.0.0.1:9404",
+    ]]),
+  });
+  await sim.run(async () => {
+    const coordinator = await openEmbeddedCoordinator(host, "/coordinator");
+    const broker = await startBroker({
+      host,
+      config,
+      overrides: texts,
+      trace: () => {},
+      connectZnodes: async () => {
+        await early?.(ask);
+        return await coordinator.connect();
+      },
+      forConsole: {
+        page: () => Promise.resolve(PAGE),
+        startAnother: () => {
+          throw new HostError("other", "No process can start");
+        },
+      },
+    });
+    await use(ask);
+    equal(await broker.shutdown(), true);
+    await coordinator.close();
+  });
+}
+
+async function expectStatus(
+  ask: Ask,
+  status: number,
+  lines: readonly string[],
+  headers = {},
+) {
+  for (const line of lines) {
+    equal(
+      (await ask(line, headers)).status,
+      status,
+      `${line} ${JSON.stringify(headers)}`,
+    );
   }
 }
 
-Deno.test("A broker tells of itself over HTTP", async () => {
-  const sim = simHost(7);
-  await sim.run(async () => {
-    const broker = await TestBroker.start(sim.host, {
-      "http.listeners": "127.0.0.1:9404",
-    });
-    await broker.createTopic("t", { partitionCount: 2 });
-    const client = await broker.connect();
-    await produceOne(client, "t", batchOf(["a", "b", "c"]));
-    const groupId = 'g"1';
-    await client.call(FIND_COORDINATOR, 1, { key: groupId, keyType: 0 });
-    await sleep(sim.host.clock, 1000);
-    await client.call(OFFSET_COMMIT, 2, {
-      groupId,
-      topics: [{
-        name: "t",
-        partitions: [{
-          partitionIndex: 0,
-          committedOffset: 1,
-          committedMetadata: null,
-        }],
-      }],
-    });
+const GUARDED = ["GET /page.js", "GET /api/session", "GET /jolokia/version"];
 
-    match(await ask(sim.host, "GET /livez HTTP/1.1"), /^HTTP\/1\.1 200 OK\r\n/);
-    match(await ask(sim.host, "GET /readyz HTTP/1.1"), /200 OK[^]*\nready\n$/);
-    match(await ask(sim.host, "GET /else HTTP/1.1"), /^HTTP\/1\.1 404 /);
-    match(await ask(sim.host, "POST /metrics HTTP/1.1"), /^HTTP\/1\.1 405 /);
-    const metrics = await ask(sim.host, "GET /metrics HTTP/1.1");
+Deno.test("a broker is alive from its start, and says why it is not ready", () =>
+  withBroker([], async (ask) => {
+    await expectStatus(ask, 200, ["GET /livez", "GET /readyz"], {
+      Host: "pod.example",
+    });
+    await expectStatus(ask, 405, [
+      "POST /readyz",
+      "POST /metrics",
+      "GET /api/run",
+    ]);
+  }, async (ask) => {
+    await expectStatus(ask, 200, ["GET /livez"]);
+    await expectStatus(ask, 503, ["GET /readyz", "GET /metrics"]);
+    match((await ask("GET /readyz")).body, /waiting for its coordinator/);
+  }));
+
+Deno.test("foreign hosts, other origins and paths outside are refused", () =>
+  withBroker([
+    "http.host.names=Proxy.example",
+    "advertised.listeners=PLAINTEXT://b1.example:9092",
+  ], async (ask) => {
+    const all = [...GUARDED, "GET /metrics"];
     for (
-      const line of [
-        "kafka_controller_kafkacontroller_activecontrollercount 1",
-        "kafka_controller_kafkacontroller_offlinepartitionscount 0",
-        "kafka_server_replicamanager_underreplicatedpartitions 0",
-        'kafka_log_log_logendoffset{topic="t",partition="0"} 3',
-        'kafka_topic_partitions{topic="t"} 2',
-        'kafka_consumergroup_lag{consumergroup="g\\"1",topic="t",partition="0"} 2',
-        'kafka_network_requestmetrics_requests_total{request="Produce"} 1',
+      const Host of [
+        "127.0.0.1:1",
+        "[::1]:9404",
+        "LOCALHOST",
+        "b1.example:9404",
+        "proxy.example",
       ]
-    ) ok(metrics.includes(`\n${line}\n`), `${line} is missing in\n${metrics}`);
-    strictEqual(await broker.stop(), true);
-  });
-});
+    ) {
+      await expectStatus(ask, 200, all, { Host, Origin: `http://${Host}` });
+    }
+    for (
+      const headers of [
+        ...[
+          "other.example",
+          "127.0.0.1.example",
+          "localhost:1@other.example",
+          "",
+        ].map((Host) => ({ Host })),
+        ...["http://other.example", "http://localhost:3000", "null"].map((
+          Origin,
+        ) => ({ Origin })),
+        { "Sec-Fetch-Site": "cross-site", "Sec-Fetch-Dest": "script" },
+      ]
+    ) await expectStatus(ask, 403, [...all, "POST /api/run"], headers);
+    await expectStatus(ask, 200, all, {
+      "Sec-Fetch-Site": "cross-site",
+      "Sec-Fetch-Dest": "document",
+    });
+    await expectStatus(
+      ask,
+      404,
+      [
+        "/../logs/meta.properties",
+        "/%2e%2e/page.js",
+        "//page.js",
+        "/api/../page.js",
+      ].map((path) => `GET ${path}`),
+    );
+    const { head, body } = await ask("GET /page.js");
+    match(head, /Content-Security-Policy: default-src 'self'/);
+    equal(body, "page");
+  }));
+
+Deno.test("the console takes only the calls that its page makes, and only reads", () =>
+  withBroker([], async (ask) => {
+    for (
+      const [call, expected] of [
+        [null, 400],
+        [{ command: "consume", args: [1] }, 400],
+        [{ command: "topic delete" }, 403],
+        [{ command: "consume", flags: { group: "g" } }, 403],
+        [{ command: "consume", flags: { grep: true } }, 403],
+        [{ command: "topic list", flags: { X: "client.id=a" } }, 403],
+        [{ command: "offset reset", flags: { execute: true } }, 403],
+        [{ command: "offset reset", flags: { execute: "true" } }, 403],
+        // Let through, as far as the process that there is none of.
+        [{ command: "offset reset", flags: { execute: false } }, 503],
+      ]
+    ) {
+      const { status } = await ask(
+        "POST /api/run",
+        { "x-kq": "1" },
+        JSON.stringify(call),
+      );
+      deepEqual([call, status], [call, expected]);
+    }
+  }));
+
+Deno.test("a port that is open to all has metrics and health alone", () =>
+  withBroker(
+    ["http.listeners=0.0.0.0:9404", "http.metrics.open=true"],
+    async (ask) => {
+      await expectStatus(ask, 200, ["GET /metrics", "GET /readyz"], {
+        Host: "any.example",
+      });
+      await expectStatus(ask, 403, [...GUARDED, "POST /api/run"]);
+    },
+  ));
+
+Deno.test("http.console=off leaves the metrics", () =>
+  withBroker(["http.console=off"], async (ask) => {
+    await expectStatus(ask, 200, ["GET /metrics"]);
+    await expectStatus(ask, 404, ["GET /page.js", "POST /api/run"]);
+  }));

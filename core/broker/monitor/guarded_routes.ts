@@ -1,0 +1,167 @@
+// Who may ask what on a broker's HTTP port, by the kind of its listener:
+//
+//              local        https                             open
+//   /metrics   everybody    who may describe the cluster (*)  everybody
+//   /jolokia   everybody    who may describe the cluster      nobody
+//   console    as a client  as a client, after a login        nobody
+//
+// (*) Everybody with http.metrics.open.
+
+import type { HttpListener } from "../../config/http_listeners.ts";
+import { configOfListener } from "../../config/listener_keys.ts";
+import {
+  type ConsoleProgram,
+  ConsoleRoutes,
+} from "../../console/console_routes.ts";
+import {
+  HttpUsers,
+  loginNeeded,
+  type LoginWay,
+} from "../../console/http_users.ts";
+import type { WayIn } from "../../console/way_in.ts";
+import type { BrokerEndpoint } from "../../controller/cluster_image.ts";
+import { joinHostPort } from "../../host/node_connection.ts";
+import { type HttpAnswer, HttpRefusal } from "../../http/http_answer.ts";
+import type { HttpRequest } from "../../http/http_request.ts";
+import type { HttpRoute } from "../../http/http_server.ts";
+import { expectOwnOrigin, isOwnHost } from "../../http/own_site.ts";
+import { CLUSTER_NAME } from "../../security/acl/rule.ts";
+import type { Logins } from "../logins.ts";
+import { Rights } from "../rights.ts";
+import { metricsRoutes, type Monitored } from "./metrics_routes.ts";
+
+/** What there is once the broker serves. */
+export interface Served extends Monitored {
+  readonly logins: Logins;
+  /** As they were advertised at the start. */
+  readonly endpoints: readonly BrokerEndpoint[];
+  /** All keys as they were given. */
+  readonly texts: ReadonlyMap<string, string>;
+  /** Without it there is no console. */
+  readonly forConsole: ConsoleProgram | undefined;
+}
+
+export class GuardedRoutes {
+  readonly #served: Served;
+  readonly #users: HttpUsers;
+  readonly #metrics: HttpRoute;
+  readonly #console: ConsoleRoutes | null;
+
+  constructor(served: Served) {
+    const { broker, forConsole } = this.#served = served;
+    const { host, brokerId, trace } = broker;
+    const mode = broker.config["http.console"];
+    this.#metrics = metricsRoutes(served);
+    this.#users = new HttpUsers({
+      host,
+      ways: loginWays(served),
+      failureDelayMs: () =>
+        broker.config["connection.failed.authentication.delay.ms"],
+      trace,
+    });
+    this.#console = mode === "off" || forConsole === undefined
+      ? null
+      : new ConsoleRoutes({
+        ...forConsole,
+        clock: host.clock,
+        brokerId,
+        mayWrite: mode === "write",
+        users: this.#users,
+        waysIn: () => waysIn(served),
+        trace,
+      });
+  }
+
+  async answer(
+    request: HttpRequest,
+    listener: HttpListener,
+  ): Promise<HttpAnswer> {
+    const { config } = this.#served.broker;
+    const isScrape = request.path === "/metrics";
+    expectOwnOrigin(request);
+    if (isScrape && config["http.metrics.open"]) {
+      return await this.#metrics(request);
+    }
+    if (listener.kind === "open") {
+      throw new HttpRefusal(
+        403,
+        "Without TLS only /metrics, /livez and /readyz are answered beyond this machine: add https://HOST:PORT to http.listeners.",
+      );
+    }
+    this.#expectOwnHost(request, listener);
+    const needsLogin = listener.kind === "https";
+    if (isScrape || /^\/jolokia(\/|$)/.test(request.path)) {
+      if (needsLogin) await this.#expectDescriber(request);
+      return await this.#metrics(request);
+    }
+    if (this.#console === null) {
+      throw new HttpRefusal(
+        404,
+        "Here are /metrics, /jolokia, /livez and /readyz; http.console is off.",
+      );
+    }
+    return await this.#console.answer(request, needsLogin);
+  }
+
+  close(): void {
+    this.#console?.close();
+  }
+
+  #expectOwnHost(request: HttpRequest, listener: HttpListener): void {
+    const names = [
+      ...[listener, ...advertised(this.#served)].map(({ host }) => host),
+      ...this.#served.broker.config["http.host.names"],
+    ];
+    if (isOwnHost(request, names)) return;
+    throw new HttpRefusal(
+      403,
+      "The request's Host is no name of this broker: use its address, or add the name to http.host.names.",
+    );
+  }
+
+  async #expectDescriber(request: HttpRequest): Promise<void> {
+    const user = await this.#users.of(request);
+    if (user === null) throw loginNeeded(request);
+    const principal = `User:${user.name}`;
+    const peerHost = request.peer.replaceAll(/^\[|\]?:\d+$/g, "");
+    const rights = new Rights(this.#served.broker, { principal, peerHost });
+    if (rights.may("Describe", "Cluster", CLUSTER_NAME)) return;
+    throw new HttpRefusal(
+      403,
+      "Metrics are for those who may describe the cluster: kq acl add USER describe --cluster",
+    );
+  }
+}
+
+function advertised(
+  { broker: { cluster }, endpoints }: Served,
+): readonly BrokerEndpoint[] {
+  return cluster.image.brokers.get(cluster.brokerId)?.endpoints ?? endpoints;
+}
+
+/** Those with TLS first, as the console sends passwords on through them. */
+function loginWays(served: Served): LoginWay[] {
+  const rank = ({ securityProtocol }: BrokerEndpoint) =>
+    securityProtocol.endsWith("SSL") ? 0 : 1;
+  return advertised(served).toSorted((a, b) => rank(a) - rank(b)).flatMap(
+    ({ listener }) => {
+      const rules = served.logins.rulesAt(listener);
+      return rules?.mechanisms.map((mechanism) => ({
+        listener,
+        mechanism,
+        begin: () => rules.begin(mechanism),
+      })) ?? [];
+    },
+  );
+}
+
+function waysIn(served: Served): WayIn[] {
+  return advertised(served).map((
+    { listener, securityProtocol, host, port },
+  ) => ({
+    listener,
+    securityProtocol,
+    address: joinHostPort(host, port),
+    config: configOfListener(served.broker.config, served.texts, listener),
+  }));
+}

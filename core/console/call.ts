@@ -1,0 +1,68 @@
+// What the console's page and its server say to each other. The page gets all that it
+// shows by calling commands of kq, so the line that it prints is the one that has run.
+
+/** A switch is a boolean; `false`, `""` and `undefined` are not given. */
+export type CallFlags = Readonly<Record<string, string | boolean | undefined>>;
+
+/** The body of `POST /api/run`. */
+export interface Call {
+  /** Such as `topic list`. */
+  readonly command: string;
+  readonly args?: readonly string[];
+  readonly flags?: CallFlags;
+}
+
+/** A line of the answer: some standard output, some standard error, or the end. */
+export type CallEvent =
+  | { readonly out: string }
+  | { readonly err: string }
+  | { readonly exitCode: number };
+
+/** The answer to `GET /api/session`. */
+export interface SessionInfo {
+  /** How one can log in. */
+  readonly logins: readonly ("password" | "token")[];
+  /** `null` where a login is needed first. */
+  readonly visit: Visit | null;
+}
+
+export interface Visit {
+  /** `null` without a login. */
+  readonly user: string | null;
+  readonly brokerId: number;
+  readonly mayWrite: boolean;
+  /** What a command needs in a shell to reach the same cluster. */
+  readonly flags: CallFlags;
+}
+
+/** What follows the command's name. No value is taken for a flag, whatever it begins with. */
+export function wordsOf({ args = [], flags = {} }: Call): string[] {
+  const named = Object.entries(flags).flatMap(([name, value]) => {
+    if (!value) return [];
+    const flag = name.length === 1 ? `-${name}` : `--${name}`;
+    if (value === true) return [flag];
+    return value.startsWith("-") ? [`${flag}=${value}`] : [flag, value];
+  });
+  return args.some((arg) => arg.startsWith("-"))
+    ? [...named, "--", ...args]
+    : [...args, ...named];
+}
+
+/** A call as one line for a shell. */
+export function commandLine(call: Call): string {
+  return ["kq", call.command, ...wordsOf(call).map(quoted)].join(" ");
+}
+
+/** What moves the cursor, or turns the text around it. */
+export const UNSEEN = /[\p{Cc}\p{Bidi_Control}\u2028\u2029]/gu;
+
+function quoted(word: string): string {
+  if (/^[\w@%+:,./-][\w@%+=:,./-]*$/.test(word)) return word;
+  if (word.search(UNSEEN) < 0) return `'${word.replaceAll("'", "'\\''")}'`;
+  const escaped = word.replaceAll(/['\\]/g, "\\$&")
+    .replaceAll(
+      UNSEEN,
+      (mark) => encodeURIComponent(mark).replaceAll("%", "\\x"),
+    );
+  return `$'${escaped}'`;
+}

@@ -1,0 +1,96 @@
+// The page's requests to its broker.
+
+import type { Call, CallEvent, SessionInfo } from "../call.ts";
+
+/** In the tab's storage: unlike a cookie, it is not sent to other ports of the host. */
+const SESSION_KEY = "kq-session";
+
+/** Told to the window when one has logged in or out, or the session has ended. */
+export const SESSION_CHANGED = "kq-session-changed";
+
+export async function sessionInfo(): Promise<SessionInfo> {
+  return await (await ask("session", {})).json();
+}
+
+/** @param user `null` where the secret is a token. */
+export async function logIn(
+  user: string | null,
+  secret: string,
+): Promise<void> {
+  const pair = new TextEncoder().encode(`${user}:${secret}`);
+  const proof = user === null
+    ? `Bearer ${secret.trim()}`
+    : `Basic ${btoa(String.fromCharCode(...pair))}`;
+  const answer = await ask("session", { method: "POST" }, proof);
+  keepSession((await answer.json()).authorization);
+}
+
+export async function logOut(): Promise<void> {
+  // A broker that does not answer must not keep the tab logged in.
+  await ask("session", { method: "DELETE" }).catch(() => {});
+  keepSession(null);
+}
+
+/** Runs a command; each `out` is one whole line. */
+export async function* run(
+  call: Call,
+  signal: AbortSignal,
+): AsyncGenerator<CallEvent> {
+  const answer = await ask("run", {
+    method: "POST",
+    body: JSON.stringify(call),
+    signal,
+  });
+  const reader = answer.body!.pipeThrough(new TextDecoderStream()).getReader();
+  const [eventLines, outputLines] = [lineSplitter(), lineSplitter()];
+  try {
+    for (;;) {
+      const { value } = await reader.read().catch(unanswered);
+      for (const line of eventLines(value ?? unanswered())) {
+        const event: CallEvent = JSON.parse(line);
+        if ("out" in event) {
+          yield* outputLines(event.out).map((out) => ({ out }));
+        } else yield event;
+        if ("exitCode" in event) return;
+      }
+    }
+  } finally {
+    reader.cancel().catch(() => {});
+  }
+}
+
+async function ask(
+  path: string,
+  init: RequestInit,
+  proof?: string,
+): Promise<Response> {
+  const authorization = proof ?? sessionStorage.getItem(SESSION_KEY);
+  const headers = { "x-kq": "1", ...authorization && { authorization } };
+  const answer = await fetch(`api/${path}`, { ...init, headers }).catch(
+    unanswered,
+  );
+  if (answer.ok) return answer;
+  if (answer.status === 401 && authorization && !proof) keepSession(null);
+  throw new Error((await answer.text()).trim());
+}
+
+function keepSession(authorization: string | null): void {
+  if (authorization === null) sessionStorage.removeItem(SESSION_KEY);
+  else sessionStorage.setItem(SESSION_KEY, authorization);
+  dispatchEvent(new Event(SESSION_CHANGED));
+}
+
+function unanswered(): never {
+  throw new Error("The broker that serves this page does not answer.");
+}
+
+/** Gives the lines that each further piece of a text completes, save empty ones. */
+function lineSplitter(): (piece: string) => string[] {
+  let rest = "";
+  return (piece) => {
+    const lines = piece.split("\n");
+    lines[0] = rest + lines[0];
+    rest = lines.pop()!;
+    return lines.filter((line) => line !== "");
+  };
+}

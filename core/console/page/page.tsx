@@ -1,0 +1,98 @@
+// The console: its frame, and which screen is in it.
+
+import { render } from "preact";
+import { useEffect, useLayoutEffect, useState } from "preact/hooks";
+import type { SessionInfo } from "../call.ts";
+import { logOut, SESSION_CHANGED, sessionInfo } from "./api.ts";
+import { visible } from "./format.ts";
+import { Badge } from "./parts/basics.tsx";
+import { link, usePlace } from "./place.ts";
+import { Access } from "./screens/access.tsx";
+import { Brokers } from "./screens/brokers.tsx";
+import { Groups } from "./screens/groups.tsx";
+import { Login } from "./screens/login.tsx";
+import { Messages } from "./screens/messages.tsx";
+import { Overview } from "./screens/overview.tsx";
+import { Topics } from "./screens/topics.tsx";
+import { VisitContext } from "./visit.ts";
+
+const SCREENS = Object.entries({
+  Overview,
+  Topics,
+  Messages,
+  Groups,
+  Brokers,
+  Access,
+});
+
+function Page() {
+  const session = useSession();
+  const { screen, params } = usePlace();
+  const [title, Screen] =
+    SCREENS.find(([title]) => title.toLowerCase() === screen) ?? SCREENS[0];
+  useEffect(() => {
+    document.title = `${visible(params.name ?? title)} · kq`;
+  });
+  if (session === null) return null;
+  if (session instanceof Error) {
+    return <p class="notes bad" role="alert">{session.message}</p>;
+  }
+  const { visit, logins } = session;
+  return (
+    <VisitContext.Provider value={visit}>
+      <header class="bar">
+        <a class="brand" href="#/">
+          <img src="icon.svg" alt="" />kq
+        </a>
+        <nav>
+          {visit &&
+            SCREENS.map(([name]) => (
+              <a
+                key={name}
+                href={link(name.toLowerCase())}
+                aria-current={name === title && "page"}
+              >
+                {name}
+              </a>
+            ))}
+        </nav>
+        <Who {...session} />
+      </header>
+      <main>
+        {visit === null || screen === "login"
+          ? <Login logins={logins} />
+          : <Screen key={`${visit.user} ${params.name}`} params={params} />}
+      </main>
+    </VisitContext.Provider>
+  );
+}
+
+function Who({ visit, logins }: SessionInfo) {
+  if (visit === null) return null;
+  const { brokerId, mayWrite, user } = visit;
+  return (
+    <div class="who">
+      <Badge tone={mayWrite ? "warn" : "plain"}>
+        {mayWrite ? "can change things" : "read-only"}
+      </Badge>
+      {visible(user ?? "anonymous")} at broker {brokerId}
+      {user !== null && <button type="button" onClick={logOut}>Log out</button>}
+      {user === null && logins.length > 0 && (
+        <a class="button" href={link("login")}>Log in</a>
+      )}
+    </div>
+  );
+}
+
+function useSession(): SessionInfo | Error | null {
+  const [session, setSession] = useState<SessionInfo | Error | null>(null);
+  useLayoutEffect(() => {
+    const ask = () => void sessionInfo().then(setSession, setSession);
+    ask();
+    addEventListener(SESSION_CHANGED, ask);
+    return () => removeEventListener(SESSION_CHANGED, ask);
+  }, []);
+  return session;
+}
+
+render(<Page />, document.getElementById("page")!);

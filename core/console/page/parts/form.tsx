@@ -1,0 +1,93 @@
+// Forms whose fields are texts by name.
+
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+import type { Parent } from "./basics.tsx";
+
+interface Bound {
+  readonly value: string;
+  readonly set: (value: string) => void;
+}
+
+/** The texts of a form, and what binds a field to one of them. */
+export function useFields<T extends Record<string, string>>(
+  first: T,
+  onChange = () => {},
+): [T, (name: keyof T) => Bound] {
+  const [values, setValues] = useState(first);
+  return [values, (name) => ({
+    value: values[name],
+    set: (value) => {
+      setValues((before) => ({ ...before, [name]: value }));
+      onChange();
+    },
+  })];
+}
+
+export function Form({ onSubmit, children }: Parent & { onSubmit(): void }) {
+  const submit = (event: Event) => {
+    event.preventDefault();
+    onSubmit();
+  };
+  return <form onSubmit={submit}>{children}</form>;
+}
+
+type InputProps = Pick<
+  JSX.IntrinsicElements["input"],
+  "type" | "placeholder" | "required" | "list" | "autocomplete" | "pattern"
+>;
+
+export function Field(
+  { label, size, set, ...input }: Bound & InputProps & {
+    label: string;
+    size?: "narrow" | "wide";
+  },
+) {
+  return (
+    <label class={`field ${size ?? ""}`}>
+      {label}
+      <input
+        spellcheck={false}
+        autocomplete="off"
+        {...input}
+        onInput={(event) => set(event.currentTarget.value)}
+      />
+    </label>
+  );
+}
+
+/** @param props.of Each value with what it is called. */
+export function Choice(
+  { label, of, value, set }: Bound & {
+    label: string;
+    of: readonly (readonly [string, string])[];
+  },
+) {
+  return (
+    <label class="field">
+      {label}
+      <select
+        aria-label={label}
+        value={value}
+        onChange={(event) => set(event.currentTarget.value)}
+      >
+        {of.map(([value, name]) => (
+          <option key={value} value={value}>{name}</option>
+        ))}
+      </select>
+    </label>
+  );
+}
+
+export function Check({ label, value, set }: Bound & { label: string }) {
+  return (
+    <label class="check">
+      <input
+        type="checkbox"
+        checked={value !== ""}
+        onChange={(event) => set(event.currentTarget.checked ? "yes" : "")}
+      />
+      {label}
+    </label>
+  );
+}

@@ -1,0 +1,179 @@
+// A table that is sorted by a click, has a filter, and shows long lists in parts.
+
+import { type ComponentChildren, Fragment } from "preact";
+import { useState } from "preact/hooks";
+import { count, type Figure, visible } from "../format.ts";
+
+export interface Column<T> {
+  readonly title: string;
+  /** What it is sorted and filtered by, and what is shown unless there is a `cell`. */
+  readonly value: (row: T) => string | Figure;
+  readonly cell?: (row: T) => ComponentChildren;
+  readonly kind?: "figure" | "rest";
+}
+
+/** A column of a row's field, or of what is worked out from it. */
+export function column<T>(
+  title: string,
+  value: Column<T>["value"],
+  cell?: Column<T>["cell"],
+): Column<T> {
+  return { title, value, cell };
+}
+
+export function figure<T>(
+  title: string,
+  value: (row: T) => Figure,
+  text = count,
+): Column<T> {
+  return { title, value, cell: (row) => text(value(row)), kind: "figure" };
+}
+
+interface TableProps<T> {
+  readonly rows: readonly T[];
+  readonly columns: readonly Column<T>[];
+  /** What is said where there are no rows. */
+  readonly empty: string;
+  /** Unless told, long lists have one. */
+  readonly hasFilter?: boolean;
+  /** What opens below a row at a click. */
+  readonly detail?: (row: T) => ComponentChildren;
+}
+
+interface Order {
+  readonly index: number;
+  readonly sign: number;
+}
+
+const PART_ROWS = 100;
+const LONG_ROWS = 15;
+const BY_NAME = new Intl.Collator("en", { numeric: true });
+
+export function Table<T>(
+  { rows, columns, empty, hasFilter, detail }: TableProps<T>,
+) {
+  const [filter, setFilter] = useState("");
+  const [order, setOrder] = useState<Order | null>(null);
+  const [shownMax, setShownMax] = useState(PART_ROWS);
+  if (rows.length === 0) return <p class="empty">{empty}</p>;
+  const found = arranged(rows, columns, filter.trim().toLowerCase(), order);
+  return (
+    <>
+      {(filter !== "" || (hasFilter ?? rows.length > LONG_ROWS)) && (
+        <div class="filter">
+          <input
+            type="search"
+            placeholder="Filter"
+            aria-label="Filter"
+            value={filter}
+            onInput={(event) => setFilter(event.currentTarget.value)}
+          />
+          {count(found.length)} of {count(rows.length)}
+        </div>
+      )}
+      <div class="scrolls">
+        <table>
+          <Head columns={columns} order={order} setOrder={setOrder} />
+          <Body
+            columns={columns}
+            rows={found.slice(0, shownMax)}
+            detail={detail}
+          />
+        </table>
+      </div>
+      {found.length > shownMax && (
+        <p class="empty">
+          <button type="button" onClick={() => setShownMax(shownMax * 3)}>
+            Show more of {count(found.length)}
+          </button>
+        </p>
+      )}
+    </>
+  );
+}
+
+function arranged<T>(
+  rows: readonly T[],
+  columns: readonly Column<T>[],
+  filter: string,
+  order: Order | null,
+): T[] {
+  const fits = (value: string | Figure) =>
+    typeof value === "string" && value.toLowerCase().includes(filter);
+  const found = rows.filter((row) =>
+    filter === "" || columns.some(({ value }) => fits(value(row)))
+  );
+  if (order === null) return found;
+  const { value } = columns[order.index];
+  return found.sort((a, b) => order.sign * compare(value(a), value(b)));
+}
+
+function compare(a: string | Figure, b: string | Figure): number {
+  return typeof a === "string" || typeof b === "string"
+    ? BY_NAME.compare(`${a ?? ""}`, `${b ?? ""}`)
+    : (a ?? -1) - (b ?? -1);
+}
+
+function Head<T>(
+  { columns, order, setOrder }: {
+    columns: readonly Column<T>[];
+    order: Order | null;
+    setOrder(order: Order): void;
+  },
+) {
+  const cells = columns.map(({ title, kind }, index) => {
+    const now = order?.index === index ? order.sign : 0;
+    const sign = -now || (kind === "figure" ? -1 : 1);
+    return (
+      <th
+        key={title}
+        class={kind}
+        aria-sort={now === 0 ? "none" : now > 0 ? "ascending" : "descending"}
+      >
+        <button type="button" onClick={() => setOrder({ index, sign })}>
+          {title}
+        </button>
+      </th>
+    );
+  });
+  return (
+    <thead>
+      <tr>{cells}</tr>
+    </thead>
+  );
+}
+
+function Body<T>(
+  { rows, columns, detail }: Pick<TableProps<T>, "rows" | "columns" | "detail">,
+) {
+  const [open, setOpen] = useState<T | null>(null);
+  const opening = (row: T) => {
+    const toggle = () => setOpen(open === row ? null : row);
+    return {
+      tabIndex: 0,
+      "aria-expanded": open === row,
+      onClick: toggle,
+      onKeyDown: (event: KeyboardEvent) => event.key === "Enter" && toggle(),
+    };
+  };
+  return (
+    <tbody>
+      {rows.map((row, index) => (
+        <Fragment key={index}>
+          <tr {...detail && opening(row)}>
+            {columns.map(({ title, value, cell, kind }) => (
+              <td key={title} class={kind}>
+                {cell ? cell(row) : visible(`${value(row) ?? "–"}`)}
+              </td>
+            ))}
+          </tr>
+          {open === row && (
+            <tr class="detail">
+              <td colSpan={columns.length}>{detail?.(row)}</td>
+            </tr>
+          )}
+        </Fragment>
+      ))}
+    </tbody>
+  );
+}

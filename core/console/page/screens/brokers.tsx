@@ -1,0 +1,128 @@
+// The brokers with their load, disks and certificates; one broker with its keys, too.
+
+import type { BrokerRow, CertificateRow, DirectoryRow } from "../../rows.ts";
+import {
+  byteRate,
+  bytes,
+  duration,
+  millis,
+  moment,
+  percent,
+} from "../format.ts";
+import { Badge, Heading, Meter, Named } from "../parts/basics.tsx";
+import { Card } from "../parts/card.tsx";
+import { Configs } from "../parts/configs.tsx";
+import { type Column, column, figure, Table } from "../parts/table.tsx";
+import type { Params } from "../place.ts";
+import { useCall } from "../use_call.ts";
+
+type Of<T> = T & { readonly id: number };
+
+const BROKER = column<Of<unknown>>(
+  "Broker",
+  (row) => `${row.id}`,
+  (row) => <Named on="brokers" name={row.id} />,
+);
+
+const BROKER_COLUMNS: Column<BrokerRow>[] = [
+  BROKER,
+  column(
+    "State",
+    (row) => row.state,
+    ({ state, problems }) => (
+      <Badge
+        tone={state === "away" ? "bad" : problems.length > 0 ? "warn" : "good"}
+      >
+        {state}
+      </Badge>
+    ),
+  ),
+  column(
+    "Address",
+    ({ address, rack }) => rack ? `${address} (${rack})` : address,
+  ),
+  column("Version", (row) => row.version),
+  figure(
+    "Up for",
+    ({ startTimeMs }) => startTimeMs && (Date.now() - startTimeMs) / 1000,
+    duration,
+  ),
+  figure("Leads", (row) => row.leaderCount),
+  figure("Replicas", (row) => row.replicaCount),
+  figure("Busy", (row) => row.busyShare, percent),
+  figure("Bytes in", (row) => row.bytesInPerSecond, byteRate),
+  figure("Bytes out", (row) => row.bytesOutPerSecond, byteRate),
+  figure("Produce, p99", (row) => row.produceP99Ms, millis),
+  figure("Memory", (row) => row.residentBytes, bytes),
+];
+
+const usedShare = ({ freeBytes, totalBytes }: DirectoryRow) =>
+  totalBytes ? 1 - (freeBytes ?? 0) / totalBytes : null;
+
+const DIRECTORY_COLUMNS: Column<Of<DirectoryRow>>[] = [
+  BROKER,
+  column("Path", (row) => row.path),
+  column(
+    "Disk used",
+    usedShare,
+    (row) => (
+      <Meter share={usedShare(row) ?? 0}>{percent(usedShare(row))}</Meter>
+    ),
+  ),
+  figure("Free", (row) => row.freeBytes, bytes),
+  figure("Full in", (row) => row.fullInSeconds, duration),
+];
+
+const CERTIFICATE_COLUMNS: Column<Of<CertificateRow>>[] = [
+  BROKER,
+  column("Listener", (row) => row.listener),
+  column("Subject", (row) => row.subject),
+  figure("Ends", (row) => row.notAfterMs, moment),
+  figure(
+    "Time left",
+    (row) => Math.max(0, row.notAfterMs - Date.now()) / 1000,
+    duration,
+  ),
+];
+
+export function Brokers({ params: { name } }: { params: Params }) {
+  const brokers = useCall<BrokerRow>({ command: "broker list" });
+  const rows = brokers.rows.filter(({ id }) => !name || `${id}` === name);
+  const each = <T,>(parts: (row: BrokerRow) => readonly T[]) =>
+    rows.flatMap((row) => parts(row).map((part) => ({ ...part, id: row.id })));
+  const problems = rows.flatMap(({ id, problems }) =>
+    problems.map((text) => `Broker ${id}: ${text}`)
+  );
+  return (
+    <>
+      {name
+        ? <Heading title={`Broker ${name}`} within="Brokers" />
+        : <Heading title="Brokers" />}
+      <Card title="Load" of={brokers} output="yaml">
+        {problems.map((text) => <p key={text} class="notes warn">{text}</p>)}
+        <Table
+          rows={rows}
+          columns={BROKER_COLUMNS}
+          empty="There is no such broker."
+        />
+        <header>
+          <h2>Log directories</h2>
+        </header>
+        <Table
+          rows={each((row) => row.directories)}
+          columns={DIRECTORY_COLUMNS}
+          empty="No broker tells of one."
+        />
+        <header>
+          <h2>Certificates</h2>
+        </header>
+        <Table
+          rows={each((row) => row.certificates)}
+          columns={CERTIFICATE_COLUMNS}
+          empty="No broker tells of a listener with TLS."
+        />
+      </Card>
+      {name && rows[0]?.address && <Configs type="broker" name={name} />}
+    </>
+  );
+}

@@ -1,0 +1,84 @@
+// Groups with their lag, those furthest behind first.
+
+import { duration } from "../format.ts";
+import { Badge, Named } from "../parts/basics.tsx";
+import { Card } from "../parts/card.tsx";
+import { type Column, column, figure, Table } from "../parts/table.tsx";
+import { useCall } from "../use_call.ts";
+
+export interface GroupRow {
+  readonly group: string;
+  readonly state: string;
+  readonly memberCount: number | null;
+  readonly topics: readonly string[];
+  readonly lag: number | null;
+}
+
+/** Seconds take a fetch from each partition: they are looked up for so many groups. */
+const TIMED_MAX = 10;
+const TOPICS_SHOWN = 4;
+
+export const GROUP_COLUMNS: Column<GroupRow>[] = [
+  column(
+    "Group",
+    (row) => row.group,
+    (row) => <Named on="groups" name={row.group} />,
+  ),
+  column(
+    "State",
+    (row) => row.state,
+    (row) => <GroupState state={row.state} />,
+  ),
+  column("Topics", (row) => row.topics.join(), ({ topics }) => [
+    topics.slice(0, TOPICS_SHOWN).map((name) => (
+      <Named key={name} on="topics" name={name} />
+    )),
+    topics.length > TOPICS_SHOWN && ` and ${topics.length - TOPICS_SHOWN} more`,
+  ]),
+  figure("Members", (row) => row.memberCount),
+  figure("Lag in records", (row) => row.lag),
+];
+
+export function GroupState({ state }: { state: string }) {
+  return (
+    <Badge
+      tone={state === "Stable" ? "good" : state === "Empty" ? "plain" : "warn"}
+    >
+      {state}
+    </Badge>
+  );
+}
+
+export function byLag(groups: readonly GroupRow[]): GroupRow[] {
+  return groups.toSorted((a, b) => (b.lag ?? 0) - (a.lag ?? 0));
+}
+
+export function GroupList({ title, topic }: { title: string; topic?: string }) {
+  const groups = useCall<GroupRow>({
+    command: "group list",
+    flags: { lag: true, topic },
+  });
+  const rows = byLag(groups.rows);
+  const args = rows.filter(({ lag }) => lag).slice(0, TIMED_MAX).map((
+    { group },
+  ) => group).sort();
+  const timed = useCall<{ group: string; lagSeconds?: number | null }>(
+    args.length === 0 ? null : {
+      command: "group describe",
+      args,
+      flags: { state: true, sample: "0s" },
+    },
+  );
+  const seconds = ({ group, lag }: GroupRow) =>
+    lag && timed.rows.find((each) => each.group === group)?.lagSeconds;
+  return (
+    <Card title={title} of={groups} also={[timed.call]}>
+      <Table
+        rows={rows}
+        columns={[...GROUP_COLUMNS, figure("Lag in time", seconds, duration)]}
+        hasFilter={topic ? undefined : true}
+        empty="There is no such group that you may see."
+      />
+    </Card>
+  );
+}

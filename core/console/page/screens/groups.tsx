@@ -1,0 +1,133 @@
+// All groups; and one group with its offsets, its members, and a way to move it.
+
+import { count, duration } from "../format.ts";
+import { Heading, Named, Tiles } from "../parts/basics.tsx";
+import { Card } from "../parts/card.tsx";
+import { type Column, column, figure, Table } from "../parts/table.tsx";
+import { link, type Params } from "../place.ts";
+import { useCall } from "../use_call.ts";
+import { GroupList, GroupState } from "./group_list.tsx";
+import { Reset } from "./group_reset.tsx";
+
+interface Lag {
+  readonly lag: number | null;
+  readonly lagSeconds: number | null;
+}
+
+interface Offset extends Lag {
+  readonly topic: string;
+  readonly partition: number;
+  readonly committed: number | null;
+  readonly end: number | null;
+  readonly member: string | null;
+}
+
+interface Member {
+  readonly clientId: string;
+  readonly instanceId: string | null;
+  readonly host: string;
+  readonly partitions: readonly string[];
+}
+
+interface Described extends Lag {
+  readonly error?: string;
+  readonly state: string;
+  readonly coordinator: number;
+  readonly partitions: readonly Offset[];
+  readonly members: readonly Member[];
+}
+
+export function Groups({ params: { name } }: { params: Params }) {
+  if (name) return <Group name={name} />;
+  return (
+    <>
+      <Heading title="Groups" />
+      <GroupList title="All groups" />
+    </>
+  );
+}
+
+const OFFSET_COLUMNS: Column<Offset>[] = [
+  column(
+    "Topic",
+    (row) => row.topic,
+    (row) => <Named on="topics" name={row.topic} />,
+  ),
+  figure("Partition", (row) => row.partition),
+  {
+    title: "Committed",
+    kind: "figure",
+    value: (row) => row.committed,
+    cell: linkToUnread,
+  },
+  figure("End offset", (row) => row.end),
+  figure("Lag in records", (row) => row.lag),
+  figure("Lag in time", (row) => row.lagSeconds, duration),
+  column("Member", (row) => row.member),
+];
+
+function linkToUnread({ topic, partition, committed, lag }: Offset) {
+  if (!lag) return count(committed);
+  const href = link("messages", {
+    topic,
+    partition: `${partition}`,
+    from: "offset",
+    offset: `${committed}`,
+  });
+  return <a href={href} title="Show what it reads next">{count(committed)}</a>;
+}
+
+const MEMBER_COLUMNS: Column<Member>[] = [
+  column("Member's client", (row) => row.clientId),
+  column("Instance", (row) => row.instanceId),
+  column("Host", (row) => row.host),
+  column("Partitions", (row) => row.partitions.join(", ")),
+];
+
+function Group({ name }: { name: string }) {
+  const described = useCall<Described>({
+    command: "group describe",
+    args: [name],
+    flags: { sample: "0s" },
+  });
+  const group = described.rows.find(({ error }) => error === undefined);
+  return (
+    <>
+      <Heading title={name} within="Groups">
+        {group && <GroupState state={group.state} />}
+      </Heading>
+      <Card title="Offsets and members" of={described} output="yaml">
+        {group && (
+          <>
+            <Tiles
+              of={{
+                "Lag in records": count(group.lag),
+                "Lag in time": duration(group.lagSeconds),
+                "Members": count(group.members.length),
+                "Coordinator": `broker ${group.coordinator}`,
+              }}
+            />
+            <Table
+              rows={group.partitions}
+              columns={OFFSET_COLUMNS}
+              empty="It has committed nothing."
+            />
+            <Table
+              rows={group.members}
+              columns={MEMBER_COLUMNS}
+              empty="It has no members now."
+            />
+          </>
+        )}
+      </Card>
+      {group && (
+        <Reset
+          group={name}
+          topics={[...new Set(group.partitions.map(({ topic }) => topic))]}
+          hasMembers={group.members.length > 0}
+          onChanged={described.again}
+        />
+      )}
+    </>
+  );
+}

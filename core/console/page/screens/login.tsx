@@ -1,0 +1,62 @@
+// The form by which a user of the broker logs in.
+
+import { useState } from "preact/hooks";
+import type { SessionInfo } from "../../call.ts";
+import { logIn } from "../api.ts";
+import { Choice, Field, Form, useFields } from "../parts/form.tsx";
+
+export function Login({ logins }: Pick<SessionInfo, "logins">) {
+  const [error, setError] = useState("");
+  const [{ by, user, secret }, bind] = useFields({
+    by: `${logins[0]}`,
+    user: "",
+    secret: "",
+  }, () => setError(""));
+  if (logins.length === 0) {
+    return (
+      <p class="notes bad">
+        The console needs a login here, and this broker has no listener with
+        SASL.
+      </p>
+    );
+  }
+  const isToken = by === "token";
+  const submit = () =>
+    logIn(isToken ? null : user, secret).then(() => {
+      if (location.hash === "#/login") location.replace("#/");
+    }, ({ message }) => setError(message));
+  return (
+    <section class="card login">
+      <header>
+        <h1>Log in</h1>
+      </header>
+      <Form onSubmit={submit}>
+        <p>As a user of this cluster. You see what your rights allow.</p>
+        {logins.length > 1 && (
+          <Choice
+            label="By"
+            of={logins.map((each) => [each, each])}
+            {...bind("by")}
+          />
+        )}
+        {!isToken && (
+          <Field
+            label="User"
+            autocomplete="username"
+            required
+            {...bind("user")}
+          />
+        )}
+        <Field
+          label={isToken ? "Token" : "Password"}
+          type="password"
+          autocomplete="current-password"
+          required
+          {...bind("secret")}
+        />
+        <button type="submit" class="primary">Log in</button>
+      </Form>
+      {error && <p class="notes bad" role="alert">{error}</p>}
+    </section>
+  );
+}

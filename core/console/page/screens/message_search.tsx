@@ -1,0 +1,165 @@
+// What to read of a topic: the form, and the call of `kq consume` that it stands for.
+
+import type { Call, CallFlags } from "../../call.ts";
+import { Check, Choice, Field, Form, useFields } from "../parts/form.tsx";
+import { link, type Params } from "../place.ts";
+
+const USUAL = {
+  topic: "",
+  partition: "",
+  /** Until it is chosen: see `startOf`. */
+  from: "",
+  last: "20",
+  offset: "0",
+  since: "-1h",
+  until: "",
+  text: "",
+  where: "",
+  limit: "500",
+  scan: "1000000",
+  committed: "",
+};
+
+type Search = typeof USUAL;
+
+const STARTS = [
+  ["end", "the newest"],
+  ["beginning", "from the beginning"],
+  ["offset", "from an offset"],
+  ["time", "from a time"],
+  ["live", "live"],
+] as const;
+
+export const TIME_EXAMPLE = "-15m or 2026-05-01 12:00";
+
+export function searchOf(params: Params): Search {
+  return { ...USUAL, ...params };
+}
+
+/** Who looks for something wants all of the topic, who only looks wants the newest. */
+export function startOf({ from, text, where }: Search): string {
+  return from || (text || where ? "beginning" : "end");
+}
+
+/** A date without a zone is the browser's, as those that it shows; the broker may have another. */
+export function withZone(typed: string): string {
+  const text = typed.trim();
+  const [, day, hour = "00:00"] =
+    /^(\d{4}-\d\d-\d\d)(?:[ T]([\d:.]+))?$/.exec(text) ?? [];
+  const time = new Date(`${day}T${hour}`);
+  return day && time.toLocaleDateString("sv") === day
+    ? time.toISOString()
+    : text;
+}
+
+export function callOf(search: Search): Call | null {
+  const { topic, partition, text, where, committed } = search;
+  if (topic === "") return null;
+  return {
+    command: "consume",
+    args: [topic.trim()],
+    flags: {
+      partition,
+      grep: text,
+      where,
+      ...rangeOf(search),
+      "isolation-level": committed && "read_committed",
+    },
+  };
+}
+
+function rangeOf(search: Search): CallFlags {
+  const toEnd = { "until-end": true, "max-scanned": search.scan };
+  const limited = { ...toEnd, "max-messages": search.limit };
+  switch (startOf(search)) {
+    case "live":
+      return { "from-offset": "latest" };
+    case "end":
+      return { "from-offset": `-${search.last}`, ...toEnd };
+    case "offset":
+      return { "from-offset": search.offset, ...limited };
+    case "time":
+      return {
+        "from-offset": `@${withZone(search.since)}`,
+        "to-offset": search.until && `@${withZone(search.until)}`,
+        ...limited,
+      };
+    default:
+      return limited;
+  }
+}
+
+const NUMBER = { size: "narrow", pattern: "\\d+", required: true } as const;
+
+export function SearchForm(
+  { search, topics, onSame }: {
+    search: Search;
+    topics: readonly string[];
+    onSame(): void;
+  },
+) {
+  const [fields, bind] = useFields(search);
+  const start = startOf(fields);
+  const submit = () => {
+    const chosen = Object.entries(fields).filter(([name, value]) =>
+      value !== USUAL[name as keyof Search]
+    );
+    if (JSON.stringify(callOf(fields)) === JSON.stringify(callOf(search))) {
+      onSame();
+    }
+    location.hash = link("messages", Object.fromEntries(chosen));
+  };
+  return (
+    <Form onSubmit={submit}>
+      <Field label="Topic" list="topics" required {...bind("topic")} />
+      <datalist id="topics">
+        {topics.map((name) => <option key={name} value={name} />)}
+      </datalist>
+      <Field
+        label="Partition"
+        size="narrow"
+        placeholder="all"
+        {...bind("partition")}
+      />
+      <Choice label="Read" of={STARTS} {...bind("from")} value={start} />
+      {start === "end" && (
+        <Field label="Per partition" {...NUMBER} {...bind("last")} />
+      )}
+      {start === "offset" && (
+        <Field label="Offset" {...NUMBER} {...bind("offset")} />
+      )}
+      {start === "time" && (
+        <Field
+          label="Since"
+          placeholder={TIME_EXAMPLE}
+          required
+          {...bind("since")}
+        />
+      )}
+      {start === "time" && (
+        <Field label="Until" placeholder="now" {...bind("until")} />
+      )}
+      {start !== "end" && start !== "live" && (
+        <Field label="Find at most" {...NUMBER} {...bind("limit")} />
+      )}
+      {start !== "live" && (
+        <Field label="Look through" {...NUMBER} {...bind("scan")} />
+      )}
+      <div class="line">
+        <Field
+          label="Text"
+          placeholder="in key, value or header"
+          {...bind("text")}
+        />
+        <Field
+          label="Condition"
+          size="wide"
+          placeholder="value.order.id == 7 and header.source == web"
+          {...bind("where")}
+        />
+        <Check label="Committed only" {...bind("committed")} />
+        <button type="submit" class="primary">Search</button>
+      </div>
+    </Form>
+  );
+}

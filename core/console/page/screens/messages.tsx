@@ -1,0 +1,151 @@
+// The records of a topic: browsed, searched, followed, exported.
+
+import { Fragment } from "preact";
+import { count, moment, visible } from "../format.ts";
+import { Badge, Heading } from "../parts/basics.tsx";
+import { Card } from "../parts/card.tsx";
+import { type Payload, PayloadLine, PayloadWhole } from "../parts/payload.tsx";
+import { type Column, column, figure, Table } from "../parts/table.tsx";
+import { link, type Params } from "../place.ts";
+import { TAIL_ROWS, useCall } from "../use_call.ts";
+import { callOf, SearchForm, searchOf, startOf } from "./message_search.tsx";
+
+interface Message {
+  readonly partition: number;
+  readonly offset: number;
+  readonly timestamp: number;
+  readonly timestampType: string;
+  readonly key: Payload;
+  readonly value: Payload;
+  readonly headers: readonly {
+    readonly key: string;
+    readonly value: Payload;
+  }[];
+}
+
+const TOPICS_OFFERED = 30;
+
+const textOf = (payload: Payload) =>
+  typeof payload === "string" ? payload : null;
+
+const COLUMNS: Column<Message>[] = [
+  column(
+    "Time",
+    (row) => row.timestamp,
+    (row) => <time>{moment(row.timestamp)}</time>,
+  ),
+  figure("Partition", (row) => row.partition),
+  figure("Offset", (row) => row.offset),
+  column("Key", (row) => textOf(row.key), (row) => (
+    <div class="key">
+      <PayloadLine of={row.key} />
+    </div>
+  )),
+  {
+    title: "Value",
+    kind: "rest",
+    value: (row) => textOf(row.value),
+    cell: (row) => <PayloadLine of={row.value} />,
+  },
+  figure("Headers", (row) => row.headers.length),
+];
+
+export function Messages({ params }: { params: Params }) {
+  const search = searchOf(params);
+  const start = startOf(search);
+  const topics = useCall<{ name: string }>({ command: "topic list" }, "once")
+    .rows.map(({ name }) => name);
+  const found = useCall<Message>(
+    callOf(search),
+    start === "live" ? "tail" : "once",
+  );
+  const isRunning = found.call !== null && found.exitCode === null;
+  const rows = found.rows.toSorted((a, b) => a.timestamp - b.timestamp);
+  if (start === "live" || start === "end") rows.reverse();
+  const tools = (
+    <>
+      {isRunning && start === "live" && (
+        <Badge tone="good">live, keeps the last {count(TAIL_ROWS)}</Badge>
+      )}
+      {isRunning && <button type="button" onClick={found.stop}>Stop</button>}
+      <button
+        type="button"
+        disabled={rows.length === 0}
+        title="For kq produce TOPIC -i ndjson"
+        onClick={() => save(`${search.topic}.ndjson`, found.lines)}
+      >
+        Export as ndjson
+      </button>
+    </>
+  );
+  return (
+    <>
+      <Heading title="Messages" />
+      <Card
+        title="Records"
+        of={found}
+        output="ndjson"
+        tools={tools}
+        form={
+          <SearchForm
+            key={JSON.stringify(search)}
+            search={search}
+            topics={topics}
+            onSame={found.again}
+          />
+        }
+      >
+        <Table
+          rows={rows}
+          columns={COLUMNS}
+          hasFilter={false}
+          detail={detailOf}
+          empty="No record was found."
+        />
+      </Card>
+      {found.call === null && (
+        <p class="offers">
+          {topics.slice(0, TOPICS_OFFERED).map((topic) => (
+            <a key={topic} class="button" href={link("messages", { topic })}>
+              {topic}
+            </a>
+          ))}
+        </p>
+      )}
+    </>
+  );
+}
+
+function detailOf({ key, value, headers, timestamp, timestampType }: Message) {
+  const parts = [
+    { key: "Key", value: key },
+    { key: "Value", value },
+    ...headers.map(({ key, value }) => ({ key: `Header ${key}`, value })),
+    { key: timestampType, value: `${timestamp}` },
+  ];
+  return (
+    <dl class="record">
+      {parts.map(({ key, value }, index) => (
+        <Fragment key={index}>
+          <dt>{visible(key)}</dt>
+          <dd>
+            <PayloadWhole of={value} />
+          </dd>
+        </Fragment>
+      ))}
+    </dl>
+  );
+}
+
+/** The lines as `kq consume` has printed them. */
+function save(name: string, lines: readonly string[]): void {
+  const anchor = document.createElement("a");
+  anchor.download = name;
+  anchor.href = URL.createObjectURL(
+    new Blob(lines.map((line) => `${line}\n`), {
+      type: "application/x-ndjson",
+    }),
+  );
+  anchor.click();
+  setTimeout(() => URL.revokeObjectURL(anchor.href), 10_000);
+}

@@ -1,0 +1,202 @@
+// Is the cluster well? What is wrong as sentences, the traffic, who falls behind.
+
+import { useMemo, useRef } from "preact/hooks";
+import type { BrokerRow } from "../../rows.ts";
+import {
+  byteRate,
+  bytes,
+  count,
+  counted,
+  duration,
+  millis,
+  percent,
+  rate,
+  sentence,
+  visible,
+} from "../format.ts";
+import { Heading, Tiles } from "../parts/basics.tsx";
+import { Card } from "../parts/card.tsx";
+import { Chart } from "../parts/chart.tsx";
+import { Table } from "../parts/table.tsx";
+import { link } from "../place.ts";
+import { noteTraffic } from "../traffic.ts";
+import { useCall } from "../use_call.ts";
+import { byLag, GROUP_COLUMNS, type GroupRow } from "./group_list.tsx";
+
+interface Health {
+  readonly problems: readonly string[];
+  readonly brokers: readonly number[];
+  readonly missingBrokers: readonly number[];
+  readonly topicCount: number;
+  readonly partitionCount: number;
+  readonly unavailable: readonly unknown[];
+  readonly underMinIsr: readonly unknown[];
+}
+
+interface Problem {
+  readonly text: string;
+  /** Where to see more of it. */
+  readonly href: string;
+}
+
+/** A lag is told of where it is above this, and has grown at so many looks in a row. */
+const LAG_HIGH = 1000;
+const LAG_LOOKS = 3;
+const GROUPS_SHOWN = 5;
+
+export function Overview() {
+  const health = useCall<Health>({ command: "cluster health" });
+  const brokers = useCall<BrokerRow>({ command: "broker list" });
+  // The dearest call waits until the first answer is seen.
+  const groups = useCall<GroupRow>(
+    health.exitCode === null
+      ? null
+      : { command: "group list", flags: { lag: true } },
+  );
+  const behind = byLag(groups.rows).filter(({ lag }) => lag).slice(
+    0,
+    GROUPS_SHOWN,
+  );
+  const others = [
+    ...brokers.rows.flatMap(brokerProblems),
+    ...useGrowingLags(groups.rows),
+  ];
+  return (
+    <>
+      <Heading title="Overview" />
+      <Card title="Health" of={health}>
+        <Verdict health={health.rows[0]} others={others} />
+      </Card>
+      <Card title="Load" of={brokers} output="wide">
+        <Load brokers={brokers.rows} />
+      </Card>
+      <Card title="Furthest behind" of={groups}>
+        <Table
+          rows={behind}
+          columns={GROUP_COLUMNS}
+          empty="No group is behind."
+        />
+      </Card>
+    </>
+  );
+}
+
+function brokerProblems({ id, problems }: BrokerRow): Problem[] {
+  return problems.map((text) => ({
+    text: `broker ${id}: ${text}`,
+    href: link("brokers", { name: `${id}` }),
+  }));
+}
+
+function useGrowingLags(groups: readonly GroupRow[]): Problem[] {
+  const seen = useRef(new Map<string, { lag: number; rises: number }>());
+  return useMemo(() => {
+    seen.current = new Map(
+      byLag(groups).map(({ group, lag }) => {
+        const before = seen.current.get(group);
+        const rises = before && lag && lag > before.lag ? before.rises + 1 : 0;
+        return [group, { lag: lag ?? 0, rises }];
+      }),
+    );
+    return [...seen.current].filter(([, { lag, rises }]) =>
+      lag > LAG_HIGH && rises >= LAG_LOOKS
+    )
+      .slice(0, GROUPS_SHOWN).map(([name, { lag }]) => ({
+        text: `group ${name} is ${
+          count(lag)
+        } records behind, and falls further back`,
+        href: link("groups", { name }),
+      }));
+  }, [groups]);
+}
+
+function Verdict(
+  { health, others }: { health: Health; others: readonly Problem[] },
+) {
+  const problems = [
+    ...health.problems.map((text) => ({
+      text,
+      href: link(text.includes("kq topic") ? "topics" : "brokers"),
+    })),
+    ...others,
+  ];
+  const [tone, verdict] =
+    health.unavailable.length + health.underMinIsr.length > 0
+      ? ["bad", "Some partitions do not serve"]
+      : problems.length > 0
+      ? ["warn", "It serves, but needs attention"]
+      : ["good", "All is well"];
+  const upCount = health.brokers.length;
+  const size = [
+    `${upCount} of ${
+      counted(upCount + health.missingBrokers.length, "broker")
+    } up`,
+    counted(health.topicCount, "topic"),
+    counted(health.partitionCount, "partition"),
+  ];
+  return (
+    <div class={`verdict ${tone}`} data-testid="verdict">
+      <strong>{verdict}</strong>
+      <p>{size.join(" · ")}</p>
+      <ul>
+        {problems.map(({ text, href }, index) => {
+          const [words, command] = visible(text).split(/ \((kq [a-z -]+)\)$/);
+          return (
+            <li key={index}>
+              <a href={href}>{sentence(words)}</a>
+              {command && <code>{command}</code>}
+            </li>
+          );
+        })}
+      </ul>
+    </div>
+  );
+}
+
+function Load({ brokers }: { brokers: readonly BrokerRow[] }) {
+  const { times, bytesIn, bytesOut, recordsIn } = useMemo(
+    () => noteTraffic(brokers),
+    [brokers],
+  );
+  if (brokers.every(({ version }) => version === null)) {
+    return (
+      <p class="empty">
+        Brokers tell their load to those who may describe the cluster.
+      </p>
+    );
+  }
+  const sorted = (figures: (number | null)[]) =>
+    figures.filter((each) => each !== null).sort((a, b) => a - b);
+  const disks = brokers.flatMap(({ directories }) => directories);
+  const [fullInSeconds] = sorted(disks.map((disk) => disk.fullInSeconds));
+  return (
+    <>
+      <Tiles
+        of={{
+          "Bytes in": byteRate(bytesIn.at(-1)),
+          "Bytes out": byteRate(bytesOut.at(-1)),
+          "Busiest broker": percent(
+            sorted(brokers.map((each) => each.busyShare)).at(-1),
+          ),
+          "Produce, p99": millis(
+            sorted(brokers.map((each) => each.produceP99Ms)).at(-1),
+          ),
+          "Least free disk": bytes(
+            sorted(disks.map((disk) => disk.freeBytes))[0],
+          ),
+          "Disk full in": fullInSeconds === undefined
+            ? "no forecast"
+            : duration(fullInSeconds),
+        }}
+      />
+      <div class="charts">
+        <Chart
+          names={["Bytes in", "Bytes out"]}
+          data={[times, bytesIn, bytesOut]}
+          text={byteRate}
+        />
+        <Chart names={["Records in"]} data={[times, recordsIn]} text={rate} />
+      </div>
+    </>
+  );
+}

@@ -1,0 +1,44 @@
+// The cluster's traffic since the page was opened: brokers keep no history.
+
+import type { BrokerRow } from "../rows.ts";
+import { sum } from "./format.ts";
+
+const KEPT_SECONDS = 15 * 60;
+
+interface Look {
+  readonly seconds: number;
+  readonly brokers: readonly BrokerRow[];
+}
+
+let looks: readonly Look[] = [];
+
+/** Adds what the brokers say now. @returns Rates a second, at each look. */
+export function noteTraffic(brokers: readonly BrokerRow[]) {
+  const seconds = Date.now() / 1000;
+  looks = [...looks.filter((look) => look.seconds > seconds - KEPT_SECONDS), {
+    seconds,
+    brokers,
+  }];
+  return {
+    times: looks.map((look) => look.seconds),
+    bytesIn: ratesOf("bytesIn"),
+    bytesOut: ratesOf("bytesOut"),
+    recordsIn: ratesOf("recordsIn"),
+  };
+}
+
+/** By the count's growth; by a broker's own mean where it is seen first, or has restarted. */
+function ratesOf(
+  field: "bytesIn" | "bytesOut" | "recordsIn",
+): (number | null)[] {
+  return looks.map(({ seconds, brokers }, index) => {
+    const before: Look | undefined = looks[index - 1];
+    return sum(brokers.map((broker) => {
+      const earlier = before?.brokers.find(({ id }) => id === broker.id);
+      const grown = (broker[field] ?? NaN) - (earlier?.[field] ?? NaN);
+      return grown >= 0
+        ? grown / (seconds - before.seconds)
+        : broker[`${field}PerSecond`];
+    }));
+  });
+}

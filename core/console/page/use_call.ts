@@ -1,0 +1,135 @@
+// The output of a command as the state of a screen.
+
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import type { Call } from "../call.ts";
+import { run } from "./api.ts";
+
+export interface Output<T> {
+  readonly rows: readonly T[];
+  /** The same rows as they were printed, to the last digit. */
+  readonly lines: readonly string[];
+  /** Standard error. */
+  readonly notes: readonly string[];
+  /** `null` while it runs for the first time. */
+  readonly exitCode: number | null;
+}
+
+export interface Called<T> extends Output<T> {
+  readonly call: Call | null;
+  again(): void;
+  stop(): void;
+}
+
+const NOTHING: Output<never> = {
+  rows: [],
+  lines: [],
+  notes: [],
+  exitCode: null,
+};
+const EVERY_MS = 5000;
+/** What takes long is asked for less often: after so many times its own time, up to a limit. */
+const REST_FACTOR = 50;
+const REST_MAX_MS = 30_000;
+const PAINT_MS = 150;
+const CHARACTERS_MAX = 50e6;
+/** Of a command that has no end. */
+export const TAIL_ROWS = 1000;
+
+/**
+ * Runs a call, anew when it changes.
+ *
+ * @param mode `again`: over and over while the page is seen. `once`: with its rows shown
+ * as they come. `tail`: the same, and only the last ones are kept.
+ */
+export function useCall<T>(
+  call: Call | null,
+  mode: "again" | "once" | "tail" = "again",
+): Called<T> {
+  const key = JSON.stringify(call);
+  const [state, setState] = useState({ key, output: NOTHING as Output<T> });
+  const [round, setRound] = useState(0);
+  const running = useRef<AbortController>();
+  useLayoutEffect(() => {
+    const own = running.current = new AbortController();
+    const show = (output: Output<T>) => {
+      if (running.current === own) setState({ key, output });
+    };
+    if (call === null || mode !== "again") show(NOTHING);
+    if (call === null) return;
+    if (mode === "again") void repeat(call, own.signal, show);
+    else void collect(call, own.signal, show, mode === "tail").then(show);
+    return () => own.abort();
+  }, [key, round]);
+  return {
+    ...state.key === key ? state.output : NOTHING,
+    call,
+    again: () => setRound(round + 1),
+    stop: () => running.current?.abort(),
+  };
+}
+
+async function repeat<T>(
+  call: Call,
+  signal: AbortSignal,
+  show: (output: Output<T>) => void,
+): Promise<void> {
+  for (let isFirst = true; !signal.aborted; isFirst = false) {
+    const startMs = performance.now();
+    const output = await collect<T>(call, signal, () => {}, false);
+    show(output);
+    // The first may have waited for a process to start.
+    const restMs = isFirst ? 0 : (performance.now() - startMs) * REST_FACTOR;
+    await new Promise((done) =>
+      setTimeout(done, Math.min(Math.max(restMs, EVERY_MS), REST_MAX_MS))
+    );
+    // A tab that nobody sees gets no frames.
+    await new Promise(requestAnimationFrame);
+  }
+}
+
+async function collect<T>(
+  call: Call,
+  signal: AbortSignal,
+  showPart: (output: Output<T>) => void,
+  isTail: boolean,
+): Promise<Output<T>> {
+  const rows: T[] = [], lines: string[] = [], notes: string[] = [];
+  let exitCode: number | null = null;
+  let size = 0;
+  let hasNews = false;
+  const output = () => ({
+    rows: [...rows],
+    lines: [...lines],
+    notes: [...notes],
+    exitCode,
+  });
+  const painting = setInterval(() => {
+    if (hasNews) showPart(output());
+    hasNews = false;
+  }, PAINT_MS);
+  const add = (line: string) => {
+    rows.push(JSON.parse(line));
+    lines.push(line);
+    size += line.length;
+    while (isTail && (rows.length > TAIL_ROWS || size > CHARACTERS_MAX)) {
+      rows.shift();
+      size -= lines.shift()!.length;
+    }
+    if (size > CHARACTERS_MAX) {
+      throw new Error("Stopped at 50 MB: the command below gives all of it.");
+    }
+  };
+  try {
+    for await (const event of run(call, signal)) {
+      if ("out" in event) add(event.out);
+      else if ("err" in event) notes.push(event.err.trim());
+      else exitCode = event.exitCode;
+      hasNews = true;
+    }
+  } catch (error) {
+    notes.push(signal.aborted ? "Stopped." : (error as Error).message);
+    exitCode = signal.aborted ? 0 : 1;
+  }
+  clearInterval(painting);
+  return output();
+}

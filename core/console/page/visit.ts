@@ -1,0 +1,11 @@
+// Who looks at the page, for all of its parts.
+
+import { createContext } from "preact";
+import { useContext } from "preact/hooks";
+import type { Visit } from "../call.ts";
+
+export const VisitContext = createContext<Visit | null>(null);
+
+export function useVisit(): Visit {
+  return useContext(VisitContext)!;
+}

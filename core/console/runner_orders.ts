@@ -1,0 +1,23 @@
+// What a broker and its runner, the process that runs the console's commands, say to each
+// other, a line at a time:
+//
+//   to the runner     an Order as JSON
+//   from the runner   the job's id, a blank, a CallEvent as JSON
+//
+// After an event of standard output a job waits for `more`. The runner ends with its input.
+
+/** The only word that a runner is started with. */
+export const RUNNER_WORD = "--console-runner";
+
+/** The file in which a job finds its `token`; it is on no disk. */
+export const TOKEN_PATH = "/token-of-the-console";
+
+export interface Job {
+  /** What follows `kq`. */
+  readonly words: readonly string[];
+  readonly token?: string;
+}
+
+export type Order =
+  | { readonly id: number; readonly kind: "run"; readonly job: Job }
+  | { readonly id: number; readonly kind: "more" | "stop" };

@@ -1,0 +1,89 @@
+// How the console's commands reach the cluster: as any client does, through a listener,
+// with the visitor's own login or with none. They never have the broker's keys or
+// passwords, so they can do no more than the visitor could.
+
+import type { BrokerConfig } from "../config/broker_config.ts";
+import { Secret } from "../config/secret.ts";
+import { type Call, type CallFlags, wordsOf } from "./call.ts";
+import { type HttpUser, takesTokens } from "./http_users.ts";
+import { type Job, TOKEN_PATH } from "./runner_orders.ts";
+
+/** A listener of the broker, for a client. */
+export interface WayIn {
+  readonly listener: string;
+  readonly securityProtocol: string;
+  /** `HOST:PORT` as it is advertised. */
+  readonly address: string;
+  /** As this listener has it. */
+  readonly config: BrokerConfig;
+}
+
+/** What says whom to trust; nothing here says who one is. */
+const TRUST_KEYS = [
+  "ssl.endpoint.identification.algorithm",
+  "ssl.truststore.certificates",
+  "ssl.truststore.location",
+  "ssl.truststore.password",
+  "ssl.truststore.type",
+] as const;
+
+/** The listener for a user, or for somebody without a login; `undefined` where none takes them. */
+export function wayInOf(
+  ways: readonly WayIn[],
+  user: HttpUser | null,
+): WayIn | undefined {
+  if (user !== null) {
+    return ways.find(({ listener }) => listener === user.way.listener);
+  }
+  return ways.find(({ securityProtocol, config }) =>
+    securityProtocol === "PLAINTEXT" ||
+    (securityProtocol === "SSL" &&
+      config["ssl.client.auth"].toLowerCase() !== "required")
+  );
+}
+
+/** A call with all that it needs to run. */
+export function jobOf(call: Call, way: WayIn, user: HttpUser | null): Job {
+  const keys = [
+    `bootstrap.servers=${way.address}`,
+    "client.id=kq-console",
+    `security.protocol=${way.securityProtocol}`,
+    ...trustKeys(way),
+    ...user === null ? [] : loginKeys(user),
+  ];
+  return {
+    words: [
+      ...call.command.split(" "),
+      ...keys.flatMap((key) => ["-X", key]),
+      "--output=ndjson",
+      ...wordsOf(call),
+    ],
+    token: user && takesTokens(user.way) ? user.secret.reveal() : undefined,
+  };
+}
+
+/** The same for a shell, where the visitor's own file has the secrets. */
+export function shellFlags({ address, securityProtocol }: WayIn): CallFlags {
+  return {
+    b: address,
+    "command-config": securityProtocol !== "PLAINTEXT" && "client.properties",
+  };
+}
+
+function trustKeys({ securityProtocol, config }: WayIn): string[] {
+  if (!securityProtocol.endsWith("SSL")) return [];
+  return TRUST_KEYS.flatMap((key) => {
+    const value = config[key];
+    if (value === null) return [];
+    return [`${key}=${value instanceof Secret ? value.reveal() : value}`];
+  });
+}
+
+function loginKeys({ name, way, secret }: HttpUser): string[] {
+  return [
+    `sasl.mechanism=${way.mechanism}`,
+    ...takesTokens(way)
+      ? [`sasl.oauthbearer.token.endpoint.url=file://${TOKEN_PATH}`]
+      : [`sasl.username=${name}`, `sasl.password=${secret.reveal()}`],
+  ];
+}
