@@ -1,0 +1,93 @@
+// Chromium, and a tab of the console in it that notes all that goes wrong.
+
+import {
+  type Browser,
+  chromium,
+  type Locator,
+  type Page,
+} from "playwright-core";
+import { debianTool } from "../conformance/install.ts";
+
+const PATIENCE_MS = 90_000;
+
+export async function startBrowser(): Promise<Browser> {
+  return await chromium.launch({
+    executablePath: await debianTool("chromium"),
+    args: [
+      "--disable-gpu",
+      "--disable-quic",
+      "--no-first-run",
+      "--disable-background-networking",
+      "--disable-component-update",
+      "--disable-sync",
+    ],
+  });
+}
+
+export class Tab {
+  /** Exceptions, and breaches of the page's security policy. */
+  readonly faults: string[] = [];
+
+  private constructor(readonly page: Page, private readonly pictures: string) {
+    page.setDefaultTimeout(PATIENCE_MS);
+    page.on("pageerror", (error) => this.faults.push(`${error.stack}`));
+    page.on("console", (message) => {
+      if (message.text().includes("Security Policy")) {
+        this.faults.push(message.text());
+      }
+    });
+  }
+
+  /** @param pictures The folder that they go to; `""` for none. */
+  static async open(browser: Browser, pictures = ""): Promise<Tab> {
+    const page = await browser.newPage({
+      viewport: { width: 1280, height: 720 },
+      locale: "en-US",
+      timezoneId: "Asia/Tokyo",
+      // The authority is one that the script has just made.
+      ignoreHTTPSErrors: true,
+    });
+    return new Tab(page, pictures);
+  }
+
+  card(name: string): Locator {
+    return this.page.getByRole("region", { name, exact: true });
+  }
+
+  /** Follows links, one after the other. */
+  async follow(...names: string[]): Promise<void> {
+    for (const name of names) {
+      await this.page.getByRole("link", { name, exact: true }).first().click();
+    }
+  }
+
+  /** Fills fields by their labels, and presses a button. */
+  async submit(
+    name: string,
+    fields: Record<string, string> = {},
+  ): Promise<void> {
+    for (const [label, text] of Object.entries(fields)) {
+      await this.field(label).fill(text);
+    }
+    await this.page.getByRole("button", { name, exact: true }).click();
+  }
+
+  field(label: string): Locator {
+    return this.page.getByLabel(label, { exact: true });
+  }
+
+  /** Waits until a card shows all of some texts. */
+  async sees(card: string, ...texts: (string | RegExp)[]): Promise<void> {
+    for (const hasText of texts) {
+      await this.card(card).filter({ hasText }).waitFor();
+    }
+  }
+
+  async picture(name: string): Promise<void> {
+    if (this.pictures === "") return;
+    await this.page.screenshot({
+      path: `${this.pictures}/${name}.png`,
+      fullPage: true,
+    });
+  }
+}

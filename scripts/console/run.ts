@@ -1,0 +1,92 @@
+// The console in a real browser: see scripts/console/run.
+
+import { deepEqual, equal, ok } from "node:assert/strict";
+import {
+  PASSWORDS,
+  startSecuredConsole,
+} from "../../core/testing/secured_console.ts";
+import { startBrowser, Tab } from "./browser.ts";
+import { STEPS } from "./screens.ts";
+import { Shop } from "./shop.ts";
+
+const CODE_BYTES_MAX = 80_000;
+
+const [kq, pictures] = Deno.args;
+
+async function step(
+  name: string,
+  tab: Tab,
+  run: () => Promise<void>,
+): Promise<void> {
+  const startMs = performance.now();
+  try {
+    await run();
+    deepEqual(tab.faults, []);
+    equal(await tab.page.locator("b").count(), 0, "A name has become markup");
+  } catch (error) {
+    console.error(await tab.page.innerText("body"), tab.faults);
+    throw error;
+  }
+  console.log(`ok ${name} (${Math.round(performance.now() - startMs)} ms)`);
+}
+
+async function logins(tab: Tab, url: string): Promise<void> {
+  await tab.page.goto(`${url}#/topics`);
+  await tab.submit("Log in", { User: "alice", Password: "wrong" });
+  await tab.page.getByText("Wrong user name or password").waitFor();
+  await tab.picture("login");
+  await tab.submit("Log in", { Password: PASSWORDS.alice });
+  await tab.sees("All topics", "orders", "1 of 1");
+  await tab.follow("Messages");
+  await tab.submit("Search", { Topic: "salaries" });
+  await tab.sees("Records", /No permission/i);
+  await tab.follow("Overview");
+  await tab.sees("Load", "those who may describe the cluster");
+  await tab.follow("Access");
+  await tab.sees("Rules", "Your rights");
+  await tab.picture("access-refused");
+  await tab.submit("Log out");
+  await tab.page.getByRole("heading", { name: "Log in" }).waitFor();
+  await tab.submit("Log in", { User: "admin", Password: PASSWORDS.admin });
+  await tab.follow("Brokers");
+  await tab.sees("Load", /SASL_SSL.*CN=/);
+  await tab.picture("brokers-tls");
+  await tab.follow("Groups", "payroll");
+  await tab.submit("Preview");
+  await tab.sees("Reset offsets", "This console only reads");
+}
+
+async function codeSize({ page }: Tab): Promise<void> {
+  const files: { name: string; encodedBodySize?: number }[] = await page
+    .evaluate(() => performance.getEntries().map((entry) => entry.toJSON()));
+  const size = files.filter(({ name }) => !name.includes("/api/")).reduce(
+    (sum, file) => sum + (file.encodedBodySize ?? 0),
+    0,
+  );
+  console.log(`the page is ${size} bytes as it is sent`);
+  ok(size > 0 && size < CODE_BYTES_MAX);
+}
+
+await using ending = new AsyncDisposableStack();
+const folder = await Deno.makeTempDir({ prefix: "kq-console-" });
+ending.defer(() => Deno.remove(folder, { recursive: true }));
+const browser = await startBrowser();
+ending.defer(() => browser.close());
+
+const shop = new Shop(kq, `${folder}/shop`);
+ending.defer(() => shop.stop());
+await shop.start();
+const tab = await Tab.open(browser, pictures);
+for (const each of STEPS) await step(each.name, tab, () => each(tab, shop));
+await tab.page.close();
+
+const secured = await startSecuredConsole(`${folder}/secured`, [], kq);
+ending.defer(async () => void await secured.broker.stop());
+await secured.kq("offset reset payroll --topic salaries --to-latest --execute");
+const other = await Tab.open(browser, pictures);
+await step(
+  "logins",
+  other,
+  () => logins(other, `https://127.0.0.1:${secured.httpsPort}/`),
+);
+await step("size", other, () => codeSize(other));

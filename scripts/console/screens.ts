@@ -1,0 +1,202 @@
+// What somebody does on each screen, and has to see there.
+
+import { equal, match } from "node:assert/strict";
+import type { Tab } from "./browser.ts";
+import { FIRST_ORDER_MS, ODD_SHOWN, type Shop } from "./shop.ts";
+
+/** What the command below a card prints in a shell. */
+async function twin(tab: Tab, shop: Shop, card: string): Promise<string> {
+  return await shop.pasted(
+    await tab.card(card).getByTestId("command").first().innerText(),
+  );
+}
+
+async function overview(tab: Tab, shop: Shop) {
+  await tab.page.goto(shop.url);
+  await tab.sees("Health", "3 of 3 brokers up");
+  await tab.sees("Furthest behind", "billing");
+  await tab.picture("overview-well");
+  await shop.stop(["broker 3"]);
+  await tab.sees(
+    "Health",
+    "Broker 3 is away",
+    "Without a leader: sessions:1",
+    "Under-replicated",
+  );
+  await tab.sees("Load", /Bytes in[\d.]+ kB\/s/);
+  match(await twin(tab, shop, "Health"), /broker 3 is away/);
+  await tab.picture("overview");
+}
+
+async function topics(tab: Tab, shop: Shop) {
+  await tab.follow("Topics");
+  await tab.sees(
+    "All topics",
+    /sessions1 without a leader.*orders3 under-replicated.*attachments/,
+  );
+  match(
+    await twin(tab, shop, "All topics"),
+    /\nsessions .*\norders .*\nattachments /,
+  );
+  await tab.picture("topics");
+  await tab.submit("Records in");
+  await tab.sees("All topics", /Bytes outclicks/);
+  await tab.field("Filter").fill("ORD");
+  await tab.sees("All topics", "1 of 5");
+  await tab.follow("orders");
+  await tab.sees("Partitions", "3: not in sync", "Offsets kept600");
+  await tab.sees("Groups that read it", /billing.*300\d+ min/);
+  await tab.sees("Configuration", "retention.ms86400000this topic");
+  await tab.picture("topic");
+}
+
+async function search(tab: Tab) {
+  await tab.follow("Browse messages");
+  await tab.sees(
+    "Records",
+    "Found 60 in 60 records",
+    /Headers[^{]*\{"order":\{"id":599,/,
+  );
+  await tab.submit("Search", { Condition: "value.order.id ==" });
+  await tab.sees("Records", "at column 18");
+  await tab.submit("Search", { Condition: "value.order.id == 7" });
+  await tab.sees("Records", "Found 1 in 600 records", "customer-7");
+  await tab.submit("Search", {
+    Text: "kyoto",
+    Condition: "header.source == app and value.order.id < 60",
+  });
+  await tab.sees("Records", "Found 5 in 600 records");
+  await tab.page.reload();
+  await tab.page.getByText("customer-18").click();
+  await tab.sees("Records", '"city": "Kyoto"', "Header source");
+  await tab.picture("messages");
+  const timeOf = (id: number) =>
+    new Date(FIRST_ORDER_MS + id * 1000).toLocaleString("sv", {
+      timeZone: "Asia/Tokyo",
+    });
+  await tab.field("Read").selectOption("time");
+  await tab.submit("Search", {
+    Since: timeOf(100),
+    Until: timeOf(110),
+    Text: "",
+    Condition: "",
+  });
+  await tab.sees("Records", "Found 10 in 10 records", `Headers${timeOf(100)}`);
+}
+
+async function exporting(tab: Tab, shop: Shop) {
+  await tab.follow("Messages", "attachments");
+  await tab.sees(
+    "Records",
+    "Found 5",
+    "gonenull",
+    "nullempty",
+    "binary, 6 B",
+    ODD_SHOWN,
+  );
+  await tab.page.getByText("long", { exact: true }).click();
+  await tab.sees("Records", '"id": 9007199254740993');
+  await tab.picture("messages-odd");
+  const [download] = await Promise.all([
+    tab.page.waitForEvent("download"),
+    tab.submit("Export as ndjson"),
+  ]);
+  const exported = await Deno.readTextFile(await download.path());
+  equal(exported, await twin(tab, shop, "Records"));
+  await shop.kq("produce copies -i ndjson", exported);
+  equal(
+    await shop.kq("consume copies --until-end -o ndjson"),
+    exported.replaceAll("attachments", "copies"),
+  );
+}
+
+async function live(tab: Tab) {
+  await tab.field("Read").selectOption("live");
+  await tab.submit("Search", { Topic: "clicks" });
+  await tab.page.getByRole("row").nth(20).waitFor();
+  await tab.submit("Stop");
+  await tab.sees("Records", "Stopped.");
+}
+
+async function groups(tab: Tab, shop: Shop) {
+  await tab.follow("Groups");
+  await tab.sees("All groups", /billing.*300\d+ min/, "analyticsStable");
+  await tab.picture("groups");
+  await tab.follow(ODD_SHOWN);
+  await tab.sees("Offsets and members", "Lag in records5");
+  match(
+    await twin(tab, shop, "Offsets and members"),
+    /<b>x<\/b>[^]*topic: attachments/,
+  );
+  await tab.follow("Groups", "analytics");
+  await tab.sees("Offsets and members", ODD_SHOWN);
+  await tab.submit("Preview");
+  await tab.sees("Reset offsets", "the group is active");
+  await tab.picture("group-active");
+}
+
+async function reset(tab: Tab, shop: Shop) {
+  await tab.follow("Groups", "billing");
+  await tab.field("Move").selectOption("shift-by");
+  await tab.submit("Preview", { Records: "-10" });
+  await tab.sees("Reset offsets", "reads 10 records again");
+  match(await twin(tab, shop, "Reset offsets"), /orders +0 +100 +90 /);
+  await tab.picture("group");
+  await tab.submit("Reset 3 offsets");
+  await tab.sees("Offsets and members", "Lag in records330");
+}
+
+async function brokers(tab: Tab, shop: Shop) {
+  await tab.follow("Brokers");
+  await tab.sees("Load", "3away", "controller", "broker-2/data");
+  match(await twin(tab, shop, "Load"), /broker-2\/data[^]*state: away/);
+  await tab.picture("brokers");
+  await tab.follow("2");
+  await tab.sees("Configuration", "broker.id2");
+}
+
+async function access(tab: Tab, shop: Shop) {
+  await tab.follow("Access");
+  await tab.sees("Rules", "User:bobdeny");
+  await tab.sees("Users", "aliceSCRAM");
+  await tab.sees("Quotas", "1 MB/s");
+  await tab.submit("Check", { User: "bob", Name: "orders" });
+  await tab.sees("May they?", /No.*User:bob/);
+  await tab.submit("Check", { User: "alice" });
+  await tab.sees("May they?", /Yes.*User:alice.*ord/);
+  match(await twin(tab, shop, "May they?"), /orders +true/);
+  await tab.picture("access");
+}
+
+async function darkAndNarrow(tab: Tab) {
+  await tab.page.emulateMedia({ colorScheme: "dark" });
+  await tab.follow("Overview");
+  await tab.sees("Load", "Records in");
+  await tab.sees("Furthest behind", "billing");
+  await tab.picture("overview-dark");
+  await tab.page.setViewportSize({ width: 390, height: 800 });
+  await tab.page.waitForFunction(() =>
+    Reflect.get(globalThis, "document").body.scrollWidth <= 390
+  );
+  await tab.picture("overview-narrow");
+}
+
+async function clusterGone(tab: Tab, shop: Shop) {
+  await shop.stop();
+  await tab.sees("Health", "does not answer");
+}
+
+/** In this order: each begins where the one before has ended. */
+export const STEPS = [
+  overview,
+  topics,
+  search,
+  exporting,
+  live,
+  groups,
+  reset,
+  brokers,
+  access,
+  darkAndNarrow,
+  clusterGone,
+];
