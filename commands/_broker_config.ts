@@ -10,6 +10,7 @@ import {
 } from "../core/config/broker_config_load.ts";
 import { settingsOfVariables } from "../core/config/broker_variables.ts";
 import { type Host, HostError } from "../core/host/host.ts";
+import { provisionsOf } from "../core/cli/read_text.ts";
 
 export const DEFAULT_DATA = "./kq-data";
 
@@ -56,7 +57,14 @@ export function namedBrokerConfig(
   if (isFromEnv && file === undefined && !hasAddresses) {
     fallbacks.set("advertised.listeners", "PLAINTEXT://localhost:9092");
   }
-  return loadBrokerConfig({ file, variables, overrides, strict, fallbacks });
+  return loadBrokerConfig({
+    file,
+    variables,
+    overrides,
+    strict,
+    fallbacks,
+    provisions: provisionsOf(context),
+  });
 }
 
 function readFile(host: Host, path: string) {

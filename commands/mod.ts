@@ -15,6 +15,11 @@ export const commands: CommandTable = [
     load: () => import("./broker_list.ts"),
   },
   {
+    name: "broker reload",
+    summary: "Have brokers read their renewed certificates now",
+    load: () => import("./broker_reload.ts"),
+  },
+  {
     name: "broker drain",
     summary: "Empty a broker, so that it can be stopped for good",
     load: () => import("./broker_drain.ts"),

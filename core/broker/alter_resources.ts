@@ -87,6 +87,7 @@ async function alterOne<R extends ResourceChange>(
     refuseRepeated("configuration key", configs.map(({ name }) => name));
     await changeConfig(broker, resource, {
       decide: (current) => decide(resource, current),
+      keys: configs.map(({ name }) => name),
       validateOnly: request.validateOnly,
     });
     return { errorCode: ErrorCode.NONE, errorMessage: null, ...named };

@@ -30,6 +30,7 @@ import type { ClientQuotas } from "../security/quotas/client_quotas.ts";
 import type { Access } from "./rights.ts";
 import type { RemoteCoordinators } from "./remote_coordinators.ts";
 import type { LocalMarkers } from "./transaction_markers.ts";
+import type { ListenerTls } from "./listener_tls.ts";
 
 export type { Trace };
 
@@ -54,6 +55,7 @@ export interface Broker {
   readonly access: Access | null;
   /** How much of what clients may use. */
   readonly quotas: ClientQuotas;
+  readonly listenerTls: ListenerTls;
   readonly logDirs: LogDirs;
   readonly partitions: Partitions;
   readonly purgatory: Purgatory;

@@ -18,6 +18,8 @@ import type { ConfigOverrides } from "../controller/cluster_image.ts";
 import { topicNameProblem } from "../controller/topic_name.ts";
 import { KafkaError } from "../wire/kafka/errors.ts";
 import type { Broker } from "./broker.ts";
+import { isOfListenerStore } from "../config/listener_keys.ts";
+import { listenerTexts, withSealedPasswords } from "./listener_overrides.ts";
 
 /** Kinds of resources, by the protocol's numbers. */
 export const ResourceType = { TOPIC: 2, BROKER: 4, BROKER_LOGGER: 8 } as const;
@@ -165,6 +167,8 @@ export interface ConfigChange {
    * @throws {KafkaError} Where it cannot be changed so.
    */
   readonly decide: (current: ConfigOverrides) => ConfigOverrides;
+  /** Those that the request names, whether they change or not. */
+  readonly keys: readonly string[];
   readonly validateOnly: boolean;
 }
 
@@ -176,7 +180,7 @@ export interface ConfigChange {
 export async function changeConfig(
   broker: Broker,
   resource: ConfigResource,
-  { decide, validateOnly }: ConfigChange,
+  { decide, keys, validateOnly }: ConfigChange,
 ): Promise<void> {
   if (isOfLoggers(broker, resource)) {
     return changeLoggers(broker.log, decide(broker.log.levels), validateOnly);
@@ -185,10 +189,49 @@ export async function changeConfig(
   const checked = (current: ConfigOverrides) => {
     const wanted = decide(current);
     checkOverrides(broker, target, wanted);
-    return wanted;
+    return target.kind === "topic" ? wanted : sealed(broker, wanted, current);
   };
+  const reloads = target.kind === "thisBroker" &&
+    await checkStores(broker, checked(overridesOf(broker, target)), keys);
   if (validateOnly) checked(overridesOf(broker, target));
   else await store(broker, target, checked);
+  if (reloads && !validateOnly) await broker.listenerTls.refresh();
+}
+
+/** @throws {KafkaError} INVALID_REQUEST where a password cannot be kept. */
+function sealed(
+  broker: Broker,
+  wanted: ConfigOverrides,
+  current: ConfigOverrides,
+) {
+  try {
+    return withSealedPasswords(wanted, current, broker);
+  } catch (error) {
+    throw refusal(error, "INVALID_REQUEST");
+  }
+}
+
+/**
+ * @returns Whether a change is about stores of TLS, which are read anew then.
+ * @throws {KafkaError} INVALID_REQUEST where they cannot be used.
+ */
+async function checkStores(
+  { configLayers, config, listenerTls }: Broker,
+  thisBroker: ConfigOverrides,
+  named: readonly string[],
+): Promise<boolean> {
+  const dropped = [...configLayers.thisBroker.keys()].filter((key) =>
+    !thisBroker.has(key)
+  );
+  if (![...named, ...dropped].some(isOfListenerStore)) return false;
+  try {
+    await listenerTls.check(
+      listenerTexts({ ...configLayers, thisBroker }, config),
+    );
+    return true;
+  } catch (error) {
+    throw refusal(error, "INVALID_REQUEST");
+  }
 }
 
 /** @throws {KafkaError} INVALID_CONFIG for a topic, INVALID_REQUEST for a broker. */

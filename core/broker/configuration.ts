@@ -7,20 +7,33 @@ import {
   effectiveBrokerConfig,
 } from "../config/broker_layers.ts";
 import type { ClusterImage } from "../controller/cluster_image.ts";
+import { listenerTexts } from "./listener_overrides.ts";
 
 /** The broker's configuration: what its file says, and what the cluster adds. */
 export class Configuration {
   #layers: BrokerConfigLayers;
   #config: BrokerConfig;
+  #texts: ReadonlyMap<string, string>;
 
   /** @param fixed Texts of the file and the command line. */
   constructor(fixed: ReadonlyMap<string, string>, config: BrokerConfig) {
     this.#layers = { fixed, clusterWide: new Map(), thisBroker: new Map() };
     this.#config = config;
+    this.#texts = fixed;
   }
 
   get config(): BrokerConfig {
     return this.#config;
+  }
+
+  /** All keys as single listeners read them. */
+  get texts(): ReadonlyMap<string, string> {
+    return this.#texts;
+  }
+
+  /** Lets listeners have what is kept for this broker, before there is an image. */
+  foresee(thisBroker: ReadonlyMap<string, string>): void {
+    this.#texts = listenerTexts({ ...this.#layers, thisBroker }, this.#config);
   }
 
   get layers(): BrokerConfigLayers {
@@ -38,6 +51,7 @@ export class Configuration {
     ) return false;
     this.#layers = { fixed, clusterWide, thisBroker };
     this.#config = effectiveBrokerConfig(this.#layers);
+    this.#texts = listenerTexts(this.#layers, this.#config);
     return true;
   }
 }

@@ -284,6 +284,7 @@ class Call {
         : codecFor(this.#api.response, this.#context.apiVersion)
           .recordBytes(response as never),
       busyMs: this.#busyMs,
+      response,
     });
     if (waitMs > 0) this.#context.connection.quiet(waitMs);
     this.#watch.throttleMs = waitMs;

@@ -144,6 +144,11 @@ export class FetchSessions {
     return sessionPlan(session, false);
   }
 
+  /** Ends a session that its reader will not hear of. */
+  close(sessionId: number): void {
+    this.#sessions.delete(sessionId);
+  }
+
   #open(usesTopicIds: boolean, nowMs: number): Session | null {
     const { slotCount } = this.#options;
     if (this.#sessions.size >= slotCount) {

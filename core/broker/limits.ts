@@ -7,7 +7,15 @@
 import { MIB, SECOND_MS } from "../base/units.ts";
 import type { BrokerConfig } from "../config/broker_config.ts";
 import { INT_MAX } from "../config/row.ts";
-import { isLoopback, type ServerLimits } from "../rpc/server.ts";
+import {
+  isLoopback,
+  type ListenerLimits,
+  type ServerLimits,
+} from "../rpc/server.ts";
+import { listenerPrefix } from "../config/listener_keys.ts";
+import { brokerListeners } from "../config/listeners.ts";
+import type { Configuration } from "./configuration.ts";
+import { listenerBetweenBrokers } from "./link_security.ts";
 
 /** Connections at once, where `max.connections` says nothing. */
 const CONNECTIONS_MAX = 16_384;
@@ -27,7 +35,9 @@ export class BrokerLimits implements ServerLimits {
   readonly unsentMaxBytes = 16 * MIB;
   readonly handshakeMs = 10 * SECOND_MS;
   readonly strangerMemoryMaxBytes = STRANGER_MEMORY_MAX_BYTES;
-  readonly #config: () => BrokerConfig;
+  readonly #configuration: Configuration;
+  /** The listener between brokers, where clients have others. */
+  readonly #preferred: string | undefined;
 
   readonly #connectionsFitting: () => number;
 
@@ -38,12 +48,17 @@ export class BrokerLimits implements ServerLimits {
    * @param newConnectionWaitMs As the server asks it.
    */
   constructor(
-    config: () => BrokerConfig,
+    configuration: Configuration,
     connectionsFitting: () => number = () => Infinity,
     newConnectionWaitMs: ServerLimits["newConnectionWaitMs"] = () => 0,
   ) {
     this.newConnectionWaitMs = newConnectionWaitMs;
-    this.#config = config;
+    this.#configuration = configuration;
+    const { config } = configuration;
+    const listeners = brokerListeners(config);
+    this.#preferred = listeners.length > 1
+      ? listenerBetweenBrokers(config, listeners)?.name
+      : undefined;
     this.#connectionsFitting = connectionsFitting;
   }
 
@@ -77,6 +92,22 @@ export class BrokerLimits implements ServerLimits {
   get memoryMaxBytes(): number {
     const sizeBytes = this.#config()["queued.max.request.bytes"];
     return sizeBytes > 0 ? sizeBytes : MEMORY_MAX_BYTES;
+  }
+
+  ofListener(name: string): ListenerLimits {
+    const own = (key: string) =>
+      Number(
+        this.#configuration.texts.get(listenerPrefix(name) + key) ?? Infinity,
+      );
+    return {
+      connectionsMax: own("max.connections"),
+      connectionsPerSecondMax: Math.max(1, own("max.connection.creation.rate")),
+      isPreferred: name === this.#preferred,
+    };
+  }
+
+  #config(): BrokerConfig {
+    return this.#configuration.config;
   }
 
   connectionsPerHostMax(host: string): number {

@@ -17,7 +17,8 @@ import {
   type JaasSections,
 } from "../security/sasl/jaas_logins.ts";
 import { CLIENT_MECHANISMS, ownLogin } from "../security/sasl/own_login.ts";
-import { renewedTlsClient } from "../security/tls/client_tls.ts";
+import { checksHosts } from "../security/tls/client_tls.ts";
+import type { ListenerTls } from "./listener_tls.ts";
 
 export interface LinkSecurityOptions {
   readonly host: Host;
@@ -26,6 +27,7 @@ export interface LinkSecurityOptions {
   readonly texts: ReadonlyMap<string, string>;
   readonly listeners: readonly BrokerListener[];
   readonly jaas: JaasSections;
+  readonly tls: Pick<ListenerTls, "keysOf">;
 }
 
 /**
@@ -34,7 +36,7 @@ export interface LinkSecurityOptions {
  * @throws {ConfigError} Where they ask for a login and none is named.
  */
 export function linkSecurity(options: LinkSecurityOptions): LinkSecurity {
-  const { host, config, texts } = options;
+  const { config, texts, tls } = options;
   const between = listenerBetweenBrokers(config, options.listeners);
   if (between === undefined) return UNSECURED;
   const { name, securityProtocol } = between;
@@ -44,9 +46,9 @@ export function linkSecurity(options: LinkSecurityOptions): LinkSecurity {
   if (!securityProtocol.endsWith("SSL")) {
     return () => Promise.resolve({ login });
   }
-  const own = configOfListener(config, texts, name);
-  const tls = renewedTlsClient(() => own, host);
-  return async () => ({ login, tls: await tls.get() });
+  const checksHost = checksHosts(configOfListener(config, texts, name));
+  return () =>
+    Promise.resolve({ login, tls: { ...tls.keysOf(name), checksHost } });
 }
 
 function loginAtOthers(
@@ -76,7 +78,8 @@ function loginAtOthers(
   );
 }
 
-function listenerBetweenBrokers(
+/** The one by which brokers reach each other. */
+export function listenerBetweenBrokers(
   config: BrokerConfig,
   listeners: readonly BrokerListener[],
 ): BrokerListener | undefined {

@@ -14,7 +14,12 @@ import { RENEW_MS, Renewed } from "../security/tls/renewed.ts";
 import { sourceOf } from "../security/tls/ssl_source.ts";
 import { tlsServerOf } from "../security/tls/server_tls.ts";
 import type { Trace } from "./broker.ts";
-import { describe } from "./failure.ts";
+import {
+  certificateLine,
+  checkRenewal,
+  keyRemarks,
+} from "../security/tls/own_certificate.ts";
+import { listenerBetweenBrokers } from "./link_security.ts";
 
 export interface ListenerTlsOptions {
   readonly host: Host;
@@ -27,7 +32,7 @@ export interface ListenerTlsOptions {
 /** See the file's header. */
 export class ListenerTls {
   readonly #options: ListenerTlsOptions;
-  readonly #keys = new Map<string, Renewed<TlsServer>>();
+  readonly #keys = new Map<BrokerListener, Renewed<TlsServer>>();
   /** From a certificate's subject to a user's name, where no login follows. */
   readonly #names = new Map<string, NameRule>();
   #stopLooking: () => void = () => {};
@@ -45,25 +50,31 @@ export class ListenerTls {
     if (!listener.securityProtocol.endsWith("SSL")) return null;
     const { host, trace } = this.#options;
     const { name } = listener;
-    const keys = new Renewed({
+    const tell = (news: string, server: TlsServer) => {
+      trace(`Listener ${name}: ${news} ${certificateLine(server)}`);
+      for (const remark of keyRemarks(server, this.#configOf(name), host)) {
+        trace(`Listener ${name}: ${remark}`);
+      }
+    };
+    const keys = new Renewed<TlsServer>({
       clock: host.clock,
       source: () => sourceOf(this.#configOf(name), host),
-      load: () => this.#load(listener),
-      renewed: () =>
-        trace(`Listener ${name}: new connections get the renewed keys`),
+      load: (before) => this.#load(listener, this.#options.texts(), before),
+      renewed: (server) =>
+        tell("new connections get the renewed keys of", server),
       kept: (error) =>
         trace(
           `Listener ${name}: keeps its keys, as the new ones cannot be used: ` +
-            describe(error),
+            (error as Error).message,
         ),
     });
-    await keys.refresh();
+    tell("shows the certificate of", await keys.refresh());
     if (listener.securityProtocol === "SSL") {
       const rules = this.#configOf(name)["ssl.principal.mapping.rules"];
       this.#names.set(name, mappingRules(rules));
     }
     if (this.#keys.size === 0) this.#lookAgain();
-    this.#keys.set(name, keys);
+    this.#keys.set(listener, keys);
     return () => keys.current!;
   }
 
@@ -89,9 +100,25 @@ export class ListenerTls {
     );
   }
 
-  /** The configuration has changed. */
-  refresh(): void {
-    for (const keys of this.#keys.values()) void keys.refresh();
+  /** What a listener that is open shows and trusts now. */
+  keysOf(name: string): TlsServer {
+    return [...this.#keys].find(([each]) => each.name === name)![1].current!;
+  }
+
+  /**
+   * Tries the files as they are now, by other texts of the configuration.
+   *
+   * @throws {ConfigError} Where a listener could not go on with them.
+   */
+  async check(texts: ReadonlyMap<string, string>): Promise<void> {
+    for (const [listener, keys] of this.#keys) {
+      await this.#load(listener, texts, keys.current);
+    }
+  }
+
+  /** The configuration, or a file, may have changed. */
+  async refresh(): Promise<void> {
+    for (const keys of this.#keys.values()) await keys.refresh();
   }
 
   close(): void {
@@ -100,7 +127,7 @@ export class ListenerTls {
 
   #lookAgain(): void {
     this.#stopLooking = this.#options.host.clock.after(RENEW_MS, () => {
-      this.refresh();
+      void this.refresh();
       this.#lookAgain();
     });
   }
@@ -110,18 +137,34 @@ export class ListenerTls {
     return configOfListener(config(), texts(), listener);
   }
 
-  #load({ name, securityProtocol }: BrokerListener): Promise<TlsServer> {
-    const { host, texts } = this.#options;
-    const own = this.#configOf(name);
+  async #load(
+    listener: BrokerListener,
+    texts: ReadonlyMap<string, string>,
+    before: TlsServer | null,
+  ): Promise<TlsServer> {
+    const { host, config } = this.#options;
+    const { name, securityProtocol } = listener;
+    const own = configOfListener(config(), texts, name);
     // With a login, certificates count only where the listener itself asks for them.
     const asks = securityProtocol === "SSL" ||
-      texts().has(`${listenerPrefix(name)}ssl.client.auth`);
+      texts.has(`${listenerPrefix(name)}ssl.client.auth`);
     const clientAuth = own["ssl.client.auth"].toLowerCase();
-    return tlsServerOf(
+    const after = await tlsServerOf(
       name,
       own,
       asks ? clientAuth as TlsServer["clientCertificate"] : "none",
       host,
     );
+    if (before === null) return after;
+    checkRenewal({
+      before,
+      after,
+      config: own,
+      nowMs: host.clock.wallMs(),
+      keepsSubject: !own["ssl.allow.dn.changes"],
+      keepsNames: !own["ssl.allow.san.changes"],
+      isBetweenServers: listenerBetweenBrokers(own, [listener]) !== undefined,
+    });
+    return after;
   }
 }

@@ -29,10 +29,13 @@ interface World {
   limit(key: QuotaKey, limit: number | null): Promise<void>;
 }
 
-async function withQuota(test: (world: World) => Promise<void>): Promise<void> {
+async function withQuota(
+  test: (world: World) => Promise<void>,
+  keys = {},
+): Promise<void> {
   const sim = simHost(17);
   await sim.run(async () => {
-    const broker = await TestBroker.start(sim.host);
+    const broker = await TestBroker.start(sim.host, keys);
     await broker.createTopic("t");
     const { cluster, quotas } = broker.broker;
     await test({
@@ -78,28 +81,88 @@ Deno.test("a producer over its quota is answered at once, and then waits", () =>
     strictEqual((await produce(client)).throttleTimeMs, 0);
   }));
 
-Deno.test("a consumer gets no more at once than its quota bears, and waits after it", () =>
-  withQuota(async ({ client, limit }) => {
+function fetch(client: TestClient, sessionId = 0, sessionEpoch = -1) {
+  const partition = {
+    partition: 0,
+    fetchOffset: 0,
+    partitionMaxBytes: 10 * SIZE,
+  };
+  const topics = [{ topic: "t", partitions: [partition] }];
+  return client.call(FETCH, 11, {
+    maxWaitMs: 0,
+    minBytes: 0,
+    sessionId,
+    sessionEpoch,
+    topics,
+  });
+}
+
+Deno.test("a consumer gets what its quota bears, and is sent away empty beyond that", () =>
+  withQuota(async ({ broker, client, limit }) => {
     for (let i = 0; i < 5; i++) await produce(client);
     await limit("consumer_byte_rate", SIZE / 5);
-    const fetch = (replicaId: number) =>
-      client.call(FETCH, 11, {
-        replicaId,
-        maxWaitMs: 0,
-        minBytes: 0,
-        topics: [{
-          topic: "t",
-          partitions: [{
-            partition: 0,
-            fetchOffset: 0,
-            partitionMaxBytes: 10 * SIZE,
-          }],
-        }],
-      });
-    const first = await fetch(-1);
-    const { length } = first.responses[0].partitions[0].records!;
+    const { responses, sessionId } = await fetch(client, 0, 0);
+    const { length } = responses[0].partitions[0].records!;
     ok(length > SIZE && length <= 2 * SIZE, `${length}`);
-    ok((await fetch(-1)).throttleTimeMs > 0);
+    const within = await fetch(client, sessionId, 1);
+    const opening = await fetch(await broker.connect(), 0, 0);
+    ok(within.throttleTimeMs > 0 && opening.throttleTimeMs > 0);
+    deepStrictEqual([within.responses, within.sessionId], [[], sessionId]);
+    deepStrictEqual([opening.responses, opening.sessionId], [[], 0]);
+    strictEqual(broker.broker.fetchSessions.size, 1);
+    const [{ user, perSecond }] = broker.broker.quotas.usage();
+    strictEqual(user, "ANONYMOUS");
+    ok(perSecond <= length / 10, "what was not sent has counted");
+    for (let epoch = 2;; epoch++) {
+      if ((await fetch(client, sessionId, epoch)).responses.length > 0) break;
+      ok(epoch < 10, "its turn does not come");
+    }
+  }));
+
+Deno.test("a batch that is larger than all of a quota comes all the same", () =>
+  withQuota(async ({ client, limit }) => {
+    await produce(client);
+    await limit("consumer_byte_rate", SIZE / 100);
+    const { responses, throttleTimeMs } = await fetch(client);
+    strictEqual(responses.length, 1);
+    ok(throttleTimeMs > 80_000);
+  }));
+
+const TWO_LISTENERS = {
+  "listeners": "PLAINTEXT://127.0.0.1:9092,OUT://127.0.0.1:9093",
+  "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,OUT:PLAINTEXT",
+};
+
+Deno.test("new connections wait for their listener's rate and the broker's, those of brokers for neither", async () => {
+  for (const prefix of ["", "listener.name.out."]) {
+    await withQuota(async ({ sim: { host: { clock } }, broker }) => {
+      const tenTakeMs = async (listener: number) => {
+        const beganMs = clock.monotonicMs();
+        for (let i = 0; i < 10; i++) {
+          await fetch(await broker.connect(listener));
+        }
+        return clock.monotonicMs() - beganMs;
+      };
+      const rate = new Map([[`${prefix}max.connection.creation.rate`, "2"]]);
+      await broker.broker.cluster.setBrokerConfig(null, rate);
+      ok(await tenTakeMs(1) > 3500);
+      ok(await tenTakeMs(0) < 1000);
+    }, TWO_LISTENERS);
+  }
+});
+
+Deno.test("a listener has a number of connections of its own, and a full broker lets brokers in", () =>
+  withQuota(async ({ broker }) => {
+    const outside = await broker.connect(1);
+    await fetch(outside);
+    ok(await (await broker.connect(1)).isClosed());
+    for (let i = 0; i < 2; i++) await fetch(await broker.connect(0));
+    ok(await outside.isClosed());
+    ok(await (await broker.connect(0)).isClosed());
+  }, {
+    ...TWO_LISTENERS,
+    "max.connections": 3,
+    "listener.name.out.max.connections": 1,
   }));
 
 Deno.test("an address that connects too fast has its connections closed", () =>

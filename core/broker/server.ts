@@ -82,6 +82,7 @@ import { RemoteCoordinators } from "./remote_coordinators.ts";
 import { RemoteMarkers } from "./remote_markers.ts";
 import { TopicShards } from "./topic_shards.ts";
 import { LocalMarkers } from "./transaction_markers.ts";
+import { keptOverrides } from "./listener_overrides.ts";
 
 export interface BrokerOptions {
   readonly host: Host;
@@ -208,7 +209,7 @@ class Start {
     this.#listenerTls = new ListenerTls({
       host: options.host,
       config: () => this.#configuration.config,
-      texts: () => options.overrides,
+      texts: () => this.#configuration.texts,
       trace: options.trace,
     });
     this.#failed = new Promise((fail) => this.#fail = fail);
@@ -224,7 +225,7 @@ class Start {
     this.#server = new RpcServer({
       host: options.host,
       limits: new BrokerLimits(
-        () => this.#configuration.config,
+        this.#configuration,
         shared.connectionsMax,
         (host) => this.#quotas.connect(host),
       ),
@@ -236,14 +237,16 @@ class Start {
   }
 
   async run(): Promise<RunningBroker> {
-    const { host, config, connectZnodes, trace } = this.#options;
+    const { host, config, trace } = this.#options;
     await this.#http.listen(httpListeners(config), this.#listenerTls);
     const wanted = brokerListeners(config);
+    await this.#foreseeKeys(wanted);
     const logins = this.#loginsAt(wanted);
     this.#links = linkSecurity({
       host,
       config,
-      texts: this.#options.overrides,
+      texts: this.#configuration.texts,
+      tls: this.#listenerTls,
       listeners: wanted,
       jaas: this.#options.jaas ?? new Map(),
     });
@@ -254,11 +257,7 @@ class Start {
       { open: (listener) => this.#openTls(listener) },
     );
     const identity = knownIdentity(host, config);
-    const znodes = this.#znodes = timedZnodes(
-      await connectZnodes(this.#traceOf("session")),
-      host.clock,
-      this.#metrics.session,
-    );
+    const znodes = await this.#session();
     const cluster = await openCluster({
       host,
       znodes,
@@ -325,6 +324,32 @@ class Start {
       );
     }
     return keys;
+  }
+
+  async #session(): Promise<ZnodeClient> {
+    const { host, connectZnodes } = this.#options;
+    return this.#znodes ??= timedZnodes(
+      await connectZnodes(this.#traceOf("session")),
+      host.clock,
+      this.#metrics.session,
+    );
+  }
+
+  /** Stores and passwords may have been changed since the file was written. */
+  async #foreseeKeys(listeners: readonly BrokerListener[]): Promise<void> {
+    const { host, config } = this.#options;
+    const hasKeys = config["password.encoder.secret"] !== null ||
+      listeners.some(({ securityProtocol }) =>
+        securityProtocol.endsWith("SSL")
+      );
+    if (!hasKeys) return;
+    const { brokerId, clusterId } = knownIdentity(host, config);
+    if (brokerId < 0 || (clusterId === null && !config["zookeeper.connect"])) {
+      return;
+    }
+    this.#configuration.foresee(
+      await keptOverrides(await this.#session(), brokerId, this.#options),
+    );
   }
 
   /** Nobody is served before the rules are known. */
@@ -410,12 +435,12 @@ class Start {
   }
 
   #loginsAt(listeners: readonly BrokerListener[]): Logins {
-    const { host, overrides, jaas = new Map(), trace } = this.#options;
+    const { host, jaas = new Map(), trace } = this.#options;
     let accounts: ScramAccounts | null = null;
     return new Logins({
       host,
       config: () => this.#configuration.config,
-      texts: overrides,
+      texts: this.#configuration.texts,
       listeners,
       jaas,
       trace,
@@ -518,7 +543,10 @@ class Start {
       configuration: this.#configuration,
       surroundings: replication.surroundings,
       onUpdated: (partition) => replication.updated(partition),
-      onConfigured: () => replication.reconfigure(),
+      onConfigured: () => {
+        replication.reconfigure();
+        void this.#listenerTls.refresh();
+      },
       onAdded: () => followerReads.partitionsAdded(),
       trace,
     });
@@ -574,6 +602,7 @@ class Start {
       cluster,
       access: this.#access,
       quotas: this.#quotas,
+      listenerTls: this.#listenerTls,
       logDirs: this.#logDirs,
       partitions,
       purgatory,

@@ -29,6 +29,8 @@ export interface RequestCost {
   readonly answerBytes: number;
   /** Of the event loop. */
   readonly busyMs: number;
+  /** Its handler may have named a wait in it; `null` with acks=0, whose time is free. */
+  readonly response: unknown;
 }
 
 /** Whose quotas a request counts against. */
@@ -66,12 +68,9 @@ export function waitAfter(
 ): number {
   const { quotas } = context.broker;
   const who = quotaUserOf(context);
-  const waits = [
-    Math.min(
-      REQUEST_WAIT_MAX_MS,
-      // Percents of a second.
-      quotas.use("request_percentage", who, cost.busyMs / 10),
-    ),
+  const waits = cost.response === null ? [0] : [
+    requestWaitMs(quotas, who, cost.busyMs),
+    (cost.response as { throttleTimeMs?: number }).throttleTimeMs ?? 0,
   ];
   if (api.key === apiKeys.Produce) {
     waits.push(quotas.use("producer_byte_rate", who, cost.requestBytes));
@@ -81,6 +80,34 @@ export function waitAfter(
   }
   if (MUTATIONS.has(api.key)) waits.push(quotas.mutationWaitMs(who));
   return Math.max(...waits);
+}
+
+function requestWaitMs(
+  quotas: ClientQuotas,
+  who: QuotaUser,
+  busyMs: number,
+): number {
+  const percentOfSecond = busyMs / 10;
+  return Math.min(
+    REQUEST_WAIT_MAX_MS,
+    quotas.use("request_percentage", who, percentOfSecond),
+  );
+}
+
+/** How long a reader is sent away for instead of getting so many bytes; 0 where it gets them. */
+export function waitBeforeFetch(
+  context: RequestContext,
+  byteCount: number,
+): number {
+  const { quotas } = context.broker;
+  if (!quotas.has("consumer_byte_rate") && !quotas.has("request_percentage")) {
+    return 0;
+  }
+  const who = quotaUserOf(context);
+  return Math.max(
+    quotas.fetchWaitMs(who, byteCount),
+    requestWaitMs(quotas, who, 0),
+  );
 }
 
 /**

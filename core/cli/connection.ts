@@ -17,8 +17,9 @@ import type { CommandContext } from "./command.ts";
 import { jaasLine } from "../security/sasl/jaas.ts";
 import { serversOfEnvironment } from "./environment.ts";
 import { javaLogins } from "./java_logins.ts";
-import { readNamedFile } from "./read_text.ts";
+import { provisionsOf, readNamedFile } from "./read_text.ts";
 import { UsageError } from "./usage_error.ts";
+import { provideValues } from "../config/providers.ts";
 
 /** The flags of `connectionFlags`. */
 export interface ConnectionFlags {
@@ -123,6 +124,7 @@ function readCommandConfig(
     path,
   );
   for (const doubt of doubts) context.note(doubt);
+  provideValues({ texts, positions }, provisionsOf(context));
   for (const [key, text] of texts) {
     const position = positions.get(key)!;
     if (!isClientKey(key)) {

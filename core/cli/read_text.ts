@@ -6,6 +6,7 @@ import { HostError } from "../host/host.ts";
 import type { CommandContext } from "./command.ts";
 import { readWholeFile, WHOLE_FILE_BYTES_MAX } from "./read_whole_file.ts";
 import { UsageError } from "./usage_error.ts";
+import type { Provisions } from "../config/providers.ts";
 
 /** How messages call a source that a command line names. */
 export function sourceName(path: string): string {
@@ -75,4 +76,12 @@ async function readStandardInput(
       );
     }
   }
+}
+
+/** Where the `config.providers` of a command's configuration look. */
+export function provisionsOf(context: CommandContext): Provisions {
+  return {
+    readFile: (path) => readNamedFile(context, path),
+    env: (name) => context.process.env(name),
+  };
 }

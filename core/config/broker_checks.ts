@@ -7,6 +7,7 @@ import { ConfigError } from "./config_error.ts";
 import { didYouMean } from "./did_you_mean.ts";
 import { httpListeners } from "./http_listeners.ts";
 import { brokerListeners } from "./listeners.ts";
+import { baseKey } from "./listener_keys.ts";
 
 /** Prefixes of keys that go to a plugin; kq loads none, so they have no effect. */
 const PLUGIN_PREFIXES = ["rlmm.config.", "rsm.config."];
@@ -25,12 +26,6 @@ export function brokerKeyEffect(key: string): "used" | "none" | "unknown" {
   return PLUGIN_PREFIXES.some((prefix) => key.startsWith(prefix))
     ? "none"
     : "unknown";
-}
-
-// `listener.name.internal.ssl.keystore.location` is a key for one listener.
-function baseKey(key: string): string {
-  return /^listener\.name\.[^.]+\.(?:(?:plain|scram-sha-256|scram-sha-512|gssapi|oauthbearer)\.)?(.+)$/
-    .exec(key)?.[1] ?? key;
 }
 
 /** The error for a key that no row knows. */

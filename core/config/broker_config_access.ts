@@ -1,5 +1,5 @@
-// Configuration keys of a broker for access control, and for quotas on changes to
-// topics.
+// Configuration keys of a broker for access control, for quotas on changes to topics,
+// and for keys and passwords that change while it runs.
 //
 // Source: Kafka documentation, "Authorization and ACLs", "Quotas".
 
@@ -34,6 +34,44 @@ export const brokerRowsAccess = {
     min: 1,
     importance: "low",
     doc: "Length of one window of quotas on changes to topics.",
+  },
+  "password.encoder.iterations": {
+    type: "int",
+    default: 4096,
+    min: 1024,
+    importance: "low",
+    doc: "How often the secret is hashed for each password that is kept.",
+  },
+  "password.encoder.key.length": {
+    type: "int",
+    default: 128,
+    min: 8,
+    importance: "low",
+    doc: "Bits of the key of a password that is kept: 128, 192 or 256.",
+  },
+  "password.encoder.old.secret": {
+    type: "password",
+    default: null,
+    importance: "medium",
+    doc: "The secret before; what it opens gets the new one at the start.",
+  },
+  "password.encoder.secret": {
+    type: "password",
+    default: null,
+    importance: "medium",
+    doc: "Encrypts passwords that are set while the broker runs.",
+  },
+  "ssl.allow.dn.changes": {
+    type: "boolean",
+    default: false,
+    importance: "low",
+    doc: "Whether a renewed certificate may have another subject.",
+  },
+  "ssl.allow.san.changes": {
+    type: "boolean",
+    default: false,
+    importance: "low",
+    doc: "Whether a renewed certificate may name fewer hosts.",
   },
   "super.users": {
     type: "string",

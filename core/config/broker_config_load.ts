@@ -10,7 +10,7 @@ import {
 import type { Setting } from "./coordinator_config_load.ts";
 import { nearMiss } from "./did_you_mean.ts";
 import { replaceFormerKeys } from "./former_broker_keys.ts";
-import { parseAddresses } from "./listeners.ts";
+import { brokerListeners, parseAddresses } from "./listeners.ts";
 import {
   brokerProtections,
   refuseMissingProtection,
@@ -21,6 +21,8 @@ import { type BrokerConfig, brokerConfig } from "./broker_config.ts";
 import { ConfigError, type ConfigPosition } from "./config_error.ts";
 import { parseProperties, type Properties } from "./properties.ts";
 import { readConfig } from "./table.ts";
+import { provideValues, type Provisions } from "./providers.ts";
+import { configOfListener } from "./listener_keys.ts";
 
 export interface BrokerConfigSources {
   /** A `.properties` file; `name` is how errors call it. */
@@ -31,6 +33,8 @@ export interface BrokerConfigSources {
   readonly overrides?: readonly string[];
   /** What the command sets where neither file nor overrides do. */
   readonly fallbacks?: ReadonlyMap<string, string>;
+  /** Where `config.providers` look. */
+  readonly provisions?: Provisions;
   /** Refuses what is otherwise only remarked on. */
   readonly strict?: boolean;
 }
@@ -79,6 +83,9 @@ export function loadBrokerConfig(
   });
   try {
     checkBrokerConfig(given);
+    for (const { name } of brokerListeners(given)) {
+      configOfListener(given, texts, name);
+    }
   } catch (error) {
     throw error instanceof ConfigError ? place(error, positions) : error;
   }
@@ -139,6 +146,9 @@ function collect(sources: BrokerConfigSources): Collected {
     const key = override.slice(0, separator).trim();
     texts.set(key, override.slice(separator + 1));
     positions.set(key, position);
+  }
+  if (sources.provisions) {
+    provideValues({ texts, positions }, sources.provisions);
   }
   const [address] = parseAddresses(
     "listeners",

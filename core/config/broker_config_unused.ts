@@ -144,11 +144,7 @@ export const brokerRowsUnused = {
     "AES/CBC/PKCS5Padding",
     "low",
   ),
-  "password.encoder.iterations": unused("int", 4096, "low", { min: 1024 }),
-  "password.encoder.key.length": unused("int", 128, "low", { min: 8 }),
   "password.encoder.keyfactory.algorithm": unused("string", null, "low"),
-  "password.encoder.old.secret": unused("password", null, "medium"),
-  "password.encoder.secret": unused("password", null, "medium"),
   "principal.builder.class": unused(
     "class",
     "org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder",
@@ -275,8 +271,6 @@ export const brokerRowsUnused = {
   }),
   "sasl.mechanism.controller.protocol": unused("string", "GSSAPI", "high"),
   "sasl.server.callback.handler.class": unused("class", null, "medium"),
-  "ssl.allow.dn.changes": unused("boolean", false, "low"),
-  "ssl.allow.san.changes": unused("boolean", false, "low"),
   "ssl.engine.factory.class": unused("class", null, "low", {
     dynamic: "per-broker",
   }),

@@ -37,6 +37,8 @@ export function effectiveBrokerConfig(
 function isUsable(key: string, text: string): boolean {
   const row = brokerConfig.row(key);
   if ((row?.dynamic ?? "no") === "no" || row === undefined) return false;
+  // Those are kept encrypted, and count for single listeners only.
+  if (row.type === "password") return false;
   try {
     parseValue(row, key, text);
     return true;

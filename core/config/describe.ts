@@ -14,6 +14,7 @@ import type { ConfigRow, ConfigType, ConfigValue } from "./row.ts";
 import { topicConfig } from "./topic_config.ts";
 import { configuredTopic } from "./topic_defaults.ts";
 import { formatValue } from "./value.ts";
+import { baseKey, isChangeableForListener } from "./listener_keys.ts";
 
 /** Where a value comes from, by the protocol's numbers. */
 export const ConfigSource = {
@@ -98,10 +99,23 @@ export function describeBrokerConfig(
       readOnly: (row.dynamic ?? "no") === "no",
     });
   });
-  const unknown = [...layers.fixed.keys()].filter((name) =>
-    brokerConfig.row(name) === undefined
+  const { fixed, clusterWide, thisBroker } = layers;
+  const dynamic = [...clusterWide.keys(), ...thisBroker.keys()]
+    .filter((name) => baseKey(name) !== name);
+  const others = [...new Set([...fixed.keys(), ...dynamic])]
+    .filter((name) => brokerConfig.row(name) === undefined);
+  return [...known, ...others.map((name) => listenerEntry(name, layers))];
+}
+
+/** A key of one listener; behind it stands that of all. */
+function listenerEntry(name: string, layers: BrokerConfigLayers): ConfigEntry {
+  const row = brokerConfig.row(baseKey(name));
+  if (row === undefined) return unknownEntry(name);
+  const synonyms = [name, baseKey(name)].flatMap((key) =>
+    brokerSynonyms(key, layers)
   );
-  return [...known, ...unknown.map((name) => unknownEntry(name))];
+  const readOnly = !isChangeableForListener(name);
+  return entry(name, synonyms[0].value, { row, synonyms, readOnly });
 }
 
 /**
@@ -127,7 +141,7 @@ export function describeClusterConfig(
 ): ConfigEntry[] {
   const source = ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG;
   return [...clusterWide].map(([name, text]) => {
-    const row = brokerConfig.row(name);
+    const row = brokerConfig.row(baseKey(name));
     if (row === undefined) return unknownEntry(name, source);
     const value = row.type === "password" ? null : text;
     return entry(name, value, {
@@ -211,5 +225,7 @@ function brokerSynonyms(
 }
 
 function shown(name: string, text: string): string | null {
-  return brokerConfig.row(name)?.type === "password" ? null : text.trim();
+  return brokerConfig.row(baseKey(name))?.type === "password"
+    ? null
+    : text.trim();
 }

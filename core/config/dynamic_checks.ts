@@ -13,6 +13,7 @@ import {
 } from "./broker_layers.ts";
 import { ConfigError } from "./config_error.ts";
 import { parseValue } from "./value.ts";
+import { baseKey, isChangeableForListener } from "./listener_keys.ts";
 
 /** Where dynamic broker configuration is written. */
 export type DynamicScope = "cluster-wide" | "per-broker";
@@ -68,7 +69,9 @@ export function checkDynamicConfig(
 }
 
 function checkKey(scope: DynamicScope, key: string, text: string): void {
-  const row = brokerConfig.row(key);
+  const row = brokerConfig.row(
+    isChangeableForListener(key) ? baseKey(key) : key,
+  );
   if (row === undefined) {
     throw listenerKeyError(key) ?? unknownKeyError(key);
   }
@@ -83,7 +86,7 @@ function checkKey(scope: DynamicScope, key: string, text: string): void {
   if (OF_ONE_LISTENER.test(key)) {
     throw new ConfigError(
       "These security configs can be dynamically updated only per-listener " +
-        `using the listener prefix: ${key}. This broker has no listener with TLS`,
+        `using the listener prefix: ${key}. Set listener.name.NAME.${key}`,
       { key },
     );
   }
@@ -102,17 +105,17 @@ function checkKey(scope: DynamicScope, key: string, text: string): void {
       { key },
     );
   }
-  parseValue(row, key, text);
+  const value = parseValue(row, key, text);
+  if (value === 0 && key.startsWith("listener.name.")) {
+    throw new ConfigError(`${key}: expected 1 or more, got 0`, { key });
+  }
 }
 
-/** `listener.name.NAME.KEY` is a key of Kafka's; no listener here has keys of its own. */
 function listenerKeyError(key: string): ConfigError | null {
-  const [, base] = /^listener\.name\.[^.]+\.(.+)$/.exec(key) ?? [];
-  if (base === undefined) return null;
+  if (baseKey(key) === key) return null;
   return new ConfigError(
-    `${key}: expected a key of the whole broker, got one of a single listener, ` +
-      "whose keys cannot be changed while this broker runs" +
-      (brokerConfig.row(base) === undefined ? "" : `: set ${base}`),
+    `${key}: of one listener, stores of TLS and limits of connections can change ` +
+      "while this broker runs. Set it in server.properties and start the broker anew",
     { key },
   );
 }

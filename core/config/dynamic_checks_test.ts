@@ -41,9 +41,10 @@ Deno.test("checkDynamicConfig() refuses what a running broker cannot take", () =
     [{ "log.cleaner.dedupe.buffer.size": "1048576" }, /more than 1 MiB for/],
     [{ "ssl.keystore.location": "/k" }, /only per-listener/],
     [
-      { "listener.name.a.max.connections": "1" },
-      /of the whole broker, .*: set max\.connections$/,
+      { "listener.name.a.ssl.client.auth": "none" },
+      /Set it in server\.properties/,
     ],
+    [{ "listener.name.a.max.connections": "0" }, /expected 1 or more/],
     [{ "log.retention.ms": "0" }, /-1, or 1 and more, got 0/],
     [{ "listeners": "PLAINTEXT://:1" }, /listeners are bound at the start/],
     [

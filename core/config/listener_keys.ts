@@ -16,6 +16,24 @@ export function listenerPrefix(listener: string, mechanism?: string): string {
   return `listener.name.${listener.toLowerCase()}.${rest}`;
 }
 
+/** A key without its listener and mechanism. */
+export function baseKey(key: string): string {
+  return /^listener\.name\.[^.]+\.(?:(?:plain|scram-sha-256|scram-sha-512|gssapi|oauthbearer)\.)?(.+)$/
+    .exec(key)?.[1] ?? key;
+}
+
+/** Whether a key is about one listener's own key, or about whom it trusts. */
+export function isOfListenerStore(key: string): boolean {
+  return /^listener\.name\.[^.]+\.ssl\.(key|keystore|truststore)\./.test(key) &&
+    brokerConfig.row(baseKey(key)) !== undefined;
+}
+
+/** Whether a key is one listener's, and a running broker takes a new value of it. */
+export function isChangeableForListener(key: string): boolean {
+  return isOfListenerStore(key) ||
+    /^listener\.name\.[^.]+\.max\.connection(s|\.creation\.rate)$/.test(key);
+}
+
 /**
  * The configuration as one listener has it: its own keys win over those of all.
  *

@@ -36,15 +36,18 @@ function bearerClasses(name: string): string[] {
 /** Keys of a broker. */
 export const brokerProtections: MissingProtections = {
   "alter.config.policy.class.name": { instead: NO_POLICY },
-  "client.quota.callback.class": { instead: "kq does not limit clients yet" },
-  "create.topic.policy.class.name": { instead: NO_POLICY },
-  "password.encoder.old.secret": {
-    instead:
-      "kq does not encrypt the passwords that it keeps with the coordinator",
+  "client.quota.callback.class": {
+    instead: `${NO_PLUGIN}: "kq quota set" limits clients`,
   },
-  "password.encoder.secret": {
+  "create.topic.policy.class.name": { instead: NO_POLICY },
+  "principal.builder.class": {
     instead:
-      "kq does not encrypt the passwords that it keeps with the coordinator",
+      `${NO_PLUGIN}: ssl.principal.mapping.rules makes names of certificates`,
+    harmless: [
+      "",
+      "org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder",
+      "org.apache.kafka.common.security.auth.DefaultPrincipalBuilder",
+    ],
   },
   "remote.log.storage.system.enable": {
     instead:

@@ -31,7 +31,7 @@ Deno.test("a broker does not start where a key asks for a missing protection", (
   const asking = [
     "create.topic.policy.class.name=com.example.Policy",
     "listener.name.inside.sasl.server.callback.handler.class=com.example.Users",
-    "password.encoder.secret=hush",
+    "principal.builder.class=hush",
     "remote.log.storage.system.enable=true",
     "sasl.server.callback.handler.class=com.example.Users",
     "zookeeper.ssl.crl.enable=true",
@@ -54,9 +54,9 @@ Deno.test("a broker names all keys that ask in vain, in one line", () => {
   throws(
     () =>
       broker(
-        "password.encoder.secret=A\nsuper.users=User:a\nzookeeper.ssl.crl.enable=true",
+        "principal.builder.class=A\nsuper.users=User:a\nzookeeper.ssl.crl.enable=true",
       ),
-    /^ConfigError: f:1 password\.encoder\.secret: .*; also asked for in vain by zookeeper\.ssl\.crl\.enable$/,
+    /^ConfigError: f:1 principal\.builder\.class: .*; also asked for in vain by zookeeper\.ssl\.crl\.enable$/,
   );
 });
 

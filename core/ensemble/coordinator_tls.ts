@@ -5,7 +5,11 @@ import { ConfigError } from "../config/config_error.ts";
 import type { CoordinatorConfig } from "../config/coordinator_config.ts";
 import type { Host } from "../host/host.ts";
 import type { TlsListening, TlsServer } from "../host/tls.ts";
-import { renewedTlsClient } from "../security/tls/client_tls.ts";
+import {
+  certificateLine,
+  checkRenewal,
+  keyRemarks,
+} from "../security/tls/own_certificate.ts";
 import { RENEW_MS, Renewed } from "../security/tls/renewed.ts";
 import { securedNet, tlsListening } from "../security/tls/secured_net.ts";
 import { tlsServerOf } from "../security/tls/server_tls.ts";
@@ -56,21 +60,15 @@ export class CoordinatorTls {
     const { sslQuorum, portUnification } = config;
     if (!sslQuorum && !portUnification) return host;
     const server = await this.#server("ssl.quorum");
-    const client = renewedTlsClient(
-      () => ensembleSsl(config, "ssl.quorum", host),
-      host,
-      "ensemble ssl.quorum",
-    );
+    const checksHost = config["ssl.quorum.hostnameVerification"];
     const net = securedNet(
       host.net,
-      sslQuorum ? () => client.get() : null,
+      sslQuorum ? () => Promise.resolve({ ...server(), checksHost }) : null,
       {
         server,
         allowsPlain: portUnification,
         trace,
-        clientHosts: config["ssl.quorum.hostnameVerification"]
-          ? hosts
-          : undefined,
+        clientHosts: checksHost ? hosts : undefined,
       },
     );
     return { ...host, net };
@@ -84,15 +82,26 @@ export class CoordinatorTls {
     const { host, config, trace } = this.#options;
     const ssl = () => ensembleSsl(config, prefix, host);
     const asks = CLIENT_AUTH[config[`${prefix}.clientAuth`].toLowerCase()];
-    const keys = new Renewed({
+    const keys = new Renewed<TlsServer>({
       clock: host.clock,
       source: () => sourceOf(ssl(), host),
-      load: () =>
-        withNamesOf(
+      load: async (before) => {
+        const config = ssl();
+        const after = await withNamesOf(
           `ensemble ${prefix}`,
-          () => tlsServerOf("of the coordinator", ssl(), asks, host),
+          () => tlsServerOf("of the coordinator", config, asks, host),
+        );
+        const nowMs = host.clock.wallMs();
+        if (before !== null) checkRenewal({ before, after, config, nowMs });
+        for (const remark of keyRemarks(after, config, host)) trace(remark);
+        return after;
+      },
+      renewed: (server) =>
+        trace(
+          `New connections get the renewed keys (${prefix}) of ${
+            certificateLine(server)
+          }`,
         ),
-      renewed: () => trace(`New connections get the renewed keys (${prefix})`),
       kept: (error) =>
         trace(
           `Keeps its keys, as the new ones cannot be used: ${

@@ -17,7 +17,7 @@ async function withCoordinator(
   const directory = await Deno.makeTempDir();
   const own = identity(authority, "server", { hosts: ["localhost"] });
   const write = (name: string, text: string) =>
-    Deno.writeTextFileSync(`${directory}/${name}`, text);
+    Deno.writeTextFileSync(`${directory}/${name}`, text, { mode: 0o600 });
   write("server.pem", own.privateKey + own.chain);
   write("ca.crt", authority.certificate);
   const file = [

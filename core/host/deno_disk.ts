@@ -154,6 +154,7 @@ export class DenoDisk implements Disk {
         sizeBytes: info.size,
         isDirectory: info.isDirectory,
         modifiedMs: info.mtime?.getTime() ?? 0,
+        isReadByAll: ((info.mode ?? 0) & 0o004) !== 0,
       };
     });
   }

@@ -93,6 +93,8 @@ export interface FileInfo {
   readonly isDirectory: boolean;
   /** Last modification, milliseconds since 1970 UTC. */
   readonly modifiedMs: number;
+  /** Whether every user of the machine may read it; left out where there are no users. */
+  readonly isReadByAll?: boolean;
 }
 
 /** The file systems of one node. Every failure is a `HostError` that names the path. */

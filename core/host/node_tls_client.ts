@@ -48,7 +48,7 @@ export async function connectTls(
     });
   // Deno is lenient only towards authorities that it is given.
   const problem = "Deno" in globalThis && tls.authorities !== null
-    ? chainProblem(shownChain(socket), tls.authorities)
+    ? chainProblem(shownChain(socket), tls.authorities, Date.now())
     : null;
   if (problem === null) return connection;
   connection.close();

@@ -13,7 +13,7 @@ import { versionRange } from "./node_tls_client.ts";
 import type { TlsListening, TlsServer } from "./tls.ts";
 import { alertReason } from "./tls_reasons.ts";
 import { VerifiedClients } from "./verified_clients.ts";
-import { namesItsHost } from "./tls_client_host.ts";
+import { namesItsHost } from "./node_tls_client_host.ts";
 import { shownChain } from "./deno_tls_handle.ts";
 import { isVerifiable } from "./tls_chain.ts";
 

@@ -14,10 +14,15 @@ import { nodeHost } from "./node_host.ts";
 import type { TlsClient, TlsListening, TlsServer } from "./tls.ts";
 import { derOf } from "../security/tls/pem.ts";
 import { chainProblem } from "./tls_chain.ts";
-import made from "../../testdata/certificates/chains.json" with {
-  type: "json",
-};
 
+const made: {
+  privateKey: string;
+  chains: Record<string, { chain: string; authorities: string }>;
+} = JSON.parse(
+  Deno.readTextFileSync(
+    new URL("../../testdata/certificates/chains.json", import.meta.url),
+  ),
+);
 const authority = testAuthority();
 const stranger = testAuthority("stranger");
 const { clock, net } = denoHost();
@@ -346,17 +351,24 @@ Deno.test("a client's certificate of version 1 does not count by being in the tr
 
 Deno.test("an authority's name is no signature, and a certificate ends with its own", () => {
   const own = derOf(identity(authority, "server").chain);
-  equal(chainProblem([own], authority.certificate), null);
+  equal(chainProblem([own], authority.certificate, Date.now()), null);
   match(
-    chainProblem([own], testAuthority().certificate)!,
+    chainProblem([own], testAuthority().certificate, Date.now())!,
     /no valid signatures/,
   );
   match(
-    chainProblem([Uint8Array.of(...own, 5, 0)], authority.certificate)!,
+    chainProblem(
+      [Uint8Array.of(...own, 5, 0)],
+      authority.certificate,
+      Date.now(),
+    )!,
     /malformed/,
   );
   const expired = derOf(identity(authority, "server", { days: -5 }).chain);
-  match(chainProblem([expired], authority.certificate)!, /no valid signatures/);
+  match(
+    chainProblem([expired], authority.certificate, Date.now())!,
+    /no valid signatures/,
+  );
 });
 
 Deno.test("who is not read has to wait, and loses nothing by it", async () => {

@@ -49,6 +49,7 @@ export function isVerifiable(certificate: Uint8Array): boolean {
 export function chainProblem(
   chain: readonly Uint8Array[],
   authorities: string,
+  nowMs: number,
 ): string | null {
   if (chain.length === 0 || !isVerifiable(chain[0])) return UNVERIFIABLE;
   try {
@@ -56,7 +57,10 @@ export function chainProblem(
       new (crypto().X509Certificate)(each);
     const trusted = authorities.match(/-----BEGIN[^]*?-----END.*/g) ?? [];
     const [own, ...others] = chain.slice(0, CHAIN_MAX).map(read);
-    if (leadsTo(trusted.map(read), own, new Set(others))) return null;
+    const isValid = ({ validFrom, validTo }: X509Certificate) =>
+      Date.parse(validFrom) <= nowMs && nowMs <= Date.parse(validTo);
+    const between = new Set(others.filter(isValid));
+    if (isValid(own) && leadsTo(trusted.map(read), own, between)) return null;
   } catch {
     // What cannot be read vouches for nobody.
   }
@@ -69,13 +73,8 @@ function leadsTo(
   certificate: X509Certificate,
   untried: Set<X509Certificate>,
 ): boolean {
-  const nowMs = Date.now();
-  const { validFrom, validTo, raw } = certificate;
-  if (nowMs < Date.parse(validFrom) || nowMs > Date.parse(validTo)) {
-    return false;
-  }
   return trusted.some((each) =>
-    bytesEqual(each.raw, raw) || signs(each, certificate)
+    bytesEqual(each.raw, certificate.raw) || signs(each, certificate)
   ) ||
     [...untried].some((each) =>
       each.ca && signs(each, certificate) && untried.delete(each) &&

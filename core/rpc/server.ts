@@ -15,10 +15,20 @@ import {
   ServerConnection,
   type ServerShared,
 } from "./server_connection.ts";
+import { ConnectionTurns } from "./connection_turns.ts";
+
+/** What holds for one listener, beside what holds for all together. */
+export interface ListenerLimits {
+  readonly connectionsMax: number;
+  readonly connectionsPerSecondMax: number;
+  /** Its connections do not wait for those of others, and take their place where all is full. */
+  readonly isPreferred: boolean;
+}
 
 /** May change while the server runs; each is read when it matters. */
 export interface ServerLimits extends ConnectionLimits {
   readonly connectionsMax: number;
+  ofListener(name: string): ListenerLimits;
   /** The same for one client's address. */
   connectionsPerHostMax(host: string): number;
   /** New connections in a second; those over it wait for their turn. */
@@ -77,7 +87,12 @@ export class RpcServer {
   /** Connections that have yet to agree on TLS; `#countByHost` has them, too. */
   #handshakes = 0;
   #lastConnectionId = 0;
-  #nextTurnMs = -Infinity;
+  readonly #turns = new ConnectionTurns();
+  /** By listener; handshakes count. */
+  readonly #loads = new Map<
+    string,
+    { count: number; turns: ConnectionTurns }
+  >();
   #isClosing = false;
   #stopChecking: (() => void) | null = null;
   #wakeClose: (() => void) | null = null;
@@ -136,10 +151,11 @@ export class RpcServer {
     options: ListenOptions = {},
   ): Promise<Address> {
     const { mustLogIn = false, tls = null } = options;
+    this.#loads.set(listenerName, { count: 0, turns: new ConnectionTurns() });
     const listener = await this.#options.host.net.listen(
       address,
       (io) => this.#accept({ listenerName, mustLogIn }, io),
-      tls === null ? null : this.#listening(tls),
+      tls === null ? null : this.#listening(listenerName, tls),
     );
     this.#listeners.push(listener);
     return listener.address;
@@ -175,7 +191,7 @@ export class RpcServer {
     for (const listener of this.#listeners.splice(0)) listener.close();
   }
 
-  #listening(server: () => TlsServer): TlsListening {
+  #listening(listenerName: string, server: () => TlsServer): TlsListening {
     const { limits } = this.#options;
     return {
       server,
@@ -185,16 +201,16 @@ export class RpcServer {
         const host = hostOf(peer);
         const reason = this.#handshakes >= HANDSHAKES_MAX
           ? `${this.#handshakes} TLS handshakes are under way already`
-          : this.#whyFull(host);
+          : this.#whyFull(listenerName, host);
         if (this.#isClosing || reason !== null) {
           if (reason !== null) this.#refuse(peer, reason);
           return null;
         }
         this.#handshakes++;
-        this.#countHost(host, 1);
+        this.#countPlace(listenerName, host, 1);
         return () => {
           this.#handshakes--;
-          this.#countHost(host, -1);
+          this.#countPlace(listenerName, host, -1);
         };
       },
       refused: (peer, reason) => this.#refuse(peer, reason),
@@ -214,12 +230,15 @@ export class RpcServer {
       handler,
     );
     if (this.#isClosing) return io.close();
-    const reason = this.#whyFull(connection.peerHost);
+    const reason = this.#whyFull(connection.listenerName, connection.peerHost);
     if (reason !== null) {
       this.#refuse(io.peer, reason);
       return io.close();
     }
-    this.#countHost(connection.peerHost, 1);
+    this.#countPlace(connection.listenerName, connection.peerHost, 1);
+    if (this.#connections.size >= limits.connectionsMax) {
+      this.#makeRoom(connection.listenerName);
+    }
     this.#connections.add(connection);
     this.#count(connection, "opened");
     this.#scheduleCheck();
@@ -232,7 +251,7 @@ export class RpcServer {
       });
       return;
     }
-    const delayMs = this.#turnDelayMs(limits.connectionsPerSecondMax);
+    const delayMs = this.#turnDelayMs(connection.listenerName);
     if (delayMs <= 0) this.#serve(connection);
     else {
       this.#options.host.clock.after(delayMs, () => this.#serve(connection));
@@ -240,13 +259,20 @@ export class RpcServer {
   }
 
   /** Why nobody more is served from an address; `null` where there is room. */
-  #whyFull(host: string): string | null {
+  #whyFull(listenerName: string, host: string): string | null {
     const { limits } = this.#options;
     const sameHostCount = this.#countByHost.get(host) ?? 0;
     if (sameHostCount >= limits.connectionsPerHostMax(host)) {
       return `it has ${sameHostCount} connections already`;
     }
-    const count = this.#connections.size + this.#handshakes;
+    const own = limits.ofListener(listenerName);
+    const ownCount = this.#loads.get(listenerName)!.count;
+    if (ownCount >= own.connectionsMax) {
+      return `${ownCount} connections are open at ${listenerName} already`;
+    }
+    const count = own.isPreferred
+      ? ownCount
+      : this.#connections.size + this.#handshakes;
     return count >= limits.connectionsMax
       ? `${count} connections are open already`
       : null;
@@ -263,19 +289,35 @@ export class RpcServer {
     if (counts.listener) counts.listener(listenerName)[what].count++;
   }
 
-  #countHost(host: string, change: 1 | -1): void {
+  #countPlace(listenerName: string, host: string, change: 1 | -1): void {
+    this.#loads.get(listenerName)!.count += change;
     const count = (this.#countByHost.get(host) ?? 0) + change;
     if (count === 0) this.#countByHost.delete(host);
     else this.#countByHost.set(host, count);
   }
 
-  /** How long a connection waits, so that no second has more than its share of new ones. */
-  #turnDelayMs(perSecondMax: number): number {
+  #turnDelayMs(listenerName: string): number {
+    const { limits } = this.#options;
+    const own = limits.ofListener(listenerName);
     const nowMs = this.#shared.nowMs();
-    // What was not used of the last second may be used at once.
-    this.#nextTurnMs = Math.max(this.#nextTurnMs, nowMs - SECOND_MS) +
-      SECOND_MS / perSecondMax;
-    return this.#nextTurnMs - nowMs;
+    return Math.max(
+      this.#loads.get(listenerName)!.turns.take(
+        own.connectionsPerSecondMax,
+        nowMs,
+      ),
+      own.isPreferred
+        ? 0
+        : this.#turns.take(limits.connectionsPerSecondMax, nowMs),
+    );
+  }
+
+  /** Ends the newest connection of another listener. */
+  #makeRoom(listenerName: string): void {
+    [...this.#connections]
+      .findLast((each) => each.isOpen && each.listenerName !== listenerName)
+      ?.close(
+        `all connections are taken, and one of ${listenerName} goes first`,
+      );
   }
 
   async #serve(connection: ServerConnection): Promise<void> {
@@ -292,7 +334,7 @@ export class RpcServer {
   #forget(connection: ServerConnection): void {
     this.#connections.delete(connection);
     this.#count(connection, "closed");
-    this.#countHost(connection.peerHost, -1);
+    this.#countPlace(connection.listenerName, connection.peerHost, -1);
     if (connection.closeReason !== null && !this.#isClosing) {
       this.#options.trace(
         `Closed ${connection.peer}: ${connection.closeReason}`,

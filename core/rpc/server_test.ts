@@ -24,6 +24,11 @@ const LIMITS: ServerLimits = {
   connectionsMax: 100,
   connectionsPerHostMax: () => 100,
   connectionsPerSecondMax: Infinity,
+  ofListener: () => ({
+    connectionsMax: Infinity,
+    connectionsPerSecondMax: Infinity,
+    isPreferred: false,
+  }),
   memoryMaxBytes: 64 * MIB,
 };
 

@@ -27,7 +27,7 @@ import type { InferInput } from "../../wire/kafka/schema.ts";
 import type { Broker } from "../broker.ts";
 import { type RequestContext, serve } from "../context.ts";
 import { countRead } from "../monitor/traffic.ts";
-import { quotaUserOf } from "../throttle.ts";
+import { quotaUserOf, waitBeforeFetch } from "../throttle.ts";
 import { CurrentLeaders } from "../current_leaders.ts";
 import { refusalOf } from "../failure.ts";
 import type { FetchPlan, WantedPartition } from "../fetch_sessions.ts";
@@ -198,6 +198,31 @@ class Fetch {
   }
 
   respond(): Response {
+    const throttleTimeMs = waitBeforeFetch(
+      this.#context,
+      this.#found.reduce((sum, { read }) => sum + read.recordBytes, 0),
+    );
+    return throttleTimeMs > 0
+      ? this.#emptyAnswer(throttleTimeMs)
+      : this.#answer();
+  }
+
+  /** For a reader over its quota: a session goes on, and none begins. */
+  #emptyAnswer(throttleTimeMs: number): Response {
+    let { sessionId } = this.#plan;
+    if (this.#request.sessionEpoch <= 0) {
+      this.#context.broker.fetchSessions.close(sessionId);
+      sessionId = 0;
+    }
+    return {
+      throttleTimeMs,
+      errorCode: ErrorCode.NONE,
+      sessionId,
+      responses: [],
+    };
+  }
+
+  #answer(): Response {
     const leaders = new CurrentLeaders(this.#context, LEADERS_SINCE);
     const topics = new Map<string, TopicBuilder>();
     const usesTopicIds = this.#context.apiVersion >= TOPIC_IDS_SINCE;

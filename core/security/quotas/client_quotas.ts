@@ -6,6 +6,7 @@ import {
   QuotaBook,
   type QuotaEntry,
   type QuotaKey,
+  sharersOf,
 } from "./quota_book.ts";
 import { QuotaRate, type QuotaWindows, TokenBucket } from "./quota_rate.ts";
 
@@ -64,8 +65,33 @@ export class ClientQuotas {
     const key = "connection_creation_rate";
     const quota = this.#book.ofAddress(key, ip);
     const waitMs = this.#use(key, quota, 1);
-    if (waitMs > 0) this.#use(key, quota, -1);
+    if (waitMs > 0) this.#rateOf(key, quota!).takeBack(1);
     return Math.min(waitMs, CONNECTION_WAIT_MAX_MS);
+  }
+
+  /**
+   * How long a client has to wait before it may have so many bytes; they do not count.
+   * Who has had nothing lately need not: a batch larger than its quota would never come.
+   */
+  fetchWaitMs({ user, clientId }: QuotaUser, byteCount: number): number {
+    const key = "consumer_byte_rate";
+    const quota = this.#book.ofClient(key, user, clientId);
+    if (quota === null) return 0;
+    const waitMs = this.#use(key, quota, byteCount);
+    return this.#rateOf(key, quota).takeBack(byteCount) > 0 ? waitMs : 0;
+  }
+
+  /** What those who are limited use now, and how long they wait for it. */
+  *usage() {
+    const { nowMs, windows } = this.#options;
+    for (const [name, rate] of this.#rates) {
+      const [key] = name.split(" ", 1) as [QuotaKey];
+      yield {
+        key,
+        ...sharersOf(name.slice(key.length)),
+        ...rate.usage(nowMs(), windows()),
+      };
+    }
   }
 
   /** What a client may fetch at once, so that it is not kept waiting for longer than all windows. */
@@ -112,13 +138,17 @@ export class ClientQuotas {
 
   #use(key: QuotaKey, quota: Quota | null, amount: number): number {
     if (quota === null) return 0;
-    const rate = entryOf(
-      this.#rates,
-      `${key} ${quota.bucket}`,
-      () => new QuotaRate(),
-    );
     const { nowMs, windows } = this.#options;
-    return rate.use(amount, quota.limit, nowMs(), windows());
+    return this.#rateOf(key, quota).use(
+      amount,
+      quota.limit,
+      nowMs(),
+      windows(),
+    );
+  }
+
+  #rateOf(key: QuotaKey, { bucket }: Quota): QuotaRate {
+    return entryOf(this.#rates, `${key} ${bucket}`, () => new QuotaRate());
   }
 }
 

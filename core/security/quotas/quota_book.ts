@@ -92,3 +92,12 @@ function nameOf({ user, clientId, ip }: QuotaEntity): string {
     [user, clientId, ip].map((name) => name === undefined ? 0 : name),
   );
 }
+
+/** Who shares a bucket. */
+export function sharersOf(
+  bucket: string,
+): { user?: string; clientId?: string; ip?: string } {
+  const [user, clientId, ip] = (JSON.parse(bucket) as (string | 0)[])
+    .map((name) => name === 0 ? undefined : name);
+  return { user, clientId, ip };
+}

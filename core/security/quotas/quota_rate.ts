@@ -15,6 +15,8 @@ export interface QuotaWindows {
 interface Sample {
   startMs: number;
   amount: number;
+  waitCount: number;
+  waitedMs: number;
 }
 
 /** See the file's header. */
@@ -33,21 +35,59 @@ export class QuotaRate {
     nowMs: number,
     windows: QuotaWindows,
   ): number {
-    const { count, sizeMs } = windows;
+    const sample = this.#current(nowMs, windows);
+    sample.amount += amount;
+    // (total / span - limit) / limit * span
+    const waitMs = Math.round(
+      this.#sum("amount") * 1000 / perSecond - this.#spanMs(nowMs, windows),
+    );
+    if (waitMs <= 0) return 0;
+    sample.waitCount++;
+    sample.waitedMs += waitMs;
+    return waitMs;
+  }
+
+  /** Takes back what was counted just now. @returns What is left in all windows. */
+  takeBack(amount: number): number {
+    this.#samples.at(-1)!.amount -= amount;
+    return this.#sum("amount");
+  }
+
+  /** The rate as of now, and the mean of the waits within its windows. */
+  usage(nowMs: number, windows: QuotaWindows) {
+    this.#forget(nowMs, windows);
+    return {
+      perSecond: this.#sum("amount") * 1000 /
+        (this.#spanMs(nowMs, windows) || 1),
+      waitMs: this.#sum("waitedMs") / (this.#sum("waitCount") || 1),
+    };
+  }
+
+  #current(nowMs: number, windows: QuotaWindows): Sample {
+    this.#forget(nowMs, windows);
     const last = this.#samples.at(-1);
-    if (last !== undefined && nowMs - last.startMs < sizeMs) {
-      last.amount += amount;
-    } else this.#samples.push({ startMs: nowMs, amount });
-    while (this.#samples[0].startMs < nowMs - count * sizeMs) {
+    if (last !== undefined && nowMs - last.startMs < windows.sizeMs) {
+      return last;
+    }
+    const sample = { startMs: nowMs, amount: 0, waitCount: 0, waitedMs: 0 };
+    this.#samples.push(sample);
+    return sample;
+  }
+
+  #forget(nowMs: number, { count, sizeMs }: QuotaWindows): void {
+    while (this.#samples[0]?.startMs < nowMs - count * sizeMs) {
       this.#samples.shift();
     }
-    const elapsedMs = nowMs - this.#samples[0].startMs;
+  }
+
+  #spanMs(nowMs: number, { count, sizeMs }: QuotaWindows): number {
+    const elapsedMs = nowMs - (this.#samples[0]?.startMs ?? nowMs);
     const missing = count - 1 - Math.floor(elapsedMs / sizeMs);
-    const spanMs = elapsedMs + Math.max(0, missing) * sizeMs;
-    const total = this.#samples.reduce((sum, each) => sum + each.amount, 0);
-    // (total / span - limit) / limit * span
-    const waitMs = total * 1000 / perSecond - spanMs;
-    return waitMs > 0 ? Math.round(waitMs) : 0;
+    return elapsedMs + Math.max(0, missing) * sizeMs;
+  }
+
+  #sum(field: keyof Sample): number {
+    return this.#samples.reduce((sum, each) => sum + each[field], 0);
   }
 }
 

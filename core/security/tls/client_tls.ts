@@ -17,13 +17,17 @@ export async function tlsClientOf(
   config: SslConfig,
   host: FileReader,
 ): Promise<TlsClient> {
-  const check = config["ssl.endpoint.identification.algorithm"].toLowerCase();
   return {
     versions: tlsVersions(config),
     identity: await identityOf(config, host),
     authorities: await authoritiesOf(config, host),
-    checksHost: check === "https",
+    checksHost: checksHosts(config),
   };
+}
+
+/** Whether a server's certificate has to name it: a slip of the pen does not turn that off. */
+export function checksHosts(config: SslConfig): boolean {
+  return !/^(none)?$/i.test(config["ssl.endpoint.identification.algorithm"]);
 }
 
 /**

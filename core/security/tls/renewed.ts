@@ -2,6 +2,7 @@
 // it was where the new ones cannot be used.
 
 import type { Clock } from "../../host/host.ts";
+import { Serial } from "../../base/serial.ts";
 
 /** How old a reading may become. */
 export const RENEW_MS = 60_000;
@@ -10,7 +11,8 @@ export interface RenewedOptions<T> {
   readonly clock: Clock;
   /** Names all that it is made of: while this stays, nothing is made anew. */
   readonly source: () => string;
-  readonly load: () => Promise<T>;
+  /** Given what it would replace. */
+  readonly load: (before: T | null) => Promise<T>;
   /** Told of another content than before. */
   readonly renewed?: (value: T) => void;
   /** Told where a new content cannot be used, so that the one before stays. */
@@ -22,8 +24,10 @@ export class Renewed<T> {
   readonly #options: RenewedOptions<T>;
   #value: T | null = null;
   #source: string | null = null;
+  /** Of what could not be used at the last look. */
+  #refused: string | null = null;
   #readMs = -Infinity;
-  #reading: Promise<T> | null = null;
+  readonly #readings = new Serial();
 
   constructor(options: RenewedOptions<T>) {
     this.#options = options;
@@ -48,24 +52,27 @@ export class Renewed<T> {
 
   /** Looks now, whatever the age. */
   refresh(): Promise<T> {
-    return this.#reading ??= this.#read().finally(() => this.#reading = null);
+    return this.#readings.run(() => this.#read());
   }
 
   async #read(): Promise<T> {
     const { clock, source, load, renewed, kept } = this.#options;
     const before = this.#value;
+    let now = "";
     try {
-      const now = source();
+      now = source();
       if (before !== null && now === this.#source) return before;
-      // What cannot be used is said once, not at each look.
+      const value = await load(before);
       this.#source = now;
-      const value = await load();
+      this.#refused = null;
       this.#value = value;
       if (before !== null) renewed?.(value);
       return value;
     } catch (error) {
       if (before === null) throw error;
-      kept?.(error);
+      // It is tried at each look, as its time may come, and said once.
+      if (now !== this.#refused) kept?.(error);
+      this.#refused = now;
       return before;
     } finally {
       this.#readMs = clock.monotonicMs();

@@ -35,6 +35,7 @@ Deno.test("Renewed makes anew what has another source, and keeps what works", as
       "renewed b",
       "load bad",
       "kept: bad",
+      "load bad",
     ]);
   });
 });

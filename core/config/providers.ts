@@ -1,0 +1,130 @@
+// Values that a file of configuration takes from elsewhere, so that it holds no secret:
+//
+//   config.providers=file,env
+//   config.providers.file.class=org.apache.kafka.common.config.provider.FileConfigProvider
+//   ssl.key.password=${file:/run/secrets/kafka.properties:key.password}
+//
+// Only for what an operator gives at the start: nothing that comes by a request is
+// looked at here.
+//
+// Source: Kafka documentation, "Configuration Providers"; KIP-297, KIP-632, KIP-887, KIP-993.
+
+import { decodeUtf8Lossy } from "../base/bytes.ts";
+import { ConfigError } from "./config_error.ts";
+import { parseProperties, type Properties } from "./properties.ts";
+
+/** Where providers look. */
+export interface Provisions {
+  /** Throws, with the reason, where it cannot. */
+  readFile(path: string): Uint8Array;
+  env(name: string): string | undefined;
+}
+
+type Provider = (path: string, name: string) => string | undefined;
+
+const LIST = "config.providers";
+const PLACE = "org.apache.kafka.common.config.provider.";
+const REFERENCE = /\$\{([^}:]*):(?:([^}:]*):)?([^}]*)\}/g;
+
+/**
+ * Puts values in the place of references, and takes the providers' own keys out.
+ *
+ * @throws {ConfigError} Where a provider is none of Kafka's three, or has no such value.
+ */
+export function provideValues(
+  { texts, positions }: Pick<Properties, "texts" | "positions">,
+  world: Provisions,
+): void {
+  if (!texts.has(LIST)) return;
+  const placed = <T>(key: string, run: () => T): T => {
+    try {
+      return run();
+    } catch (error) {
+      const position = positions.get(key);
+      throw new ConfigError(`${key}: ${(error as Error).message}`, {
+        key,
+        position,
+      });
+    }
+  };
+  const providers = new Map(
+    itemsOf(texts.get(LIST)).map((name) => {
+      const setting = (key: string) =>
+        texts.get(`${LIST}.${name}.${key}`)?.trim();
+      return [
+        name,
+        placed(`${LIST}.${name}.class`, () => providerOf(setting, world)),
+      ];
+    }),
+  );
+  for (const [key, text] of texts) {
+    if (key === LIST || key.startsWith(`${LIST}.`)) texts.delete(key);
+    else texts.set(key, placed(key, () => filled(text, providers)));
+  }
+}
+
+function filled(
+  text: string,
+  providers: ReadonlyMap<string, Provider>,
+): string {
+  return text.replace(REFERENCE, (reference, provider, path, name) => {
+    if (!providers.has(provider)) return reference;
+    const value = providers.get(provider)!(path ?? "", name);
+    if (value === undefined) throw new Error(`${reference} has no value`);
+    return value;
+  });
+}
+
+function providerOf(
+  setting: (key: string) => string | undefined,
+  world: Provisions,
+): Provider {
+  const allowed = itemsOf(setting("param.allowed.paths"));
+  const read = (path: string) => {
+    if (allowed.length === 0 || allowed.some((each) => isWithin(path, each))) {
+      return world.readFile(path);
+    }
+    throw new Error(`${path} is not among the provider's allowed.paths`);
+  };
+  switch (setting("class")) {
+    case `${PLACE}FileConfigProvider`:
+      return (path, name) =>
+        parseProperties(asEscapes(read(path)), path).texts.get(name);
+    case `${PLACE}DirectoryConfigProvider`:
+      return (path, name) => decodeUtf8Lossy(read(`${path}/${name}`));
+    case `${PLACE}EnvVarConfigProvider`: {
+      const names = new RegExp(
+        `^(?:${setting("param.allowlist.pattern") ?? ".*"})$`,
+      );
+      return (_, name) => names.test(name) ? world.env(name) : undefined;
+    }
+    default:
+      throw new Error(
+        `expected ${PLACE}FileConfigProvider, DirectoryConfigProvider or ` +
+          `EnvVarConfigProvider, as kq runs no Java classes, got ${
+            setting("class") ?? "none"
+          }`,
+      );
+  }
+}
+
+/** A provider's file is in UTF-8, unlike Java's other files of properties. */
+function asEscapes(bytes: Uint8Array): Uint8Array {
+  return new TextEncoder().encode(
+    decodeUtf8Lossy(bytes).replace(
+      /[\u0080-\uffff]/g,
+      (letter) => `\\u${letter.charCodeAt(0).toString(16).padStart(4, "0")}`,
+    ),
+  );
+}
+
+function isWithin(path: string, folder: string): boolean {
+  return !path.split("/").includes("..") &&
+    `${path}/`.startsWith(folder.replace(/\/*$/, "/"));
+}
+
+function itemsOf(list = ""): string[] {
+  return list.split(",").map((item) => item.trim()).filter((item) =>
+    item !== ""
+  );
+}

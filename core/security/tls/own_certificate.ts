@@ -1,0 +1,107 @@
+// What an operator should know of the certificate that a server shows, and what speaks
+// against another in its place.
+
+import { ConfigError } from "../../config/config_error.ts";
+import type { Host } from "../../host/host.ts";
+import type { TlsServer } from "../../host/tls.ts";
+import { chainProblem, isVerifiable } from "../../host/tls_chain.ts";
+import { derOf, pemBlocks } from "./pem.ts";
+import type { SslConfig } from "./ssl_config.ts";
+import { subjectOf } from "./subject.ts";
+
+const chainOf = ({ identity }: TlsServer) =>
+  pemBlocks(identity.chain).map(({ text }) => derOf(text));
+
+const timeOf = (ms: number) => `${new Date(ms).toISOString().slice(0, 16)} UTC`;
+
+const placeOf = (config: SslConfig) =>
+  config["ssl.keystore.location"] || "ssl.keystore.certificate.chain";
+
+function factsOf(server: TlsServer) {
+  const [der] = chainOf(server);
+  const { X509Certificate } = process.getBuiltinModule("node:crypto");
+  const { validFrom, validTo, subjectAltName } = new X509Certificate(der);
+  return {
+    subject: subjectOf(der),
+    names: subjectAltName?.split(", ") ?? [],
+    fromMs: Date.parse(validFrom),
+    toMs: Date.parse(validTo),
+  };
+}
+
+/** Whose it is, and until when. */
+export function certificateLine(server: TlsServer): string {
+  const { subject, toMs } = factsOf(server);
+  return `${subject}, valid until ${timeOf(toMs)}`;
+}
+
+function dateProblem(server: TlsServer, nowMs: number): string | null {
+  const { fromMs, toMs } = factsOf(server);
+  if (toMs < nowMs) return `its certificate has expired on ${timeOf(toMs)}`;
+  return fromMs > nowMs
+    ? `its certificate is not valid before ${timeOf(fromMs)}`
+    : null;
+}
+
+/** What is wrong with keys that can be used all the same, a line each. */
+export function keyRemarks(
+  server: TlsServer,
+  config: SslConfig,
+  { clock, disk }: Host,
+): string[] {
+  const path = config["ssl.keystore.location"];
+  return [
+    dateProblem(server, clock.wallMs()),
+    !isVerifiable(chainOf(server)[0]) &&
+    "its certificate is of X.509 version 1, which kq's clients and servers refuse",
+    path && disk.stat(path)?.isReadByAll &&
+    "everybody on this machine may read its private key (chmod 600)",
+  ].flatMap((remark) => remark ? `${placeOf(config)}: ${remark}` : []);
+}
+
+export interface Renewal {
+  readonly before: TlsServer;
+  readonly after: TlsServer;
+  /** That `after` is made of. */
+  readonly config: SslConfig;
+  readonly nowMs: number;
+  readonly keepsSubject?: boolean;
+  readonly keepsNames?: boolean;
+  /** Whether servers show it to each other, and judge it by the same trust store. */
+  readonly isBetweenServers?: boolean;
+}
+
+/** @throws {ConfigError} Where who is served now would not be any more. */
+export function checkRenewal(renewal: Renewal): void {
+  const problem = dateProblem(renewal.after, renewal.nowMs) ??
+    nameProblem(renewal) ?? trustProblem(renewal);
+  if (problem !== null) {
+    throw new ConfigError(`${placeOf(renewal.config)}: ${problem}`);
+  }
+}
+
+function nameProblem(
+  { before, after, keepsSubject, keepsNames }: Renewal,
+): string | null {
+  const [old, now] = [before, after].map(factsOf);
+  if (keepsSubject && old.subject !== now.subject) {
+    return `its certificate is of ${now.subject}, not of ${old.subject} as before: ` +
+      "that takes a restart, or ssl.allow.dn.changes=true";
+  }
+  const lost = old.names.filter((name) => !now.names.includes(name));
+  return keepsNames && lost.length > 0
+    ? `its certificate is not for ${lost.join(", ")} any more: ` +
+      "that takes a restart, or ssl.allow.san.changes=true"
+    : null;
+}
+
+function trustProblem(
+  { before, after, isBetweenServers, nowMs }: Renewal,
+): string | null {
+  const problemOf = (server: TlsServer) =>
+    server.authorities &&
+    chainProblem(chainOf(server), server.authorities, nowMs);
+  return isBetweenServers && problemOf(before) === null
+    ? problemOf(after)
+    : null;
+}
