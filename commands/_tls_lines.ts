@@ -2,7 +2,7 @@
 
 /** For a broker's server.properties. */
 export function serverLines(directory: string): string {
-  return `# TLS for everybody, brokers too, each known by the name in his certificate
+  return `# TLS for everybody, brokers too, each known by the name in its certificate
 listeners=SSL://:9093
 security.inter.broker.protocol=SSL
 ssl.client.auth=required
@@ -35,4 +35,50 @@ ssl.certificate.location=${directory}/${name}.pem
 ssl.key.location=${directory}/${name}.pem
 `,
   }];
+}
+
+/** Users of a new cluster; each has its password in `cluster/NAME.password`. */
+export const FIRST_USERS = ["broker", "admin"];
+
+/** For a cluster with TLS on every link and SCRAM at its brokers, by name. */
+export function clusterFiles(directory: string): Record<string, string> {
+  const stores = (key: string, trust: string) =>
+    `${key}.type=PEM
+${key}.location=${directory}/server.pem
+${trust}.type=PEM
+${trust}.location=${directory}/ca.crt`;
+  const login = (prefix: string, user: string) =>
+    `config.providers=dir
+config.providers.dir.class=org.apache.kafka.common.config.provider.DirectoryConfigProvider
+${prefix}sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required \\
+  username="${user}" password="\${dir:${directory}/cluster:${user}.password}";`;
+  return {
+    "zoo.cfg": `# Clients and other servers come with TLS and a certificate
+secureClientPort=2281
+${stores("ssl.keyStore", "ssl.trustStore")}
+sslQuorum=true
+${stores("ssl.quorum.keyStore", "ssl.quorum.trustStore")}
+`,
+    "server.properties":
+      `# TLS and a login for everybody, brokers too; nothing is allowed without a rule
+listeners=SASL_SSL://:9093
+security.inter.broker.protocol=SASL_SSL
+security.strict=true
+${stores("ssl.keystore", "ssl.truststore")}
+sasl.enabled.mechanisms=SCRAM-SHA-512
+sasl.mechanism.inter.broker.protocol=SCRAM-SHA-512
+${login("listener.name.sasl_ssl.scram-sha-512.", "broker")}
+authorizer.class.name=kafka.security.authorizer.AclAuthorizer
+super.users=${FIRST_USERS.map((user) => `User:${user}`).join(";")}
+zookeeper.set.acl=true
+zookeeper.ssl.client.enable=true
+${stores("zookeeper.ssl.keystore", "zookeeper.ssl.truststore")}
+`,
+    "admin.properties": `security.protocol=SASL_SSL
+ssl.truststore.type=PEM
+ssl.truststore.location=${directory}/ca.crt
+sasl.mechanism=SCRAM-SHA-512
+${login("", "admin")}
+`,
+  };
 }

@@ -25,6 +25,7 @@ import { Secret } from "../core/config/secret.ts";
 import type { ZnodeClient } from "../core/coordination/znode_client.ts";
 import { KafkaError } from "../core/wire/kafka/errors.ts";
 import { withAdmin } from "./_admin.ts";
+import { wayToCoordinator, type ZkTlsFlags, zkTlsFlags } from "./_zk_tls.ts";
 
 /** Which cluster's users are meant. */
 export const userFlags = {
@@ -34,6 +35,7 @@ export const userFlags = {
     value: "HOST:PORT,…[/PATH]",
     doc: "Its coordinator's servers instead, where no broker runs yet",
   },
+  ...zkTlsFlags,
   data: {
     kind: "text",
     value: "DIR",
@@ -65,7 +67,7 @@ export const passwordFlags = {
   },
 } as const satisfies FlagRows;
 
-export interface UserFlags extends ConnectionFlags {
+export interface UserFlags extends ConnectionFlags, ZkTlsFlags {
   readonly zookeeper: string | undefined;
   readonly data: string | undefined;
 }
@@ -90,7 +92,7 @@ export async function withUsers<T>(
     return await withFiles(context, flags.data, use);
   }
   if (flags.zookeeper !== undefined) {
-    return await withEnsemble(context, flags.zookeeper, flags.timeout, use);
+    return await withEnsemble(context, flags.zookeeper, flags, use);
   }
   return await withAdmin(context, flags, (admin) =>
     use({
@@ -103,24 +105,24 @@ export async function withUsers<T>(
 async function withEnsemble<T>(
   context: CommandContext,
   connect: string,
-  timeoutMs = 10_000,
+  flags: UserFlags,
   use: (users: Users) => Promise<T>,
 ): Promise<T> {
   const { connectZnodes } = await import(
     "../core/client/zookeeper/networked_znodes.ts"
   );
   const { securedAcl } = await import("../core/client/zookeeper/znode_acl.ts");
-  const { host, note } = context;
+  const { host, isCertified } = await wayToCoordinator(context, flags);
   const login = coordinatorLogin(javaLogins(context));
   const znodes = await connectZnodes({
     host,
     login,
     // As Apache Kafka's tools have it: who has a login keeps others out.
-    aclOf: login === null ? undefined : securedAcl,
+    aclOf: login === null && !isCertified ? undefined : securedAcl,
     connect,
     timeoutMs: 10_000,
-    connectTimeoutMs: timeoutMs,
-    trace: note,
+    connectTimeoutMs: flags.timeout ?? 10_000,
+    trace: context.note,
   });
   try {
     return await use(await usersIn(host, znodes));

@@ -15,6 +15,7 @@ import {
   type ZooKeeperClient,
 } from "../core/client/zookeeper/zookeeper_client.ts";
 import type { ZnodeStat } from "../core/coordination/znode_client.ts";
+import { wayToCoordinator, type ZkTlsFlags, zkTlsFlags } from "./_zk_tls.ts";
 
 /** Where ZooKeeper's own client looks for Java's options. */
 const CLIENT_VARIABLES = ["KAFKA_OPTS", "JVMFLAGS", "CLIENT_JVMFLAGS"];
@@ -43,9 +44,10 @@ export const zkFlags = {
     value: "TIME",
     doc: "Longest wait for a server, as 500ms, 10s or 2m (default 10s)",
   },
+  ...zkTlsFlags,
 } as const satisfies FlagRows;
 
-export interface ZkFlags {
+export interface ZkFlags extends ZkTlsFlags {
   readonly zookeeper: string | undefined;
   readonly auth: string | undefined;
   readonly timeout: number | undefined;
@@ -58,7 +60,7 @@ export async function withZooKeeper<T>(
   use: (client: ZooKeeperClient) => Promise<T>,
 ): Promise<T> {
   const client = await connectZooKeeper({
-    host: context.host,
+    host: (await wayToCoordinator(context, flags)).host,
     connect: flags.zookeeper ??
       serversOfEnvironment(context.process, "KQ_ZOOKEEPER") ?? DEFAULT_SERVER,
     timeoutMs: SESSION_TIMEOUT_MS,

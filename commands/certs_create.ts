@@ -1,6 +1,6 @@
 // kq certs create: certificates for a trial or a small site, and the lines that use them.
 
-import { encodeUtf8 } from "../core/base/bytes.ts";
+import { encodeHex, encodeUtf8 } from "../core/base/bytes.ts";
 import { command, type CommandContext } from "../core/cli/command.ts";
 import { ExitCode } from "../core/cli/exit_code.ts";
 import { outputFlags } from "../core/cli/flags.ts";
@@ -12,12 +12,18 @@ import {
   knownAuthority,
   makeAuthority,
 } from "../core/security/tls/issue.ts";
-import { clientFiles, serverLines } from "./_tls_lines.ts";
+import {
+  clientFiles,
+  clusterFiles,
+  FIRST_USERS,
+  serverLines,
+} from "./_tls_lines.ts";
 
 const DAY_MS = 86_400_000;
 /** Clocks are not all right. */
 const EARLIER_MS = DAY_MS;
 const AUTHORITY_DAYS = 3650;
+const PASSWORD_BYTES = 24;
 
 export default command({
   details:
@@ -41,6 +47,11 @@ export default command({
       many: true,
       value: "NAME",
       doc: "A client, whose user's name this is (default: client)",
+    },
+    cluster: {
+      kind: "switch",
+      doc:
+        "Also DIR/cluster: files and passwords for TLS and SCRAM on all links",
     },
     days: {
       kind: "whole",
@@ -74,7 +85,7 @@ export default command({
       : [];
     const clients = flags.client.length > 0
       ? flags.client
-      : isNew
+      : isNew && !flags.cluster
       ? ["client"]
       : [];
     for (const each of hosts) checkHost(each);
@@ -112,6 +123,7 @@ export default command({
         write(file.name, file.text);
       }
     }
+    if (flags.cluster) writeCluster(host, directory, write);
     await printDocument(out, flags.output, {
       directory,
       files,
@@ -120,12 +132,35 @@ export default command({
       validUntil: new Date(validToMs).toISOString(),
     });
     note(
-      hosts.length > 0
+      flags.cluster
+        ? `coordinators start with ${directory}/cluster/zoo.cfg, brokers with server.properties beside it`
+        : hosts.length > 0
         ? `put the lines of ${directory}/server.properties into the brokers' files`
         : `clients use the lines of ${directory}/${clients[0]}.properties`,
     );
   },
 });
+
+/** What is there stays: passwords are in use, and lines may have been added. */
+function writeCluster(
+  host: CommandContext["host"],
+  directory: string,
+  write: (name: string, text: string, isSecret: boolean) => void,
+): void {
+  host.disk.makeDirectory(`${directory}/cluster`);
+  const passwords = FIRST_USERS.map((
+    user,
+  ) => [`${user}.password`, encodeHex(host.randomBytes(PASSWORD_BYTES))]);
+  for (
+    const [name, text] of [
+      ...Object.entries(clusterFiles(directory)),
+      ...passwords,
+    ]
+  ) {
+    if (host.disk.stat(`${directory}/cluster/${name}`) !== null) continue;
+    write(`cluster/${name}`, text, name.endsWith(".password"));
+  }
+}
 
 function absolute(context: CommandContext, path: string): string {
   const whole = path.startsWith("/")

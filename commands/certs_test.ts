@@ -30,6 +30,20 @@ Deno.test("certificates of kq certs create say who may do what", async () => {
       ];
       const alice = await create("orders", as("alice"));
       equal(alice.exitCode, 0, alice.stderr);
+      const byLibrdkafka = await create("stock", [
+        "--command-config",
+        `${certs}/alice.conf`,
+      ]);
+      equal(byLibrdkafka.exitCode, 0, byLibrdkafka.stderr);
+      const unverified = await create(
+        "sales",
+        [
+          "security.protocol=ssl",
+          "enable.ssl.certificate.verification=false",
+          `ssl.key.location=${certs}/alice.pem`,
+        ].flatMap((setting) => ["-X", setting]),
+      );
+      equal(unverified.exitCode, 0, unverified.stderr);
       const bob = await create("prices", as("bob"));
       match(bob.stderr, /AUTHORIZATION_FAILED|not authorized|may not/i);
       const nobody = await create("prices", [

@@ -18,7 +18,7 @@ import {
 } from "../security/sasl/jaas_logins.ts";
 import { CLIENT_MECHANISMS, ownLogin } from "../security/sasl/own_login.ts";
 import { checksHosts } from "../security/tls/client_tls.ts";
-import type { ListenerTls } from "./listener_tls.ts";
+import type { TlsServer } from "../host/tls.ts";
 
 export interface LinkSecurityOptions {
   readonly host: Host;
@@ -27,7 +27,7 @@ export interface LinkSecurityOptions {
   readonly texts: ReadonlyMap<string, string>;
   readonly listeners: readonly BrokerListener[];
   readonly jaas: JaasSections;
-  readonly tls: Pick<ListenerTls, "keysOf">;
+  readonly tls: { keysOf(listener: string): TlsServer };
 }
 
 /**

@@ -15,12 +15,11 @@ import {
   openPassword,
   sealPassword,
 } from "../security/stored_passwords.ts";
-import type { Trace } from "./broker.ts";
 
 interface Keeper {
   readonly host: Host;
   readonly config: EncoderConfig;
-  readonly trace: Trace;
+  readonly trace: (line: string) => void;
 }
 
 const isPassword = (key: string) =>

@@ -13,7 +13,6 @@ import { subjectOf } from "../security/tls/subject.ts";
 import { RENEW_MS, Renewed } from "../security/tls/renewed.ts";
 import { sourceOf } from "../security/tls/ssl_source.ts";
 import { tlsServerOf } from "../security/tls/server_tls.ts";
-import type { Trace } from "./broker.ts";
 import {
   certificateLine,
   checkRenewal,
@@ -26,7 +25,7 @@ export interface ListenerTlsOptions {
   readonly config: () => BrokerConfig;
   /** All keys as they are given now. */
   readonly texts: () => ReadonlyMap<string, string>;
-  readonly trace: Trace;
+  readonly trace: (line: string) => void;
 }
 
 /** See the file's header. */

@@ -125,7 +125,9 @@ export class Logins {
         { key },
       );
     }
-    if (mechanism === "OAUTHBEARER") return this.#bearerServer(listener);
+    if (mechanism === "OAUTHBEARER") {
+      return this.#bearerServer(listener, options ?? new Map());
+    }
     throw unusable(
       listener,
       mechanism === "GSSAPI"
@@ -135,7 +137,10 @@ export class Logins {
   }
 
   /** Checks tokens by the keys of who issues them; without such keys anybody could. */
-  #bearerServer(listener: string): () => SaslServer {
+  #bearerServer(
+    listener: string,
+    options: ReadonlyMap<string, string>,
+  ): () => SaslServer {
     const { host, texts, trace } = this.#options;
     const config = configOfListener(
       this.#options.config(),
@@ -165,7 +170,7 @@ export class Logins {
     }
     const keys = new Jwks({
       clock: host.clock,
-      load: documentAt(host, key, address),
+      load: documentAt(host, key, address, { options }),
       refreshMs: config["sasl.oauthbearer.jwks.endpoint.refresh.ms"],
       trace,
     });

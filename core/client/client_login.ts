@@ -17,6 +17,7 @@ import {
 /** The keys that say so. */
 export type LoginConfig = Pick<
   AdminConfig,
+  | "https.ca.location"
   | "sasl.jaas.config"
   | "sasl.mechanism"
   | "sasl.mechanisms"
@@ -52,6 +53,10 @@ export function clientLogin(config: LoginConfig): OwnLogin {
   if (line === null && mechanism === "OAUTHBEARER") {
     return bearerLogin({
       address,
+      options: new Map([[
+        "ssl.ca.location",
+        config["https.ca.location"] ?? "",
+      ]]),
       clientId: config["sasl.oauthbearer.client.id"],
       clientSecret: config["sasl.oauthbearer.client.secret"],
       scope: config["sasl.oauthbearer.scope"],

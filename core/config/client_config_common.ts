@@ -5,6 +5,7 @@
 // Configs" and "Admin Configs".
 
 import { KIB, MINUTE_MS } from "../base/units.ts";
+import { clientRowsPem } from "./client_config_pem.ts";
 import type { ConfigRows } from "./row.ts";
 import { sharedRows } from "./shared_rows.ts";
 import { unused } from "./unused_row.ts";
@@ -12,6 +13,7 @@ import { unused } from "./unused_row.ts";
 /** Keys that are the same for all clients. */
 export const commonClientRows = {
   ...sharedRows,
+  ...clientRowsPem,
   "client.dns.lookup": unused("string", "use_all_dns_ips", "medium", {
     oneOf: ["use_all_dns_ips", "resolve_canonical_bootstrap_servers_only"],
   }),

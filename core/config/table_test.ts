@@ -11,6 +11,7 @@ import { defaults, defaultValue } from "./table.ts";
 import { type ConfigRow } from "./row.ts";
 import { topicConfig } from "./topic_config.ts";
 import { formatValue } from "./value.ts";
+import { clientRowsPem } from "./client_config_pem.ts";
 
 interface KafkaRow {
   readonly name: string;
@@ -60,6 +61,7 @@ const NOT_SHOWN_THERE = [
   "log.dirs.min.free.bytes",
   "new.replicas.enable",
   "replica.alter.log.dirs.io.max.bytes.per.second",
+  ...Object.keys(clientRowsPem),
   "sasl.mechanisms",
   "sasl.oauthbearer.client.id",
   "sasl.oauthbearer.client.secret",

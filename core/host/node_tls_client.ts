@@ -28,6 +28,7 @@ export async function connectTls(
     key: tls.identity?.privateKey,
     ca: tls.authorities ?? undefined,
     ...(tls.checksHost ? {} : { checkServerIdentity: () => undefined }),
+    rejectUnauthorized: !tls.believesAll,
     ...versionRange(tls.versions),
   });
   const refusal = (reason: string, cause?: unknown) => {
@@ -47,9 +48,10 @@ export async function connectTls(
       throw reason === null ? error : refusal(reason, error);
     });
   // Deno is lenient only towards authorities that it is given.
-  const problem = "Deno" in globalThis && tls.authorities !== null
-    ? chainProblem(shownChain(socket), tls.authorities, Date.now())
-    : null;
+  const problem =
+    "Deno" in globalThis && tls.authorities !== null && !tls.believesAll
+      ? chainProblem(shownChain(socket), tls.authorities, Date.now())
+      : null;
   if (problem === null) return connection;
   connection.close();
   throw refusal(problem);

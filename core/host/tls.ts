@@ -18,6 +18,8 @@ export interface TlsClient {
   readonly authorities: string | null;
   /** Whether the server's certificate has to name the host that was asked for. */
   readonly checksHost: boolean;
+  /** Takes any certificate: encrypted, and with nobody knows whom. */
+  readonly believesAll?: boolean;
   readonly versions: readonly TlsVersion[];
 }
 

@@ -12,6 +12,7 @@ import { UnavailableError } from "./client.ts";
 import { pythonWith } from "./install.ts";
 import { parseList } from "./kafka_go.ts";
 import { type JunitOutcome, parseJunit } from "./junit.ts";
+import { freePorts } from "../../core/testing/free_ports.ts";
 
 const VERSION = "2.11.0";
 const REQUIREMENTS = [
@@ -46,7 +47,6 @@ const LONGEST = [
 const TEST_TIMEOUT_S = 120;
 /** Ports of one file's servers: ten for each of three. */
 const PORTS_EACH = 40;
-const FIRST_PORT = 14_000;
 
 type Target = "kq" | "zookeeper";
 type Outcomes = ReadonlyMap<string, JunitOutcome>;
@@ -109,6 +109,7 @@ async function runFile(
     args: [
       ...["-c", 'log=$1; shift; exec "$@" >"$log" 2>&1', "sh"],
       ...[`${work}/${name}.log`, installed.python, "-m", "pytest"],
+      ...["-p", "kazoo_certificates"],
       ...["-p", "no:cacheprovider", "-o", "log_cli=false", "-q"],
       ...[`--timeout=${TEST_TIMEOUT_S}`, `--junitxml=${work}/${name}.xml`],
       `kazoo/tests/${file}.py`,
@@ -118,6 +119,7 @@ async function runFile(
       KQ: Deno.env.get("KQ") ?? `${ROOT}scripts/kq`,
       PATH: target === "kq" ? `${bin}:${path}` : path,
       PYTHONDONTWRITEBYTECODE: "1",
+      PYTHONPATH: `${ROOT}scripts/conformance`,
       TMPDIR: temporary,
       ZOOKEEPER_CLASSPATH: installed.classPath ?? "none",
       ZOOKEEPER_VERSION: "3.8.4",
@@ -149,7 +151,7 @@ async function runAll(
       const found = await runFile(installed, {
         ...where,
         file: waiting[index],
-        firstPort: FIRST_PORT + index * PORTS_EACH,
+        firstPort: freePorts(PORTS_EACH),
       });
       for (const [name, outcome] of found) outcomes.set(name, outcome);
     }
@@ -232,7 +234,7 @@ async function runServers(
           names.filter((name) => name.startsWith(`${file}.`)).join(" ")
         }`,
       );
-      const firstPort = FIRST_PORT + files.length * PORTS_EACH;
+      const firstPort = freePorts(PORTS_EACH);
       const seen = await runFile(installed, {
         ...{ file, target, serverCount, firstPort, work: `${work}/again` },
       });
@@ -245,8 +247,7 @@ async function runServers(
 
 /** What kq lacks for a test; `null` for nothing. */
 function lackOf(test: string): string | null {
-  if (test.includes("GSSAPI")) return "kq has no Kerberos";
-  return test.includes("SSL") ? "its certificate is of X.509 version 1" : null;
+  return test.includes("GSSAPI") ? "kq has no Kerberos" : null;
 }
 
 async function main(): Promise<void> {

@@ -3,16 +3,15 @@
 
 import { ConfigError } from "../../config/config_error.ts";
 import type { ClientHost } from "../../host/host.ts";
-import type { TlsClient } from "../../host/tls.ts";
+import { adminConfig } from "../../config/client_config.ts";
+import { readConfig } from "../../config/table.ts";
+import { tlsClientOf } from "../tls/client_tls.ts";
 import { httpFetch, type HttpRequest } from "./http_fetch.ts";
 
-/** The well-known authorities. */
-const PUBLIC: TlsClient = {
-  identity: null,
-  authorities: null,
-  checksHost: true,
-  versions: ["TLSv1.2", "TLSv1.3"],
-};
+export interface DocumentRequest extends Omit<HttpRequest, "url" | "tls"> {
+  /** Its `ssl.*` say whom to trust and what to show; without any, the well-known authorities. */
+  readonly options: ReadonlyMap<string, string>;
+}
 
 /**
  * What reads a document, each time anew.
@@ -24,7 +23,7 @@ export function documentAt(
   host: ClientHost,
   key: string,
   address: string,
-  request: Omit<HttpRequest, "url" | "tls"> = {},
+  { options, ...request }: DocumentRequest,
 ): () => Promise<Uint8Array> {
   let url: URL;
   try {
@@ -39,5 +38,7 @@ export function documentAt(
     // In a promise, so that a file that is not there is told like any failure.
     return () => Promise.resolve().then(() => host.readFile(path));
   }
-  return () => httpFetch(host, { url, tls: PUBLIC, ...request });
+  const ssl = readConfig(adminConfig, options);
+  return async () =>
+    httpFetch(host, { url, tls: await tlsClientOf(ssl, host), ...request });
 }

@@ -63,6 +63,8 @@ export interface TokenSource {
   readonly clientId: string | null;
   readonly clientSecret: Secret | null;
   readonly scope: string | null;
+  /** With the `ssl.*` of the way there. */
+  readonly options: ReadonlyMap<string, string>;
 }
 
 /**
@@ -71,7 +73,7 @@ export interface TokenSource {
  * @throws {ConfigError} Where the configuration does not say where from.
  */
 export function bearerLogin(source: TokenSource): OwnLogin {
-  const { address, clientId, clientSecret, scope } = source;
+  const { address, clientId, clientSecret, scope, options } = source;
   const key = "sasl.oauthbearer.token.endpoint.url";
   if (address === null) {
     throw new ConfigError(
@@ -88,6 +90,7 @@ export function bearerLogin(source: TokenSource): OwnLogin {
       if (scope !== null) form.set("scope", scope);
       const pair = `${clientId ?? ""}:${clientSecret?.reveal() ?? ""}`;
       const read = documentAt(host, key, address, {
+        options,
         form,
         headers: { Authorization: `Basic ${encodeBase64(encodeUtf8(pair))}` },
       });
@@ -126,6 +129,7 @@ export function ownLogin(
     const secret = options.get("clientSecret");
     return bearerLogin({
       address,
+      options,
       clientId: options.get("clientId") ?? null,
       clientSecret: secret === undefined ? null : new Secret(secret),
       scope: options.get("scope") ?? null,

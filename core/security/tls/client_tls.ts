@@ -22,6 +22,7 @@ export async function tlsClientOf(
     identity: await identityOf(config, host),
     authorities: await authoritiesOf(config, host),
     checksHost: checksHosts(config),
+    believesAll: config["enable.ssl.certificate.verification"] === false,
   };
 }
 

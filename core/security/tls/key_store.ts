@@ -55,7 +55,19 @@ export async function identityOf(
     return fromPem(text, "ssl.keystore.key", password);
   }
   const location = config["ssl.keystore.location"];
-  if (!location) return null;
+  if (!location) {
+    const own = pemOf(config, "ssl.key.pem", "ssl.key.location", host);
+    const shown = pemOf(
+      config,
+      "ssl.certificate.pem",
+      "ssl.certificate.location",
+      host,
+    );
+    const place = (own ?? shown)?.place;
+    return place
+      ? fromPem(`${shown?.text ?? ""}\n${own?.text ?? ""}`, place, password)
+      : null;
+  }
   const place = `ssl.keystore.location: ${location}`;
   const store = await openStore(host, config, "keystore", location);
   if (typeof store === "string") return fromPem(store, place, password);
@@ -82,10 +94,38 @@ export async function authoritiesOf(
     return certificates(inline.reveal(), key);
   }
   const location = config["ssl.truststore.location"];
-  if (!location) return null;
+  if (!location) {
+    // That word has librdkafka look for the well-known ones.
+    if (config["ssl.ca.location"] === "probe") return null;
+    const trusted = pemOf(config, "ssl.ca.pem", "ssl.ca.location", host);
+    return trusted && certificates(trusted.text, trusted.place);
+  }
   const store = await openStore(host, config, "truststore", location);
   const text = typeof store === "string" ? store : store.authorities.join("\n");
   return certificates(text, `ssl.truststore.location: ${location}`);
+}
+
+/** What one of two keys of librdkafka's gives. */
+function pemOf(
+  config: SslConfig,
+  inline: `ssl.${"ca" | "certificate" | "key"}.pem`,
+  file: `ssl.${"ca" | "certificate" | "key"}.location`,
+  host: FileReader,
+): { readonly text: string; readonly place: string } | null {
+  if (config[inline]) return { text: config[inline].reveal(), place: inline };
+  const path = config[file];
+  if (!path) return null;
+  const text = new TextDecoder().decode(readStore(host, file, path));
+  return { text, place: `${file}: ${path}` };
+}
+
+function readStore(host: FileReader, key: string, path: string): Uint8Array {
+  try {
+    return host.readFile(path);
+  } catch (error) {
+    if (!(error instanceof HostError)) throw error;
+    return refuse(key, error.message);
+  }
 }
 
 function mustBePem(
@@ -106,13 +146,7 @@ async function openStore(
   path: string,
 ): Promise<StoreContent | string> {
   const place = `ssl.${store}.location`;
-  let bytes: Uint8Array;
-  try {
-    bytes = host.readFile(path);
-  } catch (error) {
-    if (!(error instanceof HostError)) throw error;
-    return refuse(place, error.message);
-  }
+  const bytes = readStore(host, place, path);
   const kind = storeKind(bytes);
   if (kind === null) return new TextDecoder().decode(bytes);
   try {
@@ -197,5 +231,5 @@ function certificates(text: string, place: string): string {
       refuse(place, `its certificate ${index + 1} cannot be read`);
     }
   });
-  return found.map(({ text }) => text).join("");
+  return [...new Set(found.map(({ text }) => text))].join("");
 }

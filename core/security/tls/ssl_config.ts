@@ -3,6 +3,8 @@
 import type { BrokerConfig } from "../../config/broker_config.ts";
 import { ConfigError } from "../../config/config_error.ts";
 import type { TlsVersion } from "../../host/tls.ts";
+import type { clientRowsPem } from "../../config/client_config_pem.ts";
+import type { RowValues } from "../../config/table.ts";
 
 export type SslConfig =
   & Pick<
@@ -20,6 +22,7 @@ export type SslConfig =
     | "ssl.truststore.password"
     | "ssl.truststore.type"
   >
+  & Partial<RowValues<typeof clientRowsPem>>
   & { readonly "ssl.cipher.suites": readonly string[] | null };
 
 const VERSIONS: readonly TlsVersion[] = ["TLSv1.2", "TLSv1.3"];

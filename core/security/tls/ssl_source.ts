@@ -19,12 +19,18 @@ export function sourceOf(config: SslConfig, host: FileReader): string {
   const files = [
     config["ssl.keystore.location"],
     config["ssl.truststore.location"],
+    config["ssl.ca.location"],
+    config["ssl.certificate.location"],
+    config["ssl.key.location"],
   ].map((path) => contentOf(path, host));
   const parts = [encodeUtf8(JSON.stringify(settings)), ...files];
   return encodeHex(hash("SHA-256", concatBytes(parts)));
 }
 
-function contentOf(path: string | null, host: FileReader): Uint8Array {
+function contentOf(
+  path: string | null | undefined,
+  host: FileReader,
+): Uint8Array {
   if (!path) return new Uint8Array(0);
   try {
     return hash("SHA-256", host.readFile(path));
