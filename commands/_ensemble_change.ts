@@ -108,12 +108,11 @@ export async function reconfigure(
   const connect = status.servers.filter(({ mode }) => mode !== null).map((
     { address },
   ) => serverText(address)).join(",");
-  const { auth, timeout } = flags;
   for (const change of changes) {
     // Each with a session of its own: the server of the one before may have gone.
     await withZooKeeper(
       context,
-      { zookeeper: connect, auth, timeout },
+      { ...flags, zookeeper: connect },
       async (client) => {
         try {
           await change(client);

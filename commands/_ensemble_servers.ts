@@ -19,6 +19,7 @@ import {
   serverStatus,
 } from "../core/ensemble/server_status.ts";
 import { type Address, HostError } from "../core/host/host.ts";
+import { wayToCoordinator, type ZkTlsFlags, zkTlsFlags } from "./_zk_tls.ts";
 
 const DEFAULT_SERVER = "127.0.0.1:2181";
 const DEFAULT_TIMEOUT_MS = 5000;
@@ -48,9 +49,10 @@ export const serversFlags = {
     value: "TIME",
     doc: "Longest wait for one server, as 500ms or 10s (default 5s)",
   },
+  ...zkTlsFlags,
 } as const satisfies FlagRows;
 
-export interface ServersFlags {
+export interface ServersFlags extends ZkTlsFlags {
   readonly zookeeper: string | undefined;
   readonly config: string | undefined;
   readonly timeout: number | undefined;
@@ -66,7 +68,7 @@ export async function askServers(
     throw new UsageError("the servers are given twice");
   }
   const connect = argument ?? flags.zookeeper;
-  const { host } = context;
+  const { host } = await wayToCoordinator(context, flags);
   const timeoutMs = flags.timeout ?? DEFAULT_TIMEOUT_MS;
   const ask = async (addresses: readonly Address[]) => {
     const silent = new Set(addresses.map(serverText));
@@ -130,7 +132,7 @@ function addressesOfFile(
     file: read(path),
     readDynamic: read,
   });
-  const port = config.clientPort;
+  const port = config.clientPort ?? config.secureClientPort;
   const addresses = new Map(servers.flatMap(({ id, text }) => {
     const { client, quorum } = parseMember(id, text);
     const own = client?.port ?? port;

@@ -54,6 +54,9 @@ ${prefix}sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModul
   username="${user}" password="\${dir:${directory}/cluster:${user}.password}";`;
   return {
     "zoo.cfg": `# Clients and other servers come with TLS and a certificate
+security.strict=true
+initLimit=10
+syncLimit=5
 secureClientPort=2281
 ${stores("ssl.keyStore", "ssl.trustStore")}
 sslQuorum=true
@@ -71,6 +74,8 @@ ${login("listener.name.sasl_ssl.scram-sha-512.", "broker")}
 authorizer.class.name=kafka.security.authorizer.AclAuthorizer
 super.users=${FIRST_USERS.map((user) => `User:${user}`).join(";")}
 zookeeper.set.acl=true
+# For brokers of Apache Kafka, which take this file, too
+zookeeper.clientCnxnSocket=org.apache.zookeeper.ClientCnxnSocketNetty
 zookeeper.ssl.client.enable=true
 ${stores("zookeeper.ssl.keystore", "zookeeper.ssl.truststore")}
 `,

@@ -29,12 +29,17 @@ import { HostError } from "../core/host/host.ts";
 import { coordinatorLogins, quorumLogins } from "./_coordinator_logins.ts";
 import { serve, serviceManager } from "./_serving.ts";
 import { coordinatorStartError } from "./_start_error.ts";
+import { coordinatorRowsLogins } from "../core/config/coordinator_config_logins.ts";
 
 const DEFAULT_DATA = "./kq-coordinator";
 const DEFAULT_CLIENT_PORT = "2181";
 const LOOPBACK = "127.0.0.1";
 
-const keyRows = { ...coordinatorRowsUsed, ...coordinatorRowsTls };
+const keyRows = {
+  ...coordinatorRowsUsed,
+  ...coordinatorRowsTls,
+  ...coordinatorRowsLogins,
+};
 
 /** The flag of each key is the key itself; those without effect are arguments only. */
 const keyFlags: FlagRows = Object.fromEntries(
@@ -140,6 +145,7 @@ export default command({
       remark: context.note,
     });
     const server = await start(context, loaded, membership);
+    for (const line of server.open) context.note(line);
     const failure = await serve(context, await serviceManager(context), {
       readyLine: readyLine(server, loaded, membership),
       failed: server.failed,
@@ -307,7 +313,9 @@ function readyLine(
     ? "coordinator"
     : `coordinator ${membership.selfId} of ${membership.members.members.size}`;
   const clients = clientAddress === null
-    ? "without clients"
+    ? config.secureClientPort === null
+      ? "without clients"
+      : "ready for clients with TLS"
     : `ready on ${addressText(clientAddress)}`;
   const admin = adminAddress === null
     ? ""

@@ -182,6 +182,7 @@ Deno.test("a key of a coordinator that has an effect is read somewhere", () => {
     "core/ensemble/coordinator_server.ts",
     "core/ensemble/coordinator_tls.ts",
     "core/ensemble/membership.ts",
+    "core/ensemble/open_ports.ts",
     "core/ensemble/server/admin_server.ts",
     "core/ensemble/server/word_gate.ts",
     "core/security/tls/zookeeper_ssl.ts",

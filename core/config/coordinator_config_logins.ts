@@ -39,6 +39,9 @@ export const coordinatorRowsLogins = {
   "quorum.auth.serverRequireSasl": flag(
     "Whether other servers have to log in here.",
   ),
+  "security.strict": flag(
+    "Refuses to start with a port beyond this machine that asks for no login.",
+  ),
   "sessionRequireClientSASLAuth": flag(
     "Whether clients have to log in by SASL.",
   ),

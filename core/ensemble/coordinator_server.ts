@@ -28,6 +28,7 @@ import { StandaloneReplica } from "./server/standalone_replica.ts";
 import { wordGate } from "./server/word_gate.ts";
 import { ZnodeStore } from "./znode_store.ts";
 import type { QuorumLogins } from "./quorum/quorum_login.ts";
+import { openPorts, requiredSchemes } from "./open_ports.ts";
 
 export interface CoordinatorOptions {
   readonly host: Host;
@@ -51,6 +52,8 @@ export interface CoordinatorOptions {
 export interface RunningCoordinator {
   /** `null` where it takes no clients. */
   readonly clientAddress: Address | null;
+  /** Ports that whoever reaches them may use, a line each. */
+  readonly open: readonly string[];
   /** `null` where it is off. */
   readonly adminAddress: Address | null;
   readonly selfId: number;
@@ -130,6 +133,12 @@ class Starting {
         key: "clientPort",
       });
     }
+    const open = openPorts(config, {
+      clients: address,
+      clientsWithTls: secureAddress,
+      servers: membership?.members.members.get(membership.selfId)?.quorum ??
+        null,
+    });
     this.#closes.push(() => this.#tls.close());
     const clientAddress = address === null ? null : await this.#service.listen(
       address,
@@ -153,6 +162,7 @@ class Starting {
     const admin = await this.#startAdmin(view);
     return {
       clientAddress,
+      open,
       adminAddress: admin?.address ?? null,
       selfId: membership?.selfId ?? 0,
       view,
@@ -386,18 +396,6 @@ function limitsOf(config: CoordinatorConfig, disk: Disk) {
       ? Math.min(throttle, outstandingMax)
       : outstandingMax,
   };
-}
-
-/** @throws {ConfigError} Where a proof is asked for and none is named. */
-function requiredSchemes(config: CoordinatorConfig): readonly string[] {
-  if (config.sessionRequireClientSASLAuth) return ["sasl"];
-  if (!config["enforce.auth.enabled"]) return [];
-  const key = "enforce.auth.schemes";
-  if (config[key].length > 0) return config[key];
-  throw new ConfigError(
-    `${key}: expected sasl or x509, as enforce.auth.enabled is true, got nothing`,
-    { key },
-  );
 }
 
 function rulesOf(config: CoordinatorConfig, logins?: SaslUsers): Rules {

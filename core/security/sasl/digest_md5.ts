@@ -101,13 +101,21 @@ export class DigestServer implements SaslServer {
       );
     }
     const password = users.get(user);
-    const proof = (subject: string) =>
-      digestProof({ said, password: password?.reveal() ?? "", subject });
-    const isRight = isSameSecret(
-      encodeUtf8(said.get("response") ?? ""),
-      encodeUtf8(proof(`AUTHENTICATE:${uri}`)),
+    // Not all clients keep to the rule of Latin-1: Python's do not.
+    const proof = [false, true].map((isAllUtf8) => (subject: string) =>
+      digestProof({
+        said,
+        password: password?.reveal() ?? "",
+        subject,
+        isAllUtf8,
+      })
+    ).find((proof) =>
+      isSameSecret(
+        encodeUtf8(said.get("response") ?? ""),
+        encodeUtf8(proof(`AUTHENTICATE:${uri}`)),
+      )
     );
-    if (password === undefined || !isRight) {
+    if (password === undefined || proof === undefined) {
       throw new SaslError(
         `${password === undefined ? "no user" : "wrong password of"} ${
           JSON.stringify(user)
@@ -184,14 +192,22 @@ export class DigestClient implements SaslClient {
 const BARE = ["charset", "nc", "qop", "response"];
 
 /** The proof of a password for a subject, in hex. */
-export function digestProof({ said, password, subject }: {
+export function digestProof({ said, password, subject, isAllUtf8 }: {
   readonly said: ReadonlyMap<string, string>;
   readonly password: string;
   readonly subject: string;
+  /** Else a name or password is hashed in Latin-1 where it fits into that. */
+  readonly isAllUtf8?: boolean;
 }): string {
   const of = (key: string) => said.get(key) ?? "";
   const encode = said.has("charset") ? encodeUtf8 : encodeLatin1;
-  const user = encode(`${of("username")}:${of("realm")}:${password}`);
+  const user = concatBytes(
+    [`${of("username")}:`, `${of("realm")}:`, password].map((text) =>
+      isAllUtf8 || /[\u0100-\uffff]/.test(text)
+        ? encodeUtf8(text)
+        : encodeLatin1(text)
+    ),
+  );
   const authorized = said.has("authzid") ? `:${of("authzid")}` : "";
   const first = concatBytes([
     hash("MD5", user),

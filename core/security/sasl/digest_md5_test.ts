@@ -90,3 +90,20 @@ Deno.test("an answer holds for its own challenge alone, and malformed ones for n
     throws(() => server.answer(encodeUtf8(text)), SaslError);
   }
 });
+
+Deno.test("a name or a password is hashed in Latin-1 where it fits, each by itself", () => {
+  const said = new Map(
+    Object.entries({
+      charset: "utf-8",
+      username: "jörg",
+      realm: "r",
+      nonce: "n",
+      cnonce: "c",
+    }),
+  );
+  const proof = (password: string, isAllUtf8 = false) =>
+    digestProof({ said, password, subject: "s", isAllUtf8 });
+  equal(proof("ß"), "9a4aa3fac2f7212504a507abc00a7dd7");
+  equal(proof("ß€"), "6d4d6eea6ee37f4b908449f80bb8828f");
+  equal(proof("ß", true), "55de0dbe37424e0878f851fd62249729");
+});

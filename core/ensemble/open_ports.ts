@@ -1,0 +1,77 @@
+// Ports of a coordinator that whoever reaches them may use. That is allowed, as with
+// ZooKeeper, and said loudly; `security.strict` refuses it.
+
+import { ConfigError } from "../config/config_error.ts";
+import type { CoordinatorConfig } from "../config/coordinator_config.ts";
+import type { Address } from "../host/host.ts";
+import { isLoopback } from "../rpc/server.ts";
+
+/** Where a server listens; `null` for nowhere. */
+export interface Ports {
+  readonly clients: Address | null;
+  readonly clientsWithTls: Address | null;
+  readonly servers: Address | null;
+}
+
+/**
+ * Those by one of which clients have to prove who they are; none where they need not.
+ *
+ * @throws {ConfigError} Where a proof is asked for and none is named.
+ */
+export function requiredSchemes(config: CoordinatorConfig): readonly string[] {
+  if (config.sessionRequireClientSASLAuth) return ["sasl"];
+  if (!config["enforce.auth.enabled"]) return [];
+  const key = "enforce.auth.schemes";
+  if (config[key].length > 0) return config[key];
+  throw new ConfigError(
+    `${key}: expected sasl or x509, as enforce.auth.enabled is true, got nothing`,
+    { key },
+  );
+}
+
+/**
+ * One line for each port beyond this machine that asks for no login.
+ *
+ * @throws {ConfigError} Where there is one, and `security.strict`.
+ */
+export function openPorts(config: CoordinatorConfig, ports: Ports): string[] {
+  const schemes = requiredSchemes(config);
+  // Everybody has an address, and can make up a digest.
+  const asksClients = schemes.length > 0 &&
+    schemes.every((each) => each === "sasl" || each === "x509");
+  const needs = (key: "ssl" | "ssl.quorum") =>
+    config[`${key}.clientAuth`].toLowerCase() === "need";
+  const asksServers = config["quorum.auth.serverRequireSasl"] ||
+    (config.sslQuorum && !config.portUnification && needs("ssl.quorum"));
+  const servers = ports.servers && config.quorumListenOnAllIPs
+    ? { ...ports.servers, host: "" }
+    : ports.servers;
+  const lines = ([
+    [
+      ports.clients,
+      asksClients,
+      "nobody has to log in; use secureClientPort in its place",
+    ],
+    [
+      ports.clientsWithTls,
+      asksClients || needs("ssl"),
+      "nobody has to show a certificate; set ssl.clientAuth=need",
+    ],
+    [
+      servers,
+      asksServers,
+      "anybody may pass for a server; set sslQuorum=true, and no portUnification",
+    ],
+  ] as const).flatMap(([address, asks, why]) =>
+    address === null || asks || isLoopback(address.host)
+      ? []
+      : `port ${address.port} is open to the network (${
+        address.host || "all addresses"
+      }): ${why}`
+  );
+  const key = "security.strict";
+  if (config[key] && lines.length > 0) {
+    throw new ConfigError(`${key}: ${lines.join("; ")}`, { key });
+  }
+  return lines;
+}
