@@ -22,6 +22,7 @@ import { repeatedChange } from "./repeated_changes.ts";
 import { differences, dumpTrees } from "./znode_dump.ts";
 import { LOAD_PATH, ZnodeLoad } from "./znode_load.ts";
 import { CreateMode, ZnodeSession } from "./znode_session.ts";
+import { SecureSite } from "./secure_site.ts";
 
 const flags = numberFlags(Deno.args, {
   seed: Math.floor(Math.random() * 1e9),
@@ -31,6 +32,8 @@ const flags = numberFlags(Deno.args, {
   // Beside those, and without a vote.
   kqObservers: 0,
   zookeeperObservers: 0,
+  // 1 for TLS and logins between the servers.
+  secure: 0,
   workers: 6,
   pause: 10,
   // 1 keeps the directories.
@@ -71,6 +74,10 @@ const ensemble = await makeOrSkip(kinds, work, SETTINGS, "kq", [
   ...Array<ServerKind>(flags.zookeeperObservers).fill("zookeeper"),
   ...Array<ServerKind>(flags.kqObservers).fill("kq"),
 ]);
+if (flags.secure === 1) {
+  const site = await SecureSite.make(work);
+  for (const server of ensemble.servers) site.secure(server);
+}
 const load = new ZnodeLoad({
   ports: ensemble.ports,
   random,

@@ -54,6 +54,8 @@ export class ServerProcess {
   readonly id: number;
   /** May change while it does not run: the other goes on with the same files. */
   kind: ServerKind;
+  /** kq finds them where ZooKeeper's scripts would. */
+  javaOptions: readonly string[] = [];
   readonly clientPort = freePorts();
   readonly quorumPort = freePorts();
   readonly electionPort = freePorts();
@@ -118,9 +120,14 @@ export class ServerProcess {
 
   /** Starts it, and does not wait. */
   spawn(): void {
-    const command = this.kind === "kq"
-      ? [...KQ, this.configFile]
-      : [...JAVA, "-cp", this.#classPath, ZOOKEEPER_MAIN, this.configFile];
+    const command = this.kind === "kq" ? [...KQ, this.configFile] : [
+      ...JAVA,
+      ...this.javaOptions,
+      "-cp",
+      this.#classPath,
+      ZOOKEEPER_MAIN,
+      this.configFile,
+    ];
     // The shell becomes the process, under the same id.
     const child = this.#child = new Deno.Command("sh", {
       args: [
@@ -130,6 +137,7 @@ export class ServerProcess {
         this.logFile,
         ...command,
       ],
+      env: { SERVER_JVMFLAGS: this.javaOptions.join(" ") },
       stdin: "null",
       stdout: "null",
       stderr: "null",

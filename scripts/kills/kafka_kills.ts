@@ -17,6 +17,7 @@ import { freePorts } from "../../core/testing/free_ports.ts";
 import { JavaPrograms, until, VerifiedProducer } from "./java_programs.ts";
 import { numberFlags, pause } from "./kq_process.ts";
 import { RequestFailure, ZnodeSession } from "./znode_session.ts";
+import { SecureSite } from "./secure_site.ts";
 
 const flags = numberFlags(Deno.args, {
   rounds: 2,
@@ -24,6 +25,8 @@ const flags = numberFlags(Deno.args, {
   partitions: 6,
   kq: 3,
   zookeeper: 0,
+  // 1 for TLS to the coordinators, and TLS and logins between them.
+  secure: 0,
 });
 const TOPIC = "kept";
 const REPLICA_COUNT = 3;
@@ -50,6 +53,10 @@ const ensemble = await makeOrSkip(
   ],
   work,
 );
+const site = flags.secure === 1 ? await SecureSite.make(work) : null;
+const ports = ensemble.servers.map((server) =>
+  site?.secure(server) ?? server.clientPort
+);
 
 /** One of Apache Kafka's brokers. */
 class KafkaBroker {
@@ -60,8 +67,9 @@ class KafkaBroker {
   constructor(readonly id: number) {
     this.#directory = `${work}/broker-${id}`;
     Deno.mkdirSync(this.#directory);
-    const connect = ensemble.ports.map((port) => `127.0.0.1:${port}`).join();
+    const connect = ports.map((port) => `127.0.0.1:${port}`).join();
     const properties = {
+      ...site?.wayToCoordinator,
       "broker.id": id,
       "zookeeper.connect": `${connect}/kafka`,
       "zookeeper.session.timeout.ms": SESSION_TIMEOUT_MS,

@@ -104,13 +104,14 @@ export class BrokerProcess {
       host: "127.0.0.1",
       within: [],
     },
+    protocol = "PLAINTEXT",
   ) {
     this.#directory = directory;
     this.#overrides = overrides;
     this.#within = place.within;
     this.address = `${place.host}:${freePorts()}`;
     this.#listeners = [{
-      name: "PLAINTEXT",
+      name: protocol,
       address: this.address,
       advertised: this.address,
     }];
@@ -125,7 +126,8 @@ export class BrokerProcess {
   async start(): Promise<void> {
     const listed = (key: "address" | "advertised") =>
       this.#listeners.map((each) => `${each.name}://${each[key]}`).join(",");
-    const protocols = this.#listeners.map(({ name }) => `${name}:PLAINTEXT`);
+    const [{ name: protocol }] = this.#listeners;
+    const protocols = this.#listeners.map(({ name }) => `${name}:${protocol}`);
     const overrides = [
       `listeners=${listed("address")}`,
       `advertised.listeners=${listed("advertised")}`,

@@ -34,6 +34,8 @@ const flags = numberFlags(Deno.args, {
   rate: 200_000,
   /** Instead of all that: how well this rate is kept, without any kills. */
   throttle: 0,
+  /** 1 for TLS on all links, and SCRAM at the brokers. */
+  secure: 0,
   /** 1 to leave the files where they are in any case. */
   keep: 0,
 });
@@ -83,6 +85,7 @@ async function killAndStart(broker: ClusterBroker): Promise<void> {
 const cluster = await ReplicaCluster.start({
   directory: work,
   brokerCount: BROKERS,
+  isSecure: flags.secure === 1,
   overrides: [
     "default.replication.factor=3",
     "min.insync.replicas=2",
@@ -98,6 +101,7 @@ const cluster = await ReplicaCluster.start({
   problem,
 });
 const admin = createAdmin(host, {
+  ...cluster.login,
   "bootstrap.servers": cluster.addresses,
   "default.api.timeout.ms": "120000",
 });
@@ -146,6 +150,7 @@ async function runUnderClients(): Promise<() => void> {
   const clients = new ReplicaClients({
     host,
     bootstrap: cluster.addresses,
+    login: cluster.login,
     directory: work,
     random: random.fork(),
     partitionCount: flags.partitions,
@@ -171,6 +176,7 @@ async function runUnderClients(): Promise<() => void> {
 async function runThrottled(): Promise<void> {
   const { byteCount, tookMs } = await measureThrottle(admin, {
     bootstrap: cluster.addresses,
+    login: cluster.login,
     bytesPerSecond: flags.throttle,
   });
   const rate = byteCount * 1000 / tookMs;

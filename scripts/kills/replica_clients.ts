@@ -31,6 +31,8 @@ const MEMBERS = ["member1", "member2"];
 export interface ReplicaClientsOptions {
   readonly host: Host;
   readonly bootstrap: string;
+  /** Keys of TLS and SASL. */
+  readonly login?: Readonly<Record<string, string>>;
   /** Where histories go. */
   readonly directory: string;
   readonly random: SimRandom;
@@ -57,6 +59,7 @@ export class ReplicaClients {
     const { host, bootstrap, directory, random, problem } = options;
     this.#options = options;
     const config = this.#config = {
+      ...options.login,
       "bootstrap.servers": bootstrap,
       "reconnect.backoff.max.ms": "200",
       // A broker that is paused or cut off keeps what it was sent for so long.
@@ -68,6 +71,7 @@ export class ReplicaClients {
       config,
       directory,
       random: random.fork(),
+      login: options.login,
       hasNewerGroups: options.isMixed !== true,
       problem,
     });

@@ -13,6 +13,7 @@ import { BrokerProcess, pause } from "./kq_process.ts";
 import type { OwnNetwork } from "./own_network.ts";
 import { SmallDisk } from "./small_disk.ts";
 import { RequestFailure, ZnodeSession } from "./znode_session.ts";
+import { SecureSite } from "./secure_site.ts";
 
 export interface ReplicaClusterOptions {
   readonly directory: string;
@@ -23,6 +24,8 @@ export interface ReplicaClusterOptions {
   readonly overrides: readonly string[];
   /** Where each broker has a host and a disk of its own; `null`: all share this one. */
   readonly network: OwnNetwork | null;
+  /** Whether all links have TLS, and brokers ask for SCRAM. */
+  readonly isSecure?: boolean;
   /** Told of what must never happen. */
   readonly problem: (text: string) => void;
 }
@@ -51,9 +54,15 @@ export class ClusterBroker extends BrokerProcess {
     overrides: readonly string[],
     /** `null` where it has none of its own. */
     readonly disk: SmallDisk | null,
+    readonly site: SecureSite | null,
     place?: { readonly host: string; readonly within: readonly string[] },
   ) {
-    super(directory, [`broker.id=${id}`, ...overrides], place);
+    super(
+      directory,
+      [`broker.id=${id}`, ...overrides],
+      place,
+      site === null ? "PLAINTEXT" : "SASL_SSL",
+    );
   }
 
   static async make(
@@ -61,13 +70,14 @@ export class ClusterBroker extends BrokerProcess {
     directory: string,
     overrides: readonly string[],
     network: OwnNetwork | null,
+    site: SecureSite | null,
   ): Promise<ClusterBroker> {
     await Deno.mkdir(directory, { recursive: true });
     if (network === null) {
-      return new ClusterBroker(id, directory, overrides, null);
+      return new ClusterBroker(id, directory, overrides, null, site);
     }
     const disk = await SmallDisk.make(directory);
-    return new ClusterBroker(id, directory, overrides, disk, {
+    return new ClusterBroker(id, directory, overrides, disk, site, {
       host: network.hostOf(id),
       within: [...network.within(id), ...disk.within],
     });
@@ -83,8 +93,13 @@ export class ClusterBroker extends BrokerProcess {
   }
 
   protected override command(): string[] {
-    if (this.apache === null) return super.command();
-    const args = toolArgs(this.apache.classPath, "kafka.Kafka", ["/dev/null"]);
+    const file = this.site?.brokerFile;
+    if (this.apache === null) {
+      return [...super.command(), ...file ? [file] : []];
+    }
+    const args = toolArgs(this.apache.classPath, "kafka.Kafka", [
+      file ?? "/dev/null",
+    ]);
     return ["java", "-XX:TieredStopAtLevel=1", ...args];
   }
 }
@@ -123,6 +138,17 @@ export class ReplicaCluster {
       ...DEFAULT_SETTINGS,
       clientPortAddress: network === null ? "127.0.0.1" : "0.0.0.0",
     }, []);
+    const host = network?.hostOf("outside") ?? "127.0.0.1";
+    const hosts = Array.from(
+      { length: brokerCount },
+      (_, index) => network?.hostOf(index + 1) ?? host,
+    );
+    const site = options.isSecure
+      ? await SecureSite.make(directory, [host, ...hosts])
+      : null;
+    const connect = `${host}:${
+      site?.secure(coordinator, host) ?? coordinator.clientPort
+    }`;
     coordinator.spawn();
     await coordinator.untilServes(START_MAX_MS);
     const port = coordinator.clientPort;
@@ -131,12 +157,11 @@ export class ReplicaCluster {
       timeoutMs: SESSION_TIMEOUT_MS,
       problem,
     });
-    const host = network?.hostOf("outside") ?? "127.0.0.1";
     const brokers: ClusterBroker[] = [];
     for (let id = 1; id <= brokerCount; id++) {
-      const all = [`zookeeper.connect=${host}:${port}`, ...overrides];
+      const all = [`zookeeper.connect=${connect}`, ...overrides];
       const own = `${directory}/broker-${id}`;
-      brokers.push(await ClusterBroker.make(id, own, all, network));
+      brokers.push(await ClusterBroker.make(id, own, all, network, site));
     }
     const cluster = new ReplicaCluster(options, coordinator, session, brokers);
     const { count = 0, classPath = "" } = options.apache ?? {};
@@ -146,6 +171,7 @@ export class ReplicaCluster {
       broker.apache = { classPath, isRegistered };
     }
     try {
+      await site?.createUsers(connect);
       await Promise.all(brokers.map((broker) => broker.start()));
       await cluster.#untilRegistered();
     } catch (error) {
@@ -157,6 +183,11 @@ export class ReplicaCluster {
 
   get addresses(): string {
     return this.brokers.map(({ address }) => address).join(",");
+  }
+
+  /** What clients need beside the addresses. */
+  get login(): Readonly<Record<string, string>> {
+    return this.brokers[0].site?.clientConfig ?? {};
   }
 
   broker(id: number): ClusterBroker {

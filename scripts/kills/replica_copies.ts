@@ -27,6 +27,8 @@ const LAST_RECORDS_MS = 120_000;
 export interface ReplicaCopiesOptions {
   readonly host: Host;
   readonly config: { readonly [key: string]: string };
+  /** Keys of TLS and SASL, for the copiers. */
+  readonly login?: Readonly<Record<string, string>>;
   readonly directory: string;
   readonly random: SimRandom;
   readonly hasNewerGroups: boolean;
@@ -84,11 +86,15 @@ export class ReplicaCopies {
             output: OUTPUT,
             outputPartitionCount: OUTPUT_PARTITIONS,
             group: GROUP,
-            consumer: isNewer ? { "group.protocol": "consumer" } : {
-              "session.timeout.ms": "6000",
-              "heartbeat.interval.ms": "500",
+            consumer: {
+              ...options.login,
+              ...isNewer ? { "group.protocol": "consumer" } : {
+                "session.timeout.ms": "6000",
+                "heartbeat.interval.ms": "500",
+              },
             },
             producer: {
+              ...options.login,
               "transaction.timeout.ms": String(TRANSACTION_TIMEOUT_MS),
             },
           },

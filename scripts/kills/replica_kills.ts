@@ -36,6 +36,8 @@ const flags = numberFlags(Deno.args, {
   session: 6000,
   /** `replica.lag.time.max.ms`. */
   lag: 10_000,
+  /** 1 for TLS on all links, and SCRAM at the brokers. */
+  secure: 0,
   /** 1 to leave the files where they are in any case. */
   keep: 0,
 });
@@ -80,6 +82,7 @@ const cluster = await ReplicaCluster.start({
   directory: work,
   brokerCount: flags.brokers,
   apache: { count: flags.kafka, classPath },
+  isSecure: flags.secure === 1,
   overrides: [
     "default.replication.factor=3",
     "min.insync.replicas=2",
@@ -101,6 +104,7 @@ const standstills = new Standstills(flags.partitions);
 const clients = new ReplicaClients({
   host: denoHost(),
   bootstrap: cluster.addresses,
+  login: cluster.login,
   directory: work,
   random: random.fork(),
   partitionCount: flags.partitions,

@@ -14,8 +14,9 @@ const SECONDS = 30;
 
 export async function measureThrottle(
   admin: Admin,
-  { bootstrap, bytesPerSecond }: {
+  { bootstrap, login, bytesPerSecond }: {
     readonly bootstrap: string;
+    readonly login: Readonly<Record<string, string>>;
     readonly bytesPerSecond: number;
   },
 ): Promise<{ readonly byteCount: number; readonly tookMs: number }> {
@@ -26,6 +27,7 @@ export async function measureThrottle(
   }]);
   if (error !== null) throw error;
   const producer = createProducer(denoHost(), {
+    ...login,
     "bootstrap.servers": bootstrap,
   });
   const count = Math.ceil(bytesPerSecond * SECONDS / VALUE_BYTES);
