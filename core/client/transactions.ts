@@ -59,6 +59,11 @@ export class Transactions implements Numbering {
   readonly #calls: TransactionCalls;
   #id = -1;
   #epoch = -1;
+  /**
+   * Markers of the older protocol may still be on their way in this epoch. By the newer
+   * one nothing would keep records from getting ahead of them, into that transaction.
+   */
+  #isEpochShared = false;
   /** When the transaction began, on the monotonic clock. */
   #begunMs = 0;
   /** Partitions of the transaction, as the objects that the accumulator has. */
@@ -144,7 +149,10 @@ export class Transactions implements Numbering {
 
   begin(): void {
     this.#turn.refuseDuring("beginTransaction");
-    this.#state.begin(this.#calls.offersEpochPerTransaction);
+    const isNewer = this.#calls.offersEpochPerTransaction &&
+      !this.#isEpochShared;
+    this.#state.begin(isNewer);
+    this.#isEpochShared = !isNewer;
     this.#begunMs = this.#parts.cluster.host.clock.monotonicMs();
     this.#added.clear();
     this.#toAdd.clear();
@@ -315,6 +323,7 @@ export class Transactions implements Numbering {
     const isSame = next.producerId === this.#id &&
       next.producerEpoch === this.#epoch;
     if (isSame) return;
+    this.#isEpochShared = false;
     this.#id = next.producerId;
     this.#epoch = next.producerEpoch;
     this.#parts.renumber();

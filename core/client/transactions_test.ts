@@ -804,3 +804,21 @@ Deno.test("a consumer waits for offsets that a transaction has not decided yet",
     await consumer.close({ timeoutMs: 0 });
   });
 });
+
+Deno.test("a producer does not change to the newer protocol within an epoch", () =>
+  scene({ version: 0 }, async ({ fake, partition, producer }) => {
+    const p = producer();
+    await p.initTransactions();
+    await transact(p, ["a"]);
+    const broker = fake.broker(1);
+    broker.features.set("transaction.version", 2);
+    broker.ranges.set(apiKeys.Produce, [3, 12]).set(apiKeys.EndTxn, [0, 5]).set(
+      apiKeys.TxnOffsetCommit,
+      [0, 5],
+    );
+    broker.stop();
+    await broker.start();
+    for (const value of ["b", "c"]) await transact(p, [value]);
+    deepStrictEqual(committed(partition), ["a", "b", "c"]);
+    ok(broker.seen(apiKeys.Produce).every(({ apiVersion }) => apiVersion < 12));
+  }));
