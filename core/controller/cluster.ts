@@ -159,6 +159,8 @@ export interface Cluster {
   readonly brokerEpoch: number;
   readonly clusterId: string;
   readonly isController: boolean;
+  /** Whether brokers of Apache Kafka are there, or may come back to their replicas. */
+  readonly isMixed: boolean;
   /** Whether this broker is no member now, and is to lead nothing. */
   readonly isFenced: boolean;
   /**

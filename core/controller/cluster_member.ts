@@ -17,6 +17,7 @@ import {
   readClientEntity,
 } from "./entity_admin.ts";
 import type { IsrProposal } from "./decide_isr_change.ts";
+import { ForeignBrokers } from "./foreign_brokers.ts";
 import { electLeader } from "./leader_admin.ts";
 import { reportLostDirectory } from "./log_dir_events.ts";
 import { MetadataFollower } from "./metadata_follower.ts";
@@ -66,6 +67,7 @@ export class ClusterMember implements Cluster {
   readonly #follower: MetadataFollower;
   readonly #controller: Controller;
   readonly #news: NewsDesk;
+  readonly #foreign: ForeignBrokers;
   readonly #imageListeners = new Set<ImageListener>();
   readonly #lostListeners = new Set<() => void>();
   /** Those who wait for the image to show something. */
@@ -89,6 +91,7 @@ export class ClusterMember implements Cluster {
     const trace = options.trace ?? (() => {});
     const onFailure = (error: unknown) => this.#lost(error);
     const { host, znodes } = options;
+    this.#foreign = new ForeignBrokers(znodes);
     this.#follower = new MetadataFollower({
       znodes,
       clusterId: ids.clusterId,
@@ -200,6 +203,7 @@ export class ClusterMember implements Cluster {
         options.reservedBrokerIdMax ?? RESERVED_BROKER_ID_MAX,
       );
     const member = new ClusterMember(options, { brokerId, clusterId });
+    await member.#foreign.read();
     if (options.beforeJoining !== undefined) {
       await member.#follower.start();
       await options.beforeJoining(member);
@@ -214,6 +218,10 @@ export class ClusterMember implements Cluster {
 
   get isController(): boolean {
     return this.#controller.isActive;
+  }
+
+  get isMixed(): boolean {
+    return this.#foreign.areIn(this.image);
   }
 
   get isFenced(): boolean {
@@ -420,6 +428,7 @@ export class ClusterMember implements Cluster {
   }
 
   #imageChanged(image: ClusterImage, before: ClusterImage): void {
+    if (image.brokers !== before.brokers) void this.#foreign.meet(image);
     for (const run of [...this.#imageListeners]) run(image, before);
   }
 

@@ -138,6 +138,14 @@ Deno.test("each broker is told what it does not know, and that once", () =>
     deepStrictEqual([heard(1), heard(2)], [["metadata"], ["metadata"]]);
   }));
 
+Deno.test("what comes while a broker is being told waits its turn", () =>
+  withBrokers(new Set(), async ({ links, heard, pause }) => {
+    links.tell(1, ONE_TOPIC, []);
+    links.tell(1, { ...ONE_TOPIC }, []);
+    await pause();
+    deepStrictEqual(heard(1), ["metadata", "leaders", "metadata"]);
+  }));
+
 Deno.test("a broker that is registered anew hears everything, and so do all in a new term", () =>
   withBrokers(new Set(), async ({ links, heard, pause }) => {
     links.tell(1, ONE_TOPIC, []);

@@ -86,3 +86,17 @@ Deno.test("znodes that cannot be read any more are reported", () =>
     await sleep(sim.host.clock, 100);
     deepEqual(told, ["broken"]);
   }));
+
+Deno.test("a topic that goes while another comes is forgotten", () =>
+  withCoordinator(async (_sim, coordinator, join) => {
+    const { cluster } = await join(1);
+    await cluster.createTopic({ name: "a", ...ONE });
+    const real = await coordinator.connect();
+    const { follower } = await following(
+      sessionWith(real, { children: (path) => real.children(path) }),
+    );
+    await cluster.deleteTopic({ name: "a" });
+    await cluster.createTopic({ name: "b", ...ONE });
+    await follower.look([]);
+    deepEqual([follower.hasTopic("a"), follower.hasTopic("b")], [false, true]);
+  }));

@@ -37,6 +37,8 @@ Deno.test("what a cluster has is made once, and what is missing again", () =>
     strictEqual(await ensureCluster(host, znodes, made[0]), made[0]);
     strictEqual(coordinator.lastZxid, lastZxid, "nothing was written");
     await znodes.delete("/config/ips", -1);
+    strictEqual(await ensureCluster(host, znodes, made[0], false), made[0]);
+    await znodes.delete("/config/ips", -1);
     await znodes.delete("/cluster/id", -1);
     // It may be the wrong coordinator, or path in it.
     await rejects(ensureCluster(host, znodes, "known", false), {

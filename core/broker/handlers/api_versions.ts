@@ -12,7 +12,6 @@ import {
   apiVersionsRequest,
   apiVersionsResponse,
 } from "../../wire/kafka/messages/api_versions.ts";
-import type { Broker } from "../broker.ts";
 import { serve, type ServedApi } from "../context.ts";
 
 export const API_VERSIONS_KEY = apiVersionsRequest.key;
@@ -72,7 +71,8 @@ export function apiVersions(served: () => readonly ServedApi[]): ServedApi {
         connection.clientSoftwareVersion = clientSoftwareVersion;
       }
       connection.login?.versionsTold();
-      const features = isAmongItsOwn(broker) ? FEATURES : [];
+      // A client that has heard of a feature uses it with all brokers.
+      const features = broker.cluster.isMixed ? [] : FEATURES;
       return {
         errorCode: ErrorCode.NONE,
         apiKeys: ranges(connection.clientSoftwareName),
@@ -95,12 +95,4 @@ export function apiVersions(served: () => readonly ServedApi[]): ServedApi {
       apiKeys: errorCode === ErrorCode.UNSUPPORTED_VERSION ? ranges("") : [],
     }),
   });
-}
-
-/** A client that has heard of a feature uses it with all brokers; Apache Kafka's have none beside ZooKeeper. */
-function isAmongItsOwn({ cluster }: Broker): boolean {
-  for (const { isKq } of cluster.image.brokers.values()) {
-    if (isKq !== true) return false;
-  }
-  return true;
 }
