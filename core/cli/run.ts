@@ -223,9 +223,9 @@ function oneLine(message: string): string {
   return message.trim().replaceAll(/\s*\n\s*/g, " ");
 }
 
-/** Blanks that look like another one, and marks that nobody sees: often the very mistake. */
+/** Blanks that look like another one, and marks that nobody sees: often the very mistake. Control codes in names would move the cursor. */
 const UNSEEN =
-  /[\u00a0\u00ad\u1680\u2000-\u200b\u200e\u200f\u2028-\u202f\u205f-\u2064\u3000\ufeff]/g;
+  /(?![\t\n])[\p{Cc}\u00a0\u00ad\u1680\u2000-\u200b\u200e\u200f\u2028-\u202f\u205f-\u2064\u3000\ufeff]/gu;
 
 function printError(process: Process, line: string): void {
   const shown = line.replaceAll(
