@@ -3,7 +3,7 @@
 import { command, type CommandContext } from "../core/cli/command.ts";
 import { ExitCode } from "../core/cli/exit_code.ts";
 import { connectionFlags, outputFlags } from "../core/cli/flags.ts";
-import { printable, printRows, type Row } from "../core/cli/rows.ts";
+import { printRows, type Row } from "../core/cli/rows.ts";
 import { UsageError } from "../core/cli/usage_error.ts";
 import type { Admin } from "../core/client/admin.ts";
 import { errorField, errorText, topicPattern, withAdmin } from "./_admin.ts";
@@ -95,7 +95,7 @@ async function withLags(
   const lags = await groupLags(admin, groups.map(({ group }) => group), "skip");
   return lags.flatMap((found, index): Row[] => {
     if (found.error !== null) {
-      context.fail(printable(`${found.name}: ${errorText(found.error)}`));
+      context.fail(`${found.name}: ${errorText(found.error)}`);
       return [{
         ...groups[index],
         memberCount: null,

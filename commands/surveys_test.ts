@@ -65,6 +65,21 @@ Deno.test("commands that look through a cluster", async ({ step }) => {
     );
     deepEqual(await rows("group list --topic idle"), []);
   });
+  await step("many groups are asked for in parts, each once", async () => {
+    const names = Array.from({ length: 250 }, (_, index) => `g${100 + index}`);
+    await kq(
+      "offset reset --from-file - --execute",
+      names.map((name, index) => `${name},orders,0,${index % 3}\n`).join(""),
+    );
+    deepEqual(
+      await rows("group list -r g.* --lag", "group", "lag"),
+      names.map((name, index) => [name, 4 - index % 3]),
+    );
+  });
+  await step("a control code in a name stays text in an error", async () => {
+    const { stderr } = await kq("group describe a\x1b[2J");
+    ok(stderr.includes("a\\u001b[2J") && !stderr.includes("\x1b"), stderr);
+  });
   await step("broker list tells what a broker has", async () => {
     const [[state, leads, [{ path }], bytesIn]] = await rows(
       "broker list",

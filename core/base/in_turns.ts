@@ -32,3 +32,21 @@ export async function inTurns<T, R>(
   await Promise.all(workers);
   return results;
 }
+
+/**
+ * Runs `run` on so many items at a time, one part after the other: who answers a small
+ * request keeps nobody else waiting.
+ *
+ * @returns All that it gave, in order.
+ */
+export async function inParts<T, R>(
+  items: readonly T[],
+  size: number,
+  run: (part: readonly T[]) => Promise<readonly R[]>,
+): Promise<R[]> {
+  const results: R[] = [];
+  for (let start = 0; start < items.length; start += size) {
+    results.push(...await run(items.slice(start, start + size)));
+  }
+  return results;
+}

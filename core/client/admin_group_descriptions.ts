@@ -87,6 +87,7 @@ export async function describeGroups(
   const { deadlineMs } = options;
   return await askCoordinators(cluster, groups, {
     deadlineMs,
+    isRead: true,
     ask: async (nodeId, asked) => {
       const connection = await cluster.connectionTo(nodeId, options);
       const found = new Map<string, Answer>();

@@ -45,6 +45,7 @@ export async function listGroupOffsets(
   const groups = queries.map(({ group }) => group);
   return await askCoordinators(cluster, groups, {
     deadlineMs: options.deadlineMs,
+    isRead: true,
     ask: async (nodeId, asked) => {
       const answers = await sendOffsetFetch(
         cluster,

@@ -4,6 +4,7 @@
 //
 // Source: Kafka protocol guide, "FindCoordinator"; KIP-699 (several at once).
 
+import { inParts } from "../base/in_turns.ts";
 import { exchange } from "../rpc/exchange.ts";
 import { tooOld } from "../rpc/too_old.ts";
 import { KafkaError } from "../wire/kafka/errors.ts";
@@ -34,6 +35,9 @@ const KEY_NOUN = {
 /** The first version that asks for several keys. */
 const BATCHED_VERSION_MIN = 4;
 
+/** So many keep a broker busy for a millisecond or two. */
+const KEYS_PER_REQUEST = 100;
+
 /** One group's, or transactional id's, outcome: either `error` or `value` is `null`. */
 export interface GroupResult<T> {
   readonly group: string;
@@ -61,6 +65,8 @@ export interface CoordinatorCall<T> {
    */
   readonly doneCode?: number;
   readonly whenDone?: T;
+  /** True where nothing is changed: many groups are then asked for in parts. */
+  readonly isRead?: true;
   /** Asks one broker about groups that it coordinates. */
   readonly ask: (
     nodeId: number,
@@ -112,7 +118,9 @@ export async function findCoordinators(
           throw tooOld(broker, request);
         }
         const isBatched = version >= BATCHED_VERSION_MIN;
-        asked = isBatched ? groups.slice(start) : [groups[start]];
+        asked = isBatched
+          ? groups.slice(start, start + KEYS_PER_REQUEST)
+          : [groups[start]];
         return {
           key: isBatched ? "" : asked[0],
           keyType,
@@ -225,7 +233,11 @@ async function askOnce<T>(
   }
   await Promise.all([...byNode].map(async ([nodeId, asked]) => {
     try {
-      for (const answer of await call.ask(nodeId, asked)) {
+      const ask = (part: readonly string[]) => call.ask(nodeId, part);
+      const answers = call.isRead
+        ? inParts(asked, KEYS_PER_REQUEST, ask)
+        : ask(asked);
+      for (const answer of await answers) {
         const { group, errorCode, errorMessage, value } = answer;
         const error = errorOfCode(errorCode, errorMessage);
         if (error !== null) failures.set(group, error);

@@ -3,6 +3,7 @@
 // Source: Kafka protocol guide, "Offset API (AKA ListOffset)"; KIP-79, KIP-734,
 // KIP-405, KIP-1005 (the special timestamps).
 
+import { inParts } from "../base/in_turns.ts";
 import { withTime } from "../record/record.ts";
 import { exchange } from "../rpc/exchange.ts";
 import { tooOld } from "../rpc/too_old.ts";
@@ -18,6 +19,9 @@ import {
   type PartitionResult,
 } from "./leader_calls.ts";
 import { byTopic, partitionKey, type TopicPartition } from "./metadata.ts";
+
+/** So many keep a broker busy for about a millisecond. */
+const PARTITIONS_PER_REQUEST = 500;
 
 const LIST_OFFSETS = exchange(listOffsetsRequest, listOffsetsResponse);
 
@@ -100,7 +104,11 @@ export async function listOffsets(
           deadlineMs: options.deadlineMs,
           isRead: true,
           ask: (nodeId, asked) =>
-            askOne(cluster, { nodeId, asked, ...options }),
+            inParts(
+              asked,
+              PARTITIONS_PER_REQUEST,
+              (part) => askOne(cluster, { nodeId, asked: part, ...options }),
+            ),
         },
       );
       found.forEach((result, i) => results[round[i]] = result);

@@ -25,6 +25,14 @@ export interface BrokerConfigLayers {
 export function effectiveBrokerConfig(
   layers: BrokerConfigLayers,
 ): BrokerConfig {
+  if (!effective.has(layers)) effective.set(layers, merged(layers));
+  return effective.get(layers)!;
+}
+
+/** Layers are replaced, never changed; one request may ask for thousands of topics. */
+const effective = new WeakMap<BrokerConfigLayers, BrokerConfig>();
+
+function merged(layers: BrokerConfigLayers): BrokerConfig {
   const texts = new Map(layers.fixed);
   for (const layer of [layers.clusterWide, layers.thisBroker]) {
     for (const [key, text] of layer) {

@@ -56,7 +56,7 @@ export interface ConfigEntry extends ConfigSynonym {
 }
 
 /**
- * All keys of a topic.
+ * The keys of a topic: all, or those that are wanted.
  *
  * @param overrides The topic's own texts by key.
  * @param layers The configuration of the broker that answers.
@@ -64,12 +64,13 @@ export interface ConfigEntry extends ConfigSynonym {
 export function describeTopicConfig(
   overrides: ReadonlyMap<string, string>,
   layers: BrokerConfigLayers,
+  isWanted: (name: string) => boolean = () => true,
 ): ConfigEntry[] {
   const config = configuredTopic(
     effectiveBrokerConfig(layers),
     overrides,
   );
-  return topicConfig.keys.map((name) => {
+  return topicConfig.keys.filter(isWanted).map((name) => {
     const row: ConfigRow = topicConfig.row(name)!;
     const behind = row.synonyms?.[0];
     const synonyms = behind === undefined ? [] : brokerSynonyms(behind, layers);

@@ -3,6 +3,7 @@
 import {
   type Browser,
   chromium,
+  type ConsoleMessage,
   type Locator,
   type Page,
 } from "playwright-core";
@@ -30,8 +31,8 @@ export class Tab {
 
   private constructor(readonly page: Page, private readonly pictures: string) {
     page.setDefaultTimeout(PATIENCE_MS);
-    page.on("pageerror", (error) => this.faults.push(`${error.stack}`));
-    page.on("console", (message) => {
+    page.on("pageerror", (error: Error) => this.faults.push(`${error.stack}`));
+    page.on("console", (message: ConsoleMessage) => {
       if (message.text().includes("Security Policy")) {
         this.faults.push(message.text());
       }

@@ -74,8 +74,9 @@ function describeOne(
   try {
     needConfigRight(rights, "DescribeConfigs", resource);
     const keys = new Set(configurationKeys ?? []);
-    const entries = entriesOf(broker, resource).filter(({ name }) =>
-      keys.size === 0 || keys.has(name)
+    const isWanted = (name: string) => keys.size === 0 || keys.has(name);
+    const entries = entriesOf(broker, resource, isWanted).filter(({ name }) =>
+      isWanted(name)
     );
     return {
       errorCode: ErrorCode.NONE,
@@ -91,7 +92,11 @@ function describeOne(
 }
 
 /** @throws {KafkaError} Where there is no such resource. */
-function entriesOf(broker: Broker, resource: ResourceRequest): ConfigEntry[] {
+function entriesOf(
+  broker: Broker,
+  resource: ResourceRequest,
+  isWanted: (name: string) => boolean,
+): ConfigEntry[] {
   if (isOfLoggers(broker, resource)) return describeLoggers(broker.log);
   const target = configTarget(broker, resource);
   switch (target.kind) {
@@ -99,6 +104,7 @@ function entriesOf(broker: Broker, resource: ResourceRequest): ConfigEntry[] {
       return describeTopicConfig(
         overridesOf(broker, target),
         broker.configLayers,
+        isWanted,
       );
     case "thisBroker":
       return describeBrokerConfig(broker.configLayers);

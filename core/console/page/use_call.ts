@@ -28,7 +28,7 @@ const NOTHING: Output<never> = {
 };
 const EVERY_MS = 5000;
 /** What takes long is asked for less often: after so many times its own time, up to a limit. */
-const REST_FACTOR = 50;
+const REST_FACTOR = 100;
 const REST_MAX_MS = 30_000;
 const PAINT_MS = 150;
 const CHARACTERS_MAX = 50e6;

@@ -1,0 +1,125 @@
+// What the console costs a broker of 2,000 partitions and 1,000 groups: see scripts/bench.
+//
+//   first screen   from asking for the page to its verdict, in a tab with an empty cache
+//   each screen    while it is open: the processor time of the broker that is otherwise
+//                  idle, then the longest waits of a producer that sends without a pause
+//
+// short: KQ_BENCH_MS=1000 scripts/bench console
+
+import { createAdmin } from "../../core/client/admin.ts";
+import { denoHost } from "../../core/host/deno_host.ts";
+import { sleep } from "../../core/host/host.ts";
+import { freePorts } from "../../core/testing/free_ports.ts";
+import { startBrowser, Tab } from "../console/browser.ts";
+import { startKq, stop } from "./brokers.ts";
+import { ask, checkAnswer, encodeProduce } from "./fsync_load.ts";
+import { cpuSeconds, memoryMb } from "./probe.ts";
+
+const SPAN_MS = Number(Deno.env.get("KQ_BENCH_MS") ?? 20_000);
+const TOPICS = Array.from({ length: 100 }, (_, index) => `t${index}`);
+const GROUP_COUNT = 1000;
+const VISITS = 5;
+
+const host = denoHost();
+const port = freePorts(2);
+const url = `http://127.0.0.1:${port + 1}`;
+
+async function fill(): Promise<void> {
+  const admin = createAdmin(host, { "bootstrap.servers": `127.0.0.1:${port}` });
+  await admin.createTopics(
+    TOPICS.map((name) => ({ name, partitionCount: 20 })),
+  );
+  await Promise.all(Array.from({ length: GROUP_COUNT }, (_, index) => {
+    const topic = TOPICS[index % TOPICS.length];
+    const first = 2 * Math.floor(index / TOPICS.length);
+    return admin.alterGroupOffsets(
+      `g${index}`,
+      [first, first + 1].map((partition) => ({ topic, partition, offset: 0 })),
+    );
+  }));
+  admin.close();
+}
+
+/** Runs in the page: notes when the verdict is drawn. */
+const STOPWATCH = `globalThis.shown = new Promise(function look(done) {
+  if (document.querySelector(".verdict")) done(performance.now());
+  else requestAnimationFrame(() => look(done));
+})`;
+
+async function firstScreenMs({ page }: Tab): Promise<number> {
+  await page.addInitScript(STOPWATCH);
+  await sleep(host.clock, 1000);
+  await page.goto(url);
+  const shownMs = await page.evaluate("shown");
+  await page.close();
+  return Math.round(Number(shownMs));
+}
+
+async function longestWaits(forMs: number): Promise<string> {
+  using connection = await Deno.connect({ hostname: "127.0.0.1", port });
+  connection.setNoDelay(true);
+  const [frame, buffer] = [
+    encodeProduce(TOPICS[0], 0, 100),
+    new Uint8Array(1024),
+  ];
+  const waits: number[] = [];
+  for (const endMs = performance.now() + forMs; performance.now() < endMs;) {
+    const startMs = performance.now();
+    checkAnswer(await ask(connection, frame, buffer));
+    waits.push(performance.now() - startMs);
+  }
+  waits.sort((a, b) => b - a);
+  return [
+    waits.length,
+    waits.findIndex((ms) => ms <= 5),
+    waits[Math.floor(waits.length / 1e4)].toFixed(1),
+    waits[0].toFixed(1),
+  ].join(" | ");
+}
+
+await using ending = new AsyncDisposableStack();
+const work = await Deno.makeTempDir({ prefix: "kq-bench-" });
+ending.defer(() => Deno.remove(work, { recursive: true }));
+const browser = await startBrowser();
+ending.defer(() => browser.close());
+const broker = await startKq(Deno.args[0] ?? "dist/kq", port, work, {
+  "http.listeners": url,
+});
+ending.defer(() => stop(broker));
+const { pid } = broker.process;
+await fill();
+await longestWaits(1000);
+
+const firstScreens = [];
+while (firstScreens.length < VISITS) {
+  firstScreens.push(await firstScreenMs(await Tab.open(browser)));
+}
+console.log(
+  `first screen, ms; the first visit starts the console's process: ${
+    firstScreens.join(", ")
+  }\n`,
+);
+
+console.log(
+  "| screen | % of a core | requests | over 5 ms | p99.99, ms | longest, ms |",
+);
+console.log("| --- | ---: | ---: | ---: | ---: | ---: |");
+const { page } = await Tab.open(browser);
+for (const screen of ["none", "overview", "topics", "groups"]) {
+  if (screen !== "none") await page.goto(`${url}/#/${screen}`);
+  await sleep(host.clock, 2000);
+  const beforeSeconds = cpuSeconds(pid);
+  await sleep(host.clock, SPAN_MS);
+  const percent = (cpuSeconds(pid) - beforeSeconds) * 1e5 / SPAN_MS;
+  console.log(
+    `| ${screen} | ${percent.toFixed(1)} | ${await longestWaits(SPAN_MS)} |`,
+  );
+}
+const runner = parseInt(
+  Deno.readTextFileSync(`/proc/${pid}/task/${pid}/children`),
+);
+console.log(
+  `\nthe console's process: ${Math.round(memoryMb(runner, "VmRSS"))} MB, ${
+    cpuSeconds(runner)
+  } s of processor time`,
+);
