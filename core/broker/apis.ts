@@ -52,6 +52,7 @@ import { listOffsets } from "./handlers/list_offsets.ts";
 import { listPartitionReassignments } from "./handlers/list_partition_reassignments.ts";
 import { listTransactions } from "./handlers/list_transactions.ts";
 import { metadata } from "./handlers/metadata.ts";
+import { mirrorPartitions } from "./handlers/mirror_partitions.ts";
 import { movePartitions } from "./handlers/move_partitions.ts";
 import { offsetCommit } from "./handlers/offset_commit.ts";
 import { offsetDelete } from "./handlers/offset_delete.ts";
@@ -120,6 +121,7 @@ export const servedApis: readonly ServedApi[] = [
   describeCompaction,
   movePartitions,
   readMbeans,
+  mirrorPartitions,
   txnOffsetCommit,
   writeTxnMarkers,
   alterPartition,

@@ -5,8 +5,10 @@
 // `flush.messages=1` the leader's own part counts once it is on the disk.
 
 import type { TransactionEnd } from "../log/check_producer.ts";
-import type { AppendResult } from "../log/log_parts.ts";
+import { isInternalTopic } from "../controller/topic_name.ts";
+import { type AppendResult, nothingAppended } from "../log/log_parts.ts";
 import type { PartitionLog } from "../log/partition_log.ts";
+import type { AppendOrigin } from "../log/producer_state.ts";
 import type { VerificationGuard } from "../log/verifications.ts";
 import { LeaderTerm } from "../replication/leader_term.ts";
 import { lowWatermark } from "../replication/low_watermark.ts";
@@ -265,8 +267,8 @@ export class Partition {
       readonly produceVersion?: number;
       /** The producer asked for all in-sync replicas. */
       readonly needsAll: boolean;
-      /** A client's where left out. */
-      readonly origin?: "client" | "coordinator";
+      /** A client's where left out; a mirror's batches come as a replica's do. */
+      readonly origin?: AppendOrigin;
       readonly onNewProducer?: (producerId: number) => void;
       /** As `PartitionLog.append` takes it. */
       readonly verification?: VerificationGuard | null;
@@ -275,6 +277,8 @@ export class Partition {
     },
   ): Appended {
     const log = this.leaderLog(-1);
+    const { origin = "client" } = options;
+    if (origin === "client") checkOpenToClients(log);
     if (options.needsAll) this.#checkReplicas(log);
     this.#growing(log);
     return this.#appended(
@@ -282,7 +286,7 @@ export class Partition {
       log.append(bytes, {
         leaderEpoch: this.#leadership.leaderEpoch,
         nowMs: options.nowMs,
-        origin: options.origin ?? "client",
+        origin,
         produceVersion: options.produceVersion,
         onNewProducer: options.onNewProducer,
         isOwnWork: options.isOwnWork,
@@ -301,10 +305,32 @@ export class Partition {
    */
   appendMarker(end: TransactionEnd, nowMs: number): Appended {
     const log = this.leaderLog(-1);
+    if (log.config["mirror.state"] === "copy" && !isInternalTopic(this.topic)) {
+      // Its source says how transactions end, and every offset is the source's.
+      const none = nothingAppended(log.logEndOffset, log.logStartOffset);
+      return this.#appended(log, { ...none, durable: log.settle() });
+    }
     this.#checkReplicas(log);
     this.#growing(log);
     const { leaderEpoch } = this.#leadership;
     return this.#appended(log, log.appendMarker(end, { leaderEpoch, nowMs }));
+  }
+
+  /**
+   * Drops the records of a mirror's copy from an offset on, and has the followers do so.
+   * Nothing may be appended before all of them have: the leader epoch stays the same.
+   *
+   * @throws {KafkaError} As `leaderLog` and `PartitionLog.truncate`.
+   */
+  async cut(offset: number): Promise<void> {
+    const log = this.leaderLog(-1);
+    const term = this.#term;
+    await log.truncate(offset, () => this.#term === term);
+    if (this.#term !== term) throw new KafkaError("NOT_LEADER_OR_FOLLOWER");
+    this.#term = null;
+    this.#beginTerm(log);
+    this.#surroundings.tellFollowers(this, true);
+    this.#wakeAll();
   }
 
   /** @throws {KafkaError} NOT_ENOUGH_REPLICAS. */
@@ -516,4 +542,14 @@ export class Partition {
       this.readers.wake();
     });
   }
+}
+
+/** @throws {KafkaError} POLICY_VIOLATION where a mirror has the topic. */
+function checkOpenToClients({ config, topic }: PartitionLog): void {
+  const state = config["mirror.state"];
+  if (state !== "copy" && state !== "closed") return;
+  throw new KafkaError(
+    "POLICY_VIOLATION",
+    `Topic ${topic} is a mirror's copy (mirror.state=${state}): write to its source, or fail over with kq mirror promote.`,
+  );
 }

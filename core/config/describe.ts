@@ -70,7 +70,11 @@ export function describeTopicConfig(
     effectiveBrokerConfig(layers),
     overrides,
   );
-  return topicConfig.keys.filter(isWanted).map((name) => {
+  // Tools that copy all keys of a topic to Apache Kafka would be refused kq's own.
+  const shown = topicConfig.keys.filter((name) =>
+    !name.startsWith("mirror.") || overrides.has(name)
+  );
+  return shown.filter(isWanted).map((name) => {
     const row: ConfigRow = topicConfig.row(name)!;
     const behind = row.synonyms?.[0];
     const synonyms = behind === undefined ? [] : brokerSynonyms(behind, layers);

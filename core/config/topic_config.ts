@@ -229,6 +229,31 @@ export const topicConfig = configTable({
     synonyms: ["min.insync.replicas"],
     doc: "Replicas that have to have a record before acks=all is answered.",
   },
+  "mirror.promoted.offsets": {
+    type: "list",
+    default: [],
+    importance: "low",
+    dynamic: "cluster-wide",
+    doc:
+      "Where each partition of a copy ended when it was promoted; kq mirror sets it.",
+  },
+  "mirror.source": {
+    type: "string",
+    default: "",
+    importance: "low",
+    dynamic: "cluster-wide",
+    doc:
+      "Of which topic this one is a copy with the same offsets; kq mirror sets it.",
+  },
+  "mirror.state": {
+    type: "string",
+    default: "none",
+    oneOf: ["none", "copy", "closed", "promoted"],
+    importance: "low",
+    dynamic: "cluster-wide",
+    doc:
+      "Who may write: a mirror alone (copy), nobody (closed), or clients; kq mirror sets it.",
+  },
   "preallocate": {
     type: "boolean",
     default: false,

@@ -282,6 +282,11 @@ export class PartitionLog {
     });
   }
 
+  /** @throws {KafkaError} KAFKA_STORAGE_ERROR where the disk is too full for what clients send. */
+  assertRoom(): void {
+    this.#environment.room?.assertEnough();
+  }
+
   /** Starts no earlier than the leader's log does, as far as that is here. */
   followStart(offset: number): void {
     const start = Math.min(offset, this.#highWatermark);

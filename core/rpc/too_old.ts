@@ -56,6 +56,7 @@ export const apiPurposes: { readonly [name in ApiName]?: string } = {
   CompactPartitions: "compact partitions on demand",
   DescribeCompaction: "tell how compaction stands",
   ReadMbeans: "tell its metrics to a client",
+  MirrorPartitions: "keep the offsets of a mirror's records",
   MovePartitions: "move partitions with a throttle that ends by itself",
 };
 

@@ -319,6 +319,16 @@ export const newerRequests: readonly AccessRequest[] = [
   request("DescribeCompaction", 0, { topics: indexes }),
   request("MovePartitions", 0, { topics: [] }),
   request("ReadMbeans", 0, { patterns: [] }),
+  request("MirrorPartitions", 0, {
+    action: 1,
+    timeoutMs: 0,
+    topics: each((name) => ({
+      name,
+      state: "copy",
+      source: "",
+      partitions: [{ partitionIndex: 0 }],
+    })),
+  }),
 ];
 
 /** Those that are for users who have logged in, whatever their rights. */

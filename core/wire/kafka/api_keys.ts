@@ -570,6 +570,12 @@ export const apiRows = {
     versions: [0, 0],
     versions39: null,
   },
+  MirrorPartitions: {
+    key: 15004,
+    flexibleSince: 0,
+    versions: [0, 0],
+    versions39: null,
+  },
 } as const satisfies Record<string, ApiRow>;
 
 /** The name of an API, such as `Produce`. */

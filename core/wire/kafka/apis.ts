@@ -363,6 +363,10 @@ import {
   readMbeansRequest,
   readMbeansResponse,
 } from "./messages/read_mbeans.ts";
+import {
+  mirrorPartitionsRequest,
+  mirrorPartitionsResponse,
+} from "./messages/mirror_partitions.ts";
 import type { MessageSchema } from "./schema.ts";
 
 export { apiKeys, type ApiName } from "./api_keys.ts";
@@ -830,6 +834,11 @@ const messages: readonly {
     name: "ReadMbeans",
     request: readMbeansRequest,
     response: readMbeansResponse,
+  },
+  {
+    name: "MirrorPartitions",
+    request: mirrorPartitionsRequest,
+    response: mirrorPartitionsResponse,
   },
 ];
 
