@@ -430,6 +430,31 @@ export const commands: CommandTable = [
     load: () => import("./zk_acl.ts"),
   },
   {
+    name: "mirror start",
+    summary: "Copy topics and groups to another cluster",
+    load: () => import("./mirror_start.ts"),
+  },
+  {
+    name: "mirror status",
+    summary: "Show how far copies are behind",
+    load: () => import("./mirror_status.ts"),
+  },
+  {
+    name: "mirror check",
+    summary: "Compare topics with their copies, record by record",
+    load: () => import("./mirror_check.ts"),
+  },
+  {
+    name: "mirror promote",
+    summary: "Fail over to the copies",
+    load: () => import("./mirror_promote.ts"),
+  },
+  {
+    name: "mirror return",
+    summary: "Come back after a fail-over",
+    load: () => import("./mirror_return.ts"),
+  },
+  {
     name: "streams run",
     summary: "Run a stream application, in one process or several",
     load: () => import("./streams_run.ts"),

@@ -161,7 +161,7 @@ export const layers: readonly Layer[] = [
   {
     name: "mirror",
     is: "copies topics between clusters",
-    mayImport: ["host", "config", "metrics", "record", "client"],
+    mayImport: [...UPWARD, "compress", "record", "rpc", "client"],
   },
   {
     name: "streams",

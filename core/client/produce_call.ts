@@ -28,6 +28,12 @@ export type ProduceAnswer = Infer<typeof produceResponse>;
 export type PartitionAnswer =
   ProduceAnswer["responses"][number]["partitionResponses"][number];
 
+/** What is asked of a batch to send it. */
+export type SentBatch = Pick<
+  ProducerBatch,
+  "topic" | "partition" | "bytes" | "compression" | "hasHeaders"
+>;
+
 /**
  * Sends batches; brokers before 0.11 get them in the format that they know.
  *
@@ -36,7 +42,7 @@ export type PartitionAnswer =
  */
 export async function sendProduce(
   connection: KafkaConnection,
-  batches: readonly ProducerBatch[],
+  batches: readonly SentBatch[],
   options: {
     readonly acks: -1 | 0 | 1;
     readonly timeoutMs: number;
@@ -87,9 +93,9 @@ export async function sendProduce(
 function refusals(
   connection: KafkaConnection,
   version: number,
-  batches: readonly ProducerBatch[],
-): Map<ProducerBatch, KafkaError> {
-  const refused = new Map<ProducerBatch, KafkaError>();
+  batches: readonly SentBatch[],
+): Map<SentBatch, KafkaError> {
+  const refused = new Map<SentBatch, KafkaError>();
   if (version < 0 || version >= ZSTD_VERSION) return refused;
   for (const batch of batches) {
     const need = batch.compression === "zstd"
@@ -110,8 +116,8 @@ function refusals(
 function withRefusals(
   answer: ProduceAnswer | null,
   /** Batches that nobody answers for. */
-  unanswered: readonly ProducerBatch[],
-  refused: ReadonlyMap<ProducerBatch, KafkaError>,
+  unanswered: readonly SentBatch[],
+  refused: ReadonlyMap<SentBatch, KafkaError>,
 ): ProduceAnswer {
   const rows = [...unanswered, ...refused.keys()].map((batch) => {
     const error = refused.get(batch);
@@ -139,7 +145,7 @@ function withRefusals(
 }
 
 /** What a batch fails with that an answer does not mention. */
-export function leftOut(batch: ProducerBatch): KafkaError {
+export function leftOut(batch: SentBatch): KafkaError {
   return new KafkaError(
     "UNKNOWN_SERVER_ERROR",
     `The broker left ${partitionKey(batch)} out of its answer`,

@@ -139,8 +139,10 @@ export class TransactionCalls {
   init(
     current: ProducerEpoch | null,
     transactionTimeoutMs: number,
+    limits: StepLimits = {},
   ): Promise<StepOutcome<ProducerEpoch>> {
     return this.#untilCoordinated({
+      ...limits,
       name: "InitProducerId",
       ask: async (nodeId, deadlineMs) => {
         const answer = await this.#cluster.callNode(nodeId, INIT, (

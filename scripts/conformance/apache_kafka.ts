@@ -75,6 +75,11 @@ export function streamsTestClassPath(): Promise<string | null> {
   return fetchedJars(`kafka-streams-${VERSION}`, "pom_streams.xml");
 }
 
+/** The class path of MirrorMaker 2 with its client library. @returns As `kafkaClassPath()`. */
+export function mirrorMakerClassPath(): Promise<string | null> {
+  return fetchedJars(`mirror-maker-${VERSION}`, "pom_mirror.xml");
+}
+
 /** The class path of a release of Apache ZooKeeper. @returns As `kafkaClassPath()`. */
 export function zookeeperReleaseClassPath(
   release: string,

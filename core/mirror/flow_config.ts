@@ -1,0 +1,135 @@
+// The keys of one flow, `a->b.KEY` or `KEY` for all: MirrorMaker 2's names, with shorter
+// intervals by default, and three keys of kq's own at the end.
+//
+// Source: Kafka documentation, "Geo-Replication" and "MirrorMaker Configs"; KIP-382.
+
+import { configTable, type Values } from "../config/table.ts";
+
+const on = (doc: string) => ({ type: "boolean", default: true, doc }) as const;
+const every = (seconds: number) =>
+  ({
+    type: "long",
+    default: seconds,
+    doc: "How often; never where negative.",
+  }) as const;
+const patterns = (doc: string, ...items: string[]) =>
+  ({ type: "list", default: items, doc }) as const;
+const replicas = {
+  type: "short",
+  default: null,
+  min: 1,
+  orElse: -1,
+  doc: "Replicas of such a topic.",
+} as const;
+
+export const flowConfig = configTable({
+  "enabled": { type: "boolean", default: false, doc: "Whether the flow runs." },
+  "topics": patterns("Topics to copy.", ".*"),
+  "topics.exclude": patterns(
+    "Topics to leave out.",
+    ".*[-.]internal",
+    ".*\\.replica",
+    "__.*",
+  ),
+  "groups": patterns("Groups whose offsets are copied.", ".*"),
+  "groups.exclude": patterns(
+    "Groups to leave out.",
+    "console-consumer-.*",
+    "connect-.*",
+    "__.*",
+  ),
+  "config.properties.exclude": patterns(
+    "Settings of topics that each cluster has for itself.",
+    "(follower|leader)\\.replication\\.throttled\\.replicas",
+    "message\\.timestamp\\.(type|(difference|before|after)\\.max\\.ms)",
+    "unclean\\.leader\\.election\\.enable",
+    "min\\.insync\\.replicas",
+  ),
+  "use.defaults.from": {
+    type: "string",
+    default: "target",
+    oneOf: ["source", "target"],
+    doc: "Whose defaults hold for settings that a topic does not have itself.",
+  },
+  "replication.policy.class": {
+    type: "string",
+    default: "DefaultReplicationPolicy",
+    doc: "How copies are named.",
+  },
+  "replication.policy.separator": {
+    type: "string",
+    default: ".",
+    nonEmpty: true,
+    doc: "Between a cluster's name and a topic's.",
+  },
+  "replication.policy.internal.topic.separator.enabled": on(
+    "Whether internal topics have that separator.",
+  ),
+  "replication.factor": replicas,
+  "checkpoints.topic.replication.factor": replicas,
+  "heartbeats.topic.replication.factor": replicas,
+  "offset-syncs.topic.replication.factor": replicas,
+  "offset.storage.replication.factor": replicas,
+  "offset.storage.topic": {
+    type: "string",
+    default: null,
+    doc: "Where MirrorMaker 2 has noted how far it came.",
+  },
+  "offset-syncs.topic.location": {
+    type: "string",
+    default: "source",
+    oneOf: ["source", "target"],
+    doc: "Which cluster has the offset syncs.",
+  },
+  "refresh.topics.enabled": on(
+    "Whether topics made after the start are copied.",
+  ),
+  "refresh.topics.interval.seconds": every(2),
+  "sync.topic.configs.enabled": on("Whether changed settings are copied."),
+  "sync.topic.configs.interval.seconds": every(30),
+  "sync.topic.acls.enabled": on("Whether rights to topics are copied."),
+  "sync.topic.acls.interval.seconds": every(30),
+  "sync.group.offsets.enabled": on(
+    "Whether groups get their offsets at the target.",
+  ),
+  "sync.group.offsets.interval.seconds": every(1),
+  "emit.checkpoints.enabled": on("Whether checkpoints are written."),
+  "emit.checkpoints.interval.seconds": every(5),
+  "emit.heartbeats.enabled": on("Whether heartbeats are written."),
+  "emit.heartbeats.interval.seconds": every(1),
+  "emit.offset-syncs.enabled": on("Whether offset syncs are written."),
+  "keep.offsets": on(
+    "Whether new copies at a cluster of kq keep the offsets of their source.",
+  ),
+  "compression": {
+    type: "string",
+    default: "none",
+    oneOf: ["none", "gzip", "snappy", "lz4", "zstd"],
+    doc: "For the way, of what producers have not compressed.",
+  },
+  "takeover.ms": {
+    type: "int",
+    default: 10_000,
+    min: 1,
+    doc: "Silence after which others take a process's work.",
+  },
+});
+
+export type FlowConfig = Values<typeof flowConfig>;
+
+type Duty =
+  | "refresh.topics"
+  | "sync.topic.configs"
+  | "sync.topic.acls"
+  | "sync.group.offsets"
+  | "emit.checkpoints"
+  | "emit.heartbeats";
+
+const INTERVAL_MIN_MS = 100;
+
+/** How often something is done; `null` for never. */
+export function intervalMs(config: FlowConfig, duty: Duty): number | null {
+  const seconds = config[`${duty}.interval.seconds`];
+  if (!config[`${duty}.enabled`] || seconds < 0) return null;
+  return Math.max(seconds * 1000, INTERVAL_MIN_MS);
+}

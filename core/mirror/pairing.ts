@@ -1,0 +1,341 @@
+// Gives topics their copies: makes those that are missing, adds partitions, brings
+// settings up to date, and refuses what would be a loop or another topic's copy.
+
+import type { Admin } from "../client/admin.ts";
+import type { NewTopic } from "../client/admin_types.ts";
+import { asError } from "../client/client_error.ts";
+import type { TopicMetadata } from "../client/metadata.ts";
+import { formatAddress } from "../rpc/client.ts";
+import {
+  canKeepOffsets,
+  type Mark,
+  markOf,
+  NO_MARK,
+  setMark,
+  settingsOf,
+  sourceOf,
+  sourceText,
+} from "./copy_calls.ts";
+import { intervalMs } from "./flow_config.ts";
+import { Ledger } from "./ledger.ts";
+import {
+  knownNames,
+  knownTopic,
+  type Link,
+  mapAtOnce,
+  mayBeSameTopic,
+  refresh,
+  spansOf,
+  throwFirst,
+} from "./link.ts";
+import { OWN_PREFIX } from "./names.ts";
+import { OffsetMap, subjectOf } from "./offset_map.ts";
+import { replicasAt } from "./producing.ts";
+import { Resumption } from "./resumption.ts";
+import {
+  changeSettings,
+  maxBatchBytes,
+  orThrow,
+  readSettings,
+  settingChanges,
+  type Settings,
+} from "./topic_settings.ts";
+import type { Pair } from "./track.ts";
+import { Outdated, Parted, Promoted, Stop } from "./trouble.ts";
+
+/** A topic of one cluster. */
+export interface Described extends TopicMetadata {
+  readonly settings: Settings;
+}
+
+/** A topic with the partitions and settings of another, at a link's target. */
+export function newCopy(
+  { target, flow }: Link,
+  name: string,
+  original: Described,
+  usual: Settings,
+  mark: Mark,
+): NewTopic {
+  const changes = settingChanges(flow, original.settings, {
+    all: usual.all,
+    own: new Set(),
+  });
+  const configs = [...changes, ...settingsOf(mark)].filter((
+    entry,
+  ): entry is [string, string] => entry[1] !== null);
+  return {
+    name,
+    partitionCount: original.partitions.length,
+    replicationFactor: replicasAt(
+      target,
+      flow.config["replication.factor"],
+      original.partitions[0].replicas.length,
+    ),
+    configs: Object.fromEntries(configs),
+  };
+}
+
+/** Topics as they were last heard of, with their settings of now. */
+export async function describe(
+  admin: Admin,
+  names: readonly string[],
+): Promise<(Described | Error | null)[]> {
+  const topics = names.map((name) => knownTopic(admin, name));
+  const read = await readSettings(
+    admin,
+    names.filter((_, index) => topics[index] !== null),
+  );
+  return topics.map((topic) => {
+    if (topic === null) return null;
+    const settings = read.shift()!;
+    return settings instanceof Error ? settings : { ...topic, settings };
+  });
+}
+
+/** For the topics of one share. */
+export class Pairing {
+  readonly #link: Link;
+  readonly #ledger: Ledger;
+  /** Topics whose copies were made, and not handed on yet. */
+  readonly #made = new Set<string>();
+
+  constructor(link: Link, ledger: Ledger) {
+    this.#link = link;
+    this.#ledger = ledger;
+  }
+
+  /** In the order of the topics. */
+  async pair(topics: readonly string[]): Promise<(Pair | Error)[]> {
+    const { source, target, flow } = this.#link;
+    const names = topics.map((topic) => flow.names.copyOf(topic));
+    await Promise.all([
+      refresh(source, topics),
+      refresh(target, names),
+      this.#ledger.read(),
+    ]);
+    const originals = (await describe(source, topics)).map((each) =>
+      this.#screened(each)
+    );
+    const failures = await this.#makeMissing(
+      originals.filter((each): each is Described => !(each instanceof Error)),
+    );
+    const copies = await describe(target, names);
+    return await mapAtOnce([...topics.keys()], async (index) => {
+      try {
+        const original = orThrow(originals[index]);
+        const copy = copies[index] ?? failures.get(names[index]) ??
+          new Outdated("its copy is being made");
+        return await this.#pairOne(original, orThrow(copy));
+      } catch (error) {
+        return asError(error);
+      }
+    });
+  }
+
+  /** The copy is under way: from now on, what the source deletes too early is missed. */
+  begun(topic: string): void {
+    this.#made.delete(topic);
+  }
+
+  #screened(original: Described | Error | null): Described | Error {
+    if (original === null) return new Outdated("it is gone at the source");
+    if (original instanceof Error) return original;
+    const { source, target, flow: { names, back } } = this.#link;
+    if (names.copyOf(original.name) !== original.name) return original;
+    if (
+      back.config.enabled && back.names.keepsNames &&
+      back.names.choosesTopic(original.name)
+    ) {
+      return loop("both directions choose it");
+    }
+    const [here, there] = [source, target].map(({ cluster: { metadata } }) =>
+      new Set([...metadata.nodes.values()].map(formatAddress))
+    );
+    return here.isDisjointFrom(there)
+      ? original
+      : loop("source and target are one cluster");
+  }
+
+  /** @returns Why not, by the names of copies. */
+  async #makeMissing(
+    originals: readonly Described[],
+  ): Promise<Map<string, Error>> {
+    const { target, flow: { names } } = this.#link;
+    const missing = originals.filter(({ name }) =>
+      knownTopic(target, names.copyOf(name)) === null
+    );
+    const failures = new Map<string, Error>();
+    if (missing.length === 0) return failures;
+    const usual = orThrow((await readSettings(target, [names.ledger]))[0]);
+    const keeps = await this.#keepsOffsets();
+    const wanted = missing.map((original) =>
+      newCopy(
+        this.#link,
+        names.copyOf(original.name),
+        original,
+        usual,
+        keeps ? this.#markFor(original) : NO_MARK,
+      )
+    );
+    for (
+      const [index, { name, error }] of (await target.createTopics(wanted))
+        .entries()
+    ) {
+      if (error === null) await this.#forget(missing[index].name);
+      else if (error.errorName !== "TOPIC_ALREADY_EXISTS") {
+        failures.set(
+          name,
+          error.retriable
+            ? error
+            : new Stop(`cannot make ${name} at the target: ${error.message}`),
+        );
+      }
+    }
+    await refresh(target, wanted.map(({ name }) => name));
+    return failures;
+  }
+
+  /** What was noted is of a copy that is gone. */
+  async #forget(topic: string): Promise<void> {
+    this.#made.add(topic);
+    await this.#ledger.changeNote(topic, { missed: undefined });
+    if (this.#ledger.promotedOffsets(topic) !== null) {
+      await this.#ledger.setPromotedOffsets(topic, null);
+    }
+  }
+
+  async #keepsOffsets(): Promise<boolean> {
+    return this.#link.flow.config["keep.offsets"] &&
+      await canKeepOffsets(this.#link.target);
+  }
+
+  #markFor(original: TopicMetadata): Mark {
+    return {
+      state: "copy",
+      source: sourceText(this.#link.flow.source.alias, original),
+    };
+  }
+
+  async #pairOne(original: Described, copy: Described): Promise<Pair> {
+    const { target, flow } = this.#link;
+    const partitionCount = original.partitions.length;
+    const pair = {
+      topic: original.name,
+      topicId: original.topicId,
+      partitionCount,
+      copy: copy.name,
+      copyId: copy.topicId,
+      mark: null,
+      maxBatchBytes: maxBatchBytes(copy.settings),
+      isNew: this.#made.has(original.name),
+    };
+    const found = markOf(copy.settings);
+    const mark = found.state === "none"
+      ? await this.#adopt(pair, original, copy)
+      : this.#checked(found, pair);
+    if (copy.partitions.length < partitionCount) {
+      throwFirst(
+        await target.createPartitions([{ name: copy.name, partitionCount }]),
+      );
+      await refresh(target, [copy.name]);
+    }
+    if (intervalMs(flow.config, "sync.topic.configs") !== null) {
+      // Records do not wait for that: a failure is named when settings are copied next.
+      await syncSettings(this.#link, original, copy).catch(() => {});
+    }
+    return { ...pair, mark };
+  }
+
+  #checked(mark: Mark, pair: Pair): string {
+    const { alias, topic, topicId } = sourceOf(mark);
+    if (alias !== this.#link.flow.source.alias || topic !== pair.topic) {
+      throw new Stop(
+        `${pair.copy} at the target is the copy of ${topic} at ${alias}; delete it there, or leave the topic out`,
+      );
+    }
+    if (mark.state !== "copy") throw new Promoted();
+    if (!mayBeSameTopic(topicId, pair.topicId)) {
+      throw new Parted("it was made anew at the source", pair.copy);
+    }
+    return mark.source;
+  }
+
+  /** A topic without a mark gets one if it is empty; one that is not a copy is left as it is. */
+  async #adopt(
+    pair: Pair,
+    original: Described,
+    copy: Described,
+  ): Promise<string | null> {
+    const { target } = this.#link;
+    if (pair.isNew) return null;
+    const map = firstMap(this.#ledger, pair.topic);
+    if (map === null || !mayBeSameTopic(map.origin.copyId, copy.topicId)) {
+      if (await this.#comesFrom(original, copy)) {
+        throw loop("it is itself the copy of that topic at the target");
+      }
+      const isEmpty = (await spansOf(target, copy.partitions)).every((
+        { end },
+      ) => end === 0);
+      if (isEmpty && await this.#keepsOffsets()) {
+        const mark = this.#markFor(original);
+        await setMark(target, copy.name, mark);
+        return mark.source;
+      }
+    }
+    const partitionCount = Math.min(
+      pair.partitionCount,
+      copy.partitions.length,
+    );
+    await new Resumption(this.#link, this.#ledger).mapsOf({
+      ...pair,
+      partitionCount,
+    });
+    return null;
+  }
+
+  /** Whether a mirror in the other direction, of whatever file, writes the original. */
+  async #comesFrom(original: Described, copy: Described): Promise<boolean> {
+    const { source, target } = this.#link;
+    if (original.name !== copy.name) return false;
+    if (sourceOf(markOf(original.settings)).topicId === copy.topicId) {
+      return true;
+    }
+    for (
+      const name of knownNames(source).filter((each) =>
+        each.startsWith(OWN_PREFIX)
+      )
+    ) {
+      const ledger = new Ledger(source, name, this.#ledger.place.partition);
+      await ledger.read();
+      const origin = firstMap(ledger, copy.name)?.origin;
+      if (
+        origin?.sourceId === copy.topicId &&
+        origin.clusterId === target.cluster.metadata.clusterId
+      ) return true;
+    }
+    return false;
+  }
+}
+
+export async function syncSettings(
+  { target, flow }: Link,
+  original: Described,
+  copy: Described,
+): Promise<void> {
+  if (copy.settings.all.size === 0) return;
+  await changeSettings(
+    target,
+    copy.name,
+    settingChanges(flow, original.settings, copy.settings),
+  );
+}
+
+function firstMap(ledger: Ledger, topic: string): OffsetMap | null {
+  return OffsetMap.load(ledger.slots(subjectOf({ topic, partition: 0 })));
+}
+
+function loop(why: string): Stop {
+  return new Stop(
+    `it would go round in a loop: ${why}, and copies keep their names; leave it out of one flow, or use DefaultReplicationPolicy`,
+  );
+}

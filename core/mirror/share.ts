@@ -1,0 +1,267 @@
+// One share of a flow's topics, while this process has it: which of them are copied,
+// by which copier, and which rest until they are tried again.
+
+import { Alarm } from "./alarm.ts";
+import { Copier } from "./copier.ts";
+import { ExactSink } from "./exact_sink.ts";
+import { Ledger } from "./ledger.ts";
+import { knownTopic, type Link } from "./link.ts";
+import type { OffsetSync } from "./mm2_records.ts";
+import { HEARTBEATS } from "./names.ts";
+import type { Pace } from "./pace.ts";
+import { Pairing } from "./pairing.ts";
+import type { Pair, Sink, Track } from "./track.ts";
+import { TranslatingSink } from "./translating_sink.ts";
+import { isPassing, Parted, Promoted } from "./trouble.ts";
+import type { Voice } from "./voice.ts";
+
+const TICK_MS = 500;
+/** After which a topic that was stopped is tried again, at least. */
+const REST_MS = 3000;
+/** Tries of stopped topics take no more than this part of the time. */
+const TRYING_PART = 0.1;
+const SEEN_MS = 2000;
+const FINISH_MS = 2000;
+const TOPICS_AT_ONCE = 50;
+
+export interface ShareParts {
+  readonly link: Link;
+  readonly pace: Pace;
+  readonly voice: Voice;
+  /** The topics of a share, as the source last told; `null` while a cluster is away. */
+  readonly wanted: (share: number) => readonly string[] | null;
+  /** When the source last answered, by the wall clock. */
+  readonly heardMs: () => number;
+  readonly onSync: (sync: OffsetSync) => void;
+}
+
+export class Share {
+  readonly #index: number;
+  readonly #parts: ShareParts;
+  readonly #ledger: Ledger;
+  readonly #pairing: Pairing;
+  readonly #alarm: Alarm;
+  /** By whether their copies keep offsets. */
+  readonly #copiers = new Map<boolean, Copier>();
+  /** What has happened to topics, and is yet to be said and noted. */
+  readonly #troubles = new Map<string, Error>();
+  readonly #resting = new Map<
+    string,
+    { readonly untilMs: number; readonly why: string }
+  >();
+  /** The positions that topics began with, until they are seen to go on. */
+  readonly #onTrial = new Map<string, readonly number[]>();
+  #tryingMs = 0;
+  #seenMs = -Infinity;
+  #isClosed = false;
+
+  constructor(index: number, parts: ShareParts) {
+    const { link } = parts;
+    this.#index = index;
+    this.#parts = parts;
+    this.#ledger = new Ledger(link.target, link.flow.names.ledger, index);
+    this.#pairing = new Pairing(link, this.#ledger);
+    this.#alarm = new Alarm(link.host.clock);
+    void this.#run();
+  }
+
+  /** The topics that are copied at the moment. */
+  get topics(): Map<string, readonly Track[]> {
+    return new Map(
+      [...this.#copiers.values()].flatMap(({ topics }) => [...topics]),
+    );
+  }
+
+  wake(): void {
+    this.#alarm.ring();
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    this.wake();
+    await Promise.all(
+      [...this.#copiers.values()].map((copier) => copier.finish(FINISH_MS)),
+    );
+  }
+
+  get #subject(): string {
+    return `share ${this.#index}`;
+  }
+
+  #nowMs(): number {
+    return this.#parts.link.host.clock.monotonicMs();
+  }
+
+  async #run(): Promise<void> {
+    const { voice, wanted } = this.#parts;
+    while (!this.#isClosed) {
+      try {
+        const topics = wanted(this.#index);
+        if (topics !== null) await this.#tend(topics);
+      } catch (error) {
+        if (!this.#isClosed) voice.failed(this.#subject, error);
+      }
+      if (!this.#isClosed) await this.#alarm.sleep(TICK_MS);
+    }
+  }
+
+  async #tend(wanted: readonly string[]): Promise<void> {
+    this.#dropChanged();
+    const running = this.topics, beganMs = this.#nowMs();
+    const due = wanted.filter((topic) =>
+      !running.has(topic) && !this.#troubles.has(topic) &&
+      (this.#resting.get(topic)?.untilMs ?? beganMs) <= beganMs
+    );
+    for (let at = 0; at < due.length; at += TOPICS_AT_ONCE) {
+      await this.#begin(due.slice(at, at + TOPICS_AT_ONCE));
+    }
+    if (due.length > 0) this.#tryingMs = this.#nowMs() - beganMs;
+    if (this.#isClosed) return;
+    for (const [topic, error] of this.#troubles) {
+      await this.#rest(topic, error);
+      this.#troubles.delete(topic);
+    }
+    await this.#endTrials();
+    await this.#noteSeen();
+  }
+
+  /** Topics that have grown, are gone or are others now begin anew. */
+  #dropChanged(): void {
+    const { source, target } = this.#parts.link;
+    for (const copier of this.#copiers.values()) {
+      for (const [topic, [{ pair }]] of copier.topics) {
+        const original = knownTopic(source, topic);
+        const isSame = original?.topicId === pair.topicId &&
+          original.partitions.length === pair.partitionCount &&
+          knownTopic(target, pair.copy)?.topicId === pair.copyId;
+        if (!isSame) copier.drop(topic);
+      }
+    }
+  }
+
+  async #begin(topics: readonly string[]): Promise<void> {
+    const pairs: Pair[] = [];
+    for (const [index, pair] of (await this.#pairing.pair(topics)).entries()) {
+      if (pair instanceof Error) this.#troubles.set(topics[index], pair);
+      else pairs.push(pair);
+    }
+    for (
+      const [keepsOffsets, own] of Map.groupBy(
+        pairs,
+        ({ mark }) => mark !== null,
+      )
+    ) {
+      if (this.#isClosed) return;
+      const copier = this.#copier(keepsOffsets);
+      await copier.add(own);
+      for (const { topic } of own) {
+        const tracks = copier.topics.get(topic);
+        if (tracks === undefined) continue;
+        this.#pairing.begun(topic);
+        this.#onTrial.set(topic, tracks.map(({ position }) => position));
+      }
+    }
+  }
+
+  #copier(keepsOffsets: boolean): Copier {
+    const known = this.#copiers.get(keepsOffsets);
+    if (known !== undefined && !known.isClosed) return known;
+    const { link: { flow }, pace, voice, onSync } = this.#parts;
+    const link = this.#parts.link.another(), ledger = this.#ledger;
+    const sink: Sink<Track> = keepsOffsets
+      ? new ExactSink(link, pace)
+      : new TranslatingSink({
+        link,
+        ledger,
+        pace,
+        onSync,
+        onNoTransactions: () =>
+          voice.sayOnce(
+            `${flow.target.alias} has no transactions (it takes Kafka 0.11 or later): after a failure, records may come twice`,
+          ),
+      });
+    const copier = new Copier(link, sink, pace, {
+      onTrouble: (topic, error) => this.#troubles.set(topic, error),
+      onMissed: async (topic, missed) => {
+        if (ledger.note(topic).missed !== missed) {
+          voice.say(`${topic}: ${missed}`);
+        }
+        await ledger.changeNote(topic, { missed });
+      },
+    });
+    this.#copiers.set(keepsOffsets, copier);
+    void this.#copy(copier);
+    return copier;
+  }
+
+  async #copy(copier: Copier): Promise<void> {
+    try {
+      while (!copier.isClosed) await copier.round();
+    } catch (error) {
+      copier.close();
+      if (!this.#isClosed) this.#parts.voice.failed(this.#subject, error);
+    }
+  }
+
+  async #rest(topic: string, error: Error): Promise<void> {
+    const { voice, link: { target, flow } } = this.#parts;
+    this.#onTrial.delete(topic);
+    if (isPassing(error)) return voice.failed(topic, error);
+    if (error instanceof Parted && topic === HEARTBEATS) {
+      // The source was built anew: its old heartbeats are of no use to anybody.
+      const [deleted] = await target.deleteTopics([flow.names.copyOf(topic)]);
+      if (deleted.error === null) return;
+    }
+    const why = error.message, isPromoted = error instanceof Promoted;
+    if (this.#resting.get(topic)?.why !== why) {
+      voice.say(`${topic} ${isPromoted ? "rests" : "is stopped"}: ${why}`);
+    }
+    const restMs = Math.min(
+      Math.max(REST_MS, this.#tryingMs / TRYING_PART),
+      20 * REST_MS,
+    );
+    this.#resting.set(topic, { untilMs: this.#nowMs() + restMs, why });
+    await this.#ledger.changeNote(topic, {
+      stopped: isPromoted ? undefined : why,
+    });
+  }
+
+  async #endTrials(): Promise<void> {
+    const { voice } = this.#parts;
+    const running = this.topics;
+    for (const [topic, began] of this.#onTrial) {
+      const goesOn = running.get(topic)?.every((
+        { position, sourceEnd, partition },
+      ) =>
+        sourceEnd >= 0 && (position >= sourceEnd || position > began[partition])
+      );
+      if (goesOn !== true) continue;
+      await this.#ledger.changeNote(topic, { stopped: undefined });
+      this.#onTrial.delete(topic);
+      voice.worked(topic);
+      if (this.#resting.delete(topic)) voice.say(`${topic} goes on`);
+    }
+    for (const topic of this.#onTrial.keys()) {
+      if (!running.has(topic)) this.#onTrial.delete(topic);
+    }
+    if (running.size > 0 && this.#onTrial.size === 0) {
+      voice.worked(this.#subject);
+    }
+  }
+
+  /** For a fail-over without the source, which has to say what is lost. */
+  async #noteSeen(): Promise<void> {
+    if (this.#nowMs() - this.#seenMs < SEEN_MS) return;
+    const running = [...this.topics];
+    if (running.length === 0) return;
+    this.#seenMs = this.#nowMs();
+    const ends = running
+      .filter(([, tracks]) =>
+        tracks.some(({ position, sourceEnd }) => position < sourceEnd)
+      )
+      .map(([topic, tracks]) =>
+        [topic, tracks.map(({ sourceEnd }) => sourceEnd)] as const
+      );
+    await this.#ledger.setSeen({ timeMs: this.#parts.heardMs(), ends });
+  }
+}

@@ -1,0 +1,112 @@
+// The settings of topics, and which of them a copy gets.
+
+import type { Admin } from "../client/admin.ts";
+import { ConfigResourceType, ConfigSource } from "../client/admin_types.ts";
+import { isUnsupported } from "../client/client_error.ts";
+import { formatAddress } from "../rpc/client.ts";
+import type { Flow } from "./flows.ts";
+import { inSlices, throwFirst } from "./link.ts";
+import { explained } from "./trouble.ts";
+
+const TOPICS_PER_REQUEST = 50;
+const MAX_BYTES = "max.message.bytes";
+/** The default of releases that do not tell. */
+const OLD_MAX_BYTES = 1_000_012;
+
+export interface Settings {
+  /** What is in force; nothing where the cluster is too old to tell. */
+  readonly all: ReadonlyMap<string, string>;
+  /** The keys that the topic has itself. */
+  readonly own: ReadonlySet<string>;
+}
+
+export const NO_SETTINGS: Settings = { all: new Map(), own: new Set() };
+
+/** In the order of the names. */
+export function readSettings(
+  admin: Admin,
+  names: readonly string[],
+): Promise<(Settings | Error)[]> {
+  return inSlices(names, TOPICS_PER_REQUEST, async (slice) => {
+    const resources = slice.map((name) => ({
+      type: ConfigResourceType.topic,
+      name,
+    }));
+    const described = await admin.describeConfigs(resources).catch((error) => {
+      if (!isUnsupported(error)) throw error;
+      return slice.map(() => ({ error: null, entries: [] }));
+    });
+    return described.map(({ error, entries }, index) => {
+      if (error !== null && !isUnsupported(error)) {
+        const where = formatAddress(admin.cluster.settings.bootstrap[0]);
+        return explained(
+          error,
+          `cannot read the settings of ${slice[index]} at ${where}`,
+        );
+      }
+      const all = new Map<string, string>(), own = new Set<string>();
+      for (const { name, value, source } of entries) {
+        if (value !== null) all.set(name, value);
+        if (source === ConfigSource.dynamicTopic) own.add(name);
+      }
+      return { all, own };
+    });
+  });
+}
+
+export function orThrow<T>(result: T | Error): T {
+  if (result instanceof Error) throw result;
+  return result;
+}
+
+/** `null` takes a key away. */
+export async function changeSettings(
+  admin: Admin,
+  name: string,
+  changes: ReadonlyMap<string, string | null>,
+): Promise<void> {
+  if (changes.size === 0) return;
+  throwFirst(
+    await admin.incrementalAlterConfigs([{
+      resource: { type: ConfigResourceType.topic, name },
+      changes: [...changes].map(([name, value]) => ({
+        name,
+        value,
+        operation: value === null ? "delete" : "set",
+      })),
+    }]),
+  );
+}
+
+export function maxBatchBytes({ all }: Settings): number {
+  return Number(all.get(MAX_BYTES) ?? OLD_MAX_BYTES);
+}
+
+export function isCompacted({ all }: Settings): boolean {
+  return all.get("cleanup.policy")?.includes("compact") === true;
+}
+
+/** What a copy lacks of its source's settings, of the keys that the target knows. */
+export function settingChanges(
+  flow: Flow,
+  original: Settings,
+  copy: Settings,
+): Map<string, string | null> {
+  const changes = new Map<string, string | null>();
+  const takesDefaults = flow.config["use.defaults.from"] === "source";
+  for (const [key, value] of original.all) {
+    const isKnown = copy.all.size === 0
+      ? key === "cleanup.policy" || key.startsWith("retention.")
+      : copy.all.has(key);
+    if (!isKnown || !flow.names.choosesSetting(key)) continue;
+    if (key === MAX_BYTES) {
+      // Never lowered: the source may hold larger batches from before.
+      if (Number(value) > maxBatchBytes(copy)) changes.set(key, value);
+    } else if (original.own.has(key) || takesDefaults) {
+      if (!copy.own.has(key) || copy.all.get(key) !== value) {
+        changes.set(key, value);
+      }
+    } else if (copy.own.has(key)) changes.set(key, null);
+  }
+  return changes;
+}
