@@ -30,6 +30,7 @@ import {
 } from "../wire/kafka/messages/mirror_partitions.ts";
 import type { Broker } from "./broker.ts";
 import type { RequestContext } from "./context.ts";
+import { countAppended } from "./monitor/traffic.ts";
 import type { Partition } from "./partition.ts";
 import { reachAllReplicas } from "./reach_replicas.ts";
 
@@ -154,10 +155,13 @@ async function append(work: Work): Promise<void> {
   stamp(bytes, batches, work);
   const nowMs = broker.host.clock.wallMs();
   for (const part of partsOf(bytes, batches, log.config["segment.bytes"])) {
-    partition.append(part, { nowMs, needsAll: true, origin: "replica" });
+    const appended = partition.append(part, {
+      nowMs,
+      needsAll: true,
+      origin: "replica",
+    });
+    countAppended(broker.metrics, log.topic, part, appended);
   }
-  broker.metrics.producedBatches += batches.length;
-  broker.metrics.producedBytes += bytes.length;
   if (!wasEmpty || asked.startOffset <= log.logStartOffset) return;
   await replicated(work);
   partition.deleteRecordsBefore(asked.startOffset);

@@ -10,6 +10,7 @@ import { clusterRows } from "./release_cluster.ts";
 import { CommandScene } from "./release_commands.ts";
 import { isOlder, type ReleaseCell, releaseCell } from "./release_cells.ts";
 import { libraryRows } from "./release_library.ts";
+import { mirrorRows } from "./release_mirror.ts";
 import { commandRows, type ReleaseRow } from "./release_rows.ts";
 import {
   type Release,
@@ -29,6 +30,7 @@ export const releaseRows: readonly ReleaseRow[] = [
   ...surveyRows,
   ...accessRows,
   ...applicationRows,
+  ...mirrorRows,
   ...abortRows,
   ...libraryRows,
 ];
