@@ -19,13 +19,14 @@ import {
   keyRemarks,
 } from "../security/tls/own_certificate.ts";
 import { listenerBetweenBrokers } from "./link_security.ts";
+import { INFO, type Trace } from "../base/trace.ts";
 
 export interface ListenerTlsOptions {
   readonly host: Host;
   readonly config: () => BrokerConfig;
   /** All keys as they are given now. */
   readonly texts: () => ReadonlyMap<string, string>;
-  readonly trace: (line: string) => void;
+  readonly trace: Trace;
 }
 
 /** See the file's header. */
@@ -50,7 +51,7 @@ export class ListenerTls {
     const { host, trace } = this.#options;
     const { name } = listener;
     const tell = (news: string, server: TlsServer) => {
-      trace(`Listener ${name}: ${news} ${certificateLine(server)}`);
+      trace(`Listener ${name}: ${news} ${certificateLine(server)}`, INFO);
       for (const remark of keyRemarks(server, this.#configOf(name), host)) {
         trace(`Listener ${name}: ${remark}`);
       }

@@ -22,6 +22,7 @@ import { ScramServer } from "../security/sasl/scram_server.ts";
 import type { DelegationTokens } from "./delegation_tokens.ts";
 import { Login, type LoginRules } from "./login.ts";
 import type { ScramAccounts } from "./scram_accounts.ts";
+import type { BrokerMetrics } from "../metrics/broker_metrics.ts";
 
 export interface LoginsOptions {
   readonly host: Host;
@@ -35,6 +36,7 @@ export interface LoginsOptions {
   readonly findAccount: ScramAccounts["find"];
   /** Finds a delegation token by its id. */
   readonly findToken: DelegationTokens["account"];
+  readonly metrics: Pick<BrokerMetrics, "listener">;
   readonly trace: (line: string) => void;
 }
 
@@ -63,9 +65,16 @@ export class Logins {
   begin(connection: ServerConnection): Login | null {
     const rules = this.#rules.get(connection.listenerName);
     if (rules === undefined) return null;
+    const counts = this.#options.metrics.listener(connection.listenerName);
     return new Login(rules, this.#options.host.clock, {
-      onDone: () => connection.admit(),
-      onFailed: (reason) => connection.finish(reason),
+      onDone: () => {
+        counts.logins.count++;
+        connection.admit();
+      },
+      onFailed: (reason) => {
+        counts.failedLogins.count++;
+        connection.finish(reason);
+      },
     });
   }
 

@@ -444,6 +444,7 @@ class Start {
       listeners,
       jaas,
       trace,
+      metrics: this.#metrics,
       findToken: (id, mechanism) => this.#tokens!.account(id, mechanism),
       findAccount: (user, mechanism) => {
         accounts ??= new ScramAccounts(this.#cluster!);

@@ -16,11 +16,12 @@ import { tlsServerOf } from "../security/tls/server_tls.ts";
 import { withNamesOf } from "../security/tls/ssl_names.ts";
 import { sourceOf } from "../security/tls/ssl_source.ts";
 import { ensembleSsl } from "../security/tls/zookeeper_ssl.ts";
+import { type Trace, WARN } from "../base/trace.ts";
 
 export interface CoordinatorTlsOptions {
   readonly host: Host;
   readonly config: CoordinatorConfig;
-  readonly trace: (line: string) => void;
+  readonly trace: Trace;
 }
 
 const CLIENT_AUTH: Readonly<Record<string, TlsServer["clientCertificate"]>> = {
@@ -93,7 +94,9 @@ export class CoordinatorTls {
         );
         const nowMs = host.clock.wallMs();
         if (before !== null) checkRenewal({ before, after, config, nowMs });
-        for (const remark of keyRemarks(after, config, host)) trace(remark);
+        for (const remark of keyRemarks(after, config, host)) {
+          trace(remark, WARN);
+        }
         return after;
       },
       renewed: (server) =>
@@ -107,6 +110,7 @@ export class CoordinatorTls {
           `Keeps its keys, as the new ones cannot be used: ${
             error instanceof ConfigError ? error.message : String(error)
           }`,
+          WARN,
         ),
     });
     await keys.refresh();

@@ -6,9 +6,11 @@ import type { Socket } from "node:net";
 import { hostError } from "./deno_error.ts";
 import { type Address, type Connection, HostError } from "./host.ts";
 import { tlsError } from "./tls_reasons.ts";
-import { wireOf } from "./deno_tls_handle.ts";
+import { BULK_BYTES, readInBulk, wireOf } from "./deno_tls_handle.ts";
 
 const AHEAD_MAX_BYTES = 64 * 1024;
+/** Of whom so much has been read, more than any login takes, may have more ahead. */
+const BUSY_AFTER_BYTES = 2 * 1024 * 1024;
 
 /** A read that waits for bytes. */
 interface WaitingRead {
@@ -25,6 +27,8 @@ export class NodeConnection implements Connection {
   /** What has come and is not read yet. */
   readonly #chunks: Uint8Array[] = [];
   #aheadBytes = 0;
+  #readBytes = 0;
+  #isBusy = false;
   #isPaused = false;
   #waiting: WaitingRead | null = null;
   #hasPeerEnded = false;
@@ -51,6 +55,9 @@ export class NodeConnection implements Connection {
 
   read(target: Uint8Array): Promise<number | null> {
     if (!this.#isOpen) return Promise.reject(this.#closed("read from"));
+    if (
+      !this.#isBusy && !this.#isPaused && this.#readBytes > BUSY_AFTER_BYTES
+    ) this.#beBusy();
     return new Promise((resolve, reject) => {
       this.#waiting = { target, resolve, reject };
       this.#settle();
@@ -104,9 +111,16 @@ export class NodeConnection implements Connection {
     this.#pace();
   }
 
+  #beBusy(): void {
+    this.#isBusy = true;
+    const wire = wireOf(this.#socket);
+    if (wire !== undefined) readInBulk(wire);
+  }
+
   /** Who sends faster than it is read has to wait. */
   #pace(): void {
-    const isFull = this.#aheadBytes > AHEAD_MAX_BYTES;
+    const isFull =
+      this.#aheadBytes > (this.#isBusy ? 2 * BULK_BYTES : AHEAD_MAX_BYTES);
     if (isFull === this.#isPaused || this.#socket.destroyed) return;
     this.#isPaused = isFull;
     const wire = wireOf(this.#socket);
@@ -126,6 +140,7 @@ export class NodeConnection implements Connection {
       count += chunk.length;
     }
     this.#aheadBytes -= count;
+    this.#readBytes += count;
     return count;
   }
 

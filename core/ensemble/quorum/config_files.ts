@@ -21,6 +21,7 @@ import { byteOrderMark, decodeText } from "../../base/decode_text.ts";
 import { type Disk, HostError } from "../../host/host.ts";
 import type { ConfigKeeper } from "./configurations.ts";
 import { QuorumConfig, QuorumConfigError } from "./quorum_config.ts";
+import { type Trace, WARN } from "../../base/trace.ts";
 
 export interface ConfigFilesOptions {
   readonly disk: Disk;
@@ -30,7 +31,7 @@ export interface ConfigFilesOptions {
   readonly isThere: boolean;
   readonly selfId: number;
   /** One line for a file that could not be written: the server goes on. */
-  readonly trace: (line: string) => void;
+  readonly trace: Trace;
 }
 
 /** Keys that the file in force says instead. */
@@ -103,6 +104,7 @@ export class ConfigFiles implements ConfigKeeper {
       if (!(error instanceof HostError)) throw error;
       this.#options.trace(
         `The configuration could not be kept: ${error.message}`,
+        WARN,
       );
     });
     return this.#last;

@@ -26,6 +26,7 @@ import {
   logInAtServer,
   type QuorumLoginOptions,
 } from "./quorum_login.ts";
+import { type Trace, WARN } from "../../base/trace.ts";
 
 export interface ElectionLinksOptions extends QuorumLoginOptions {
   readonly selfId: number;
@@ -33,7 +34,7 @@ export interface ElectionLinksOptions extends QuorumLoginOptions {
   /** Given each message, without its size. */
   readonly received: (id: number, message: Uint8Array) => void;
   /** One line for each connection that is dropped for what came over it. */
-  readonly trace: (line: string) => void;
+  readonly trace: Trace;
 }
 
 const HELLO_VERSION = -65536n;
@@ -130,6 +131,7 @@ export class ElectionLinks {
       if (isRefusal(error)) {
         this.#options.trace(
           `Server ${id} cannot be spoken to: ${error.message}`,
+          WARN,
         );
       }
     } finally {
@@ -161,6 +163,7 @@ export class ElectionLinks {
       if (!this.#isWelcome(id, address)) {
         trace(
           `Refused ${io.peer} on the election port: it calls itself server ${id}, which is not in the configuration`,
+          WARN,
         );
         io.close();
       } else if (id < selfId) {
@@ -171,7 +174,7 @@ export class ElectionLinks {
       } else this.#take(id, io);
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error);
-      trace(`Dropped ${io.peer} on the election port: ${reason}`);
+      trace(`Dropped ${io.peer} on the election port: ${reason}`, WARN);
       io.close();
     } finally {
       cancel();
@@ -189,6 +192,7 @@ export class ElectionLinks {
         if (reason !== null) {
           this.#options.trace(
             `Dropped server ${id} on the election port: ${reason}`,
+            WARN,
           );
         }
       },

@@ -59,6 +59,7 @@ import {
   type TermOptions,
 } from "./term.ts";
 import { admitServer } from "./quorum_login.ts";
+import { WARN } from "../../base/trace.ts";
 
 /** See the file's header. */
 export class LeaderTerm implements Replica {
@@ -201,7 +202,7 @@ export class LeaderTerm implements Replica {
       admitServer(io, this.#options).then(
         (admitted) => this.#isEnded ? io.close() : this.#attend(admitted),
         ({ message }) =>
-          trace(`Refused ${io.peer} on the quorum port: ${message}`),
+          trace(`Refused ${io.peer} on the quorum port: ${message}`, WARN),
       ).catch((error) => this.stop(error));
     });
   }
@@ -218,7 +219,7 @@ export class LeaderTerm implements Replica {
       const { serverId } = learner;
       const problem = problemOf(learner, info.type, configs, this.serverId);
       if (problem !== null) {
-        trace(`Refused ${stream.peer} on the quorum port: ${problem}`);
+        trace(`Refused ${stream.peer} on the quorum port: ${problem}`, WARN);
         return;
       }
       const isFollower = info.type === PacketType.followerInfo;
@@ -241,6 +242,7 @@ export class LeaderTerm implements Replica {
         link === null
           ? `Dropped ${stream.peer} on the quorum port: ${reason}`
           : `Server ${link.id} has gone: ${reason}`,
+        WARN,
       );
     } finally {
       cancel();

@@ -27,6 +27,7 @@ import {
   type Notification,
   type PeerState,
 } from "./vote.ts";
+import { WARN } from "../../base/trace.ts";
 
 export interface PeerOptions
   extends Omit<TermOptions, "events" | "serving" | "configs" | "isMute"> {
@@ -130,7 +131,10 @@ export class Peer {
       this.#elector.receive(id, notification);
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error);
-      this.#options.trace(`A vote of server ${id} makes no sense: ${reason}`);
+      this.#options.trace(
+        `A vote of server ${id} makes no sense: ${reason}`,
+        WARN,
+      );
     }
   }
 
@@ -157,6 +161,7 @@ export class Peer {
     trace(
       `Server ${id} has a history and this one has none, as if its disk were lost: ` +
         'it votes once it has it too, or, with a file "initialize" in its data directory, from the next start',
+      WARN,
     );
     this.#isMute = true;
     this.#elector.restart();

@@ -7,6 +7,7 @@ import type { ZnodeStore } from "../znode_store.ts";
 import type { Epochs } from "./epochs.ts";
 import type { Configurations } from "./configurations.ts";
 import type { QuorumLoginOptions } from "./quorum_login.ts";
+import { type Trace } from "../../base/trace.ts";
 
 /** How long servers wait for each other. */
 export interface QuorumTiming {
@@ -41,7 +42,7 @@ export interface TermOptions extends QuorumLoginOptions {
   readonly isAloneEnough?: boolean;
   /** The replica serves clients from now on, until the term ends. */
   readonly serving: (replica: Replica, epoch: bigint) => void;
-  readonly trace: (line: string) => void;
+  readonly trace: Trace;
 }
 
 /** Ends a term: what is wrong with it, for the one who looks after the server. */

@@ -2,6 +2,7 @@
 
 import type { ClientNet, Net } from "../../host/host.ts";
 import type { TlsClient, TlsListening, TlsServer } from "../../host/tls.ts";
+import { type Trace, WARN } from "../../base/trace.ts";
 
 /** Handshakes at once: each holds some 60 kB and can be begun by anybody. */
 const HANDSHAKES_MAX = 250;
@@ -12,7 +13,7 @@ export interface ListeningOptions {
   /** Whether who does not begin with TLS is served as well. */
   readonly allowsPlain: boolean;
   readonly clientHosts?: TlsListening["clientHosts"];
-  readonly trace: (line: string) => void;
+  readonly trace: Trace;
 }
 
 /** How a port speaks TLS that has no limits of its own. */
@@ -21,7 +22,7 @@ export function tlsListening(
 ): TlsListening {
   let handshakes = 0;
   const refused = (peer: string, reason: string) =>
-    trace(`Refused ${peer}: ${reason}`);
+    trace(`Refused ${peer}: ${reason}`, WARN);
   return {
     server,
     allowsPlain,
