@@ -26,7 +26,12 @@ import { configRemarks } from "./_config_remarks.ts";
 import { consoleFlags, consoleOverrides } from "./_console_flags.ts";
 import { serve, serviceManager } from "./_serving.ts";
 import { startError } from "./_start_error.ts";
-import { thisProgram, withLog } from "./_watched_server.ts";
+import {
+  inheritedJmxPort,
+  spanSender,
+  thisProgram,
+  withLog,
+} from "./_watched_server.ts";
 
 /** The embedded coordinator's folder in a data directory. */
 const COORDINATOR_FOLDER = "coordinator";
@@ -137,6 +142,8 @@ async function start(
       },
       trace: note,
       program: thisProgram(context),
+      jmxPort: inheritedJmxPort(context, "JMX_PORT"),
+      sendSpan: await spanSender(context),
       onLoading: manager?.recovering.bind(manager),
     });
     return { broker, close: () => closeCoordinator() };

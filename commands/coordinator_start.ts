@@ -1,6 +1,7 @@
 // kq coordinator start: one server of the coordinator, alone or in an ensemble, or
 // with --ensemble a whole one on this machine.
 
+import { WARN } from "../core/base/trace.ts";
 import { buildInfo } from "../core/cli/build_info.ts";
 import { command, type CommandContext } from "../core/cli/command.ts";
 import { ExitCode } from "../core/cli/exit_code.ts";
@@ -15,6 +16,8 @@ import {
   type LoadedCoordinatorConfig,
   type Setting,
 } from "../core/config/coordinator_config_load.ts";
+import { CoordinatorLogger } from "../core/config/log_levels.ts";
+import { coordinatorRowsMonitor } from "../core/config/monitor_rows.ts";
 import {
   type RunningCoordinator,
   startCoordinator,
@@ -26,10 +29,12 @@ import {
 } from "../core/ensemble/membership.ts";
 import type { ConfigRow } from "../core/config/row.ts";
 import { HostError } from "../core/host/host.ts";
+import { coordinatorLog } from "./_coordinator_log.ts";
 import { coordinatorLogins, quorumLogins } from "./_coordinator_logins.ts";
 import { serve, serviceManager } from "./_serving.ts";
 import { coordinatorStartError } from "./_start_error.ts";
 import { coordinatorRowsLogins } from "../core/config/coordinator_config_logins.ts";
+import { inheritedJmxPort, thisProgram, withLog } from "./_watched_server.ts";
 
 const DEFAULT_DATA = "./kq-coordinator";
 const DEFAULT_CLIENT_PORT = "2181";
@@ -39,6 +44,7 @@ const keyRows = {
   ...coordinatorRowsUsed,
   ...coordinatorRowsTls,
   ...coordinatorRowsLogins,
+  ...coordinatorRowsMonitor,
 };
 
 /** The flag of each key is the key itself; those without effect are arguments only. */
@@ -133,26 +139,52 @@ export default command({
         ),
       });
     }
-    const loaded = load(context, settings, given.strict);
-    for (const line of remarks(loaded)) context.note(line);
-    const { disk } = context.host;
-    const membership = membershipOf({
-      disk,
-      config: loaded.config,
-      servers: loaded.servers,
-      id: given.id,
-      path: absolutePath(context, settings.file),
-      remark: context.note,
-    });
-    const server = await start(context, loaded, membership);
-    for (const line of server.open) context.note(line);
+    return await runServer(context, settings, given);
+  },
+});
+
+async function runServer(
+  command: CommandContext,
+  settings: Settings,
+  given: GivenFlags,
+): Promise<number> {
+  const loaded = load(command, settings, given.strict);
+  let membership: Membership | null = null;
+  const context = withLog(command, loaded.config["log.format"], {
+    logger: CoordinatorLogger.server,
+    identity: () => ({ coordinator: membership?.selfId ?? null }),
+  });
+  for (const line of remarks(loaded)) context.note(line, WARN);
+  membership = membershipOf({
+    disk: context.host.disk,
+    config: loaded.config,
+    servers: loaded.servers,
+    id: given.id,
+    path: absolutePath(context, settings.file),
+    remark: context.note,
+  });
+  const levelsNow = () => load(command, settings, false).config["log.level"];
+  const log = coordinatorLog(
+    context,
+    loaded.config["log.level"],
+    settings.file === undefined ? null : levelsNow,
+  );
+  try {
+    const server = await start(
+      { ...context, note: log.trace },
+      loaded,
+      membership,
+    );
+    for (const line of server.open) context.note(line, WARN);
     const failure = await serve(context, await serviceManager(context), {
       readyLine: readyLine(server, loaded, membership),
       failed: server.failed,
     });
     return await stop(context, server, failure);
-  },
-});
+  } finally {
+    log.close();
+  }
+}
 
 interface GivenFlags {
   readonly [key: string]: unknown;
@@ -293,6 +325,8 @@ async function start(
       release: buildInfo().version,
       residentBytes: () => context.process.residentBytes(),
       trace: context.note,
+      program: thisProgram(context),
+      jmxPort: inheritedJmxPort(context, "JMXPORT", "JMX_PORT"),
     });
     if (membership !== null) {
       await noteMyid(host.disk, config.dataDir!, membership.selfId);

@@ -12,6 +12,7 @@
 // answered in version 0 with UNSUPPORTED_VERSION and the ranges (KIP-511).
 
 import { AssertionError } from "../base/assert.ts";
+import { ERROR } from "../base/trace.ts";
 import type { BufferPool } from "../rpc/buffer_pool.ts";
 import { FrameError } from "../rpc/frame_reader.ts";
 import { FRAME_PREFIX_BYTES } from "../rpc/frame_stream.ts";
@@ -302,7 +303,7 @@ class Call {
     const failure = failureOf(error);
     if (failure.errorCode === ErrorCode.UNKNOWN_SERVER_ERROR) {
       const { name } = this.#api.request;
-      this.#broker.trace(`Failed to serve ${name}: ${describe(error)}`);
+      this.#broker.trace(`Failed to serve ${name}: ${describe(error)}`, ERROR);
     }
     return this.#refuse(failure, body, failure.errorMessage);
   }
@@ -315,7 +316,7 @@ class Call {
     } catch (error) {
       // Its own fault: one client loses its connection by it, not all their broker.
       const { name } = this.#api.request;
-      this.#broker.trace(`Failed to refuse ${name}: ${describe(error)}`);
+      this.#broker.trace(`Failed to refuse ${name}: ${describe(error)}`, ERROR);
       throw new FrameError(reason);
     }
   }

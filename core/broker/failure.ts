@@ -1,6 +1,7 @@
 // What an exception says to a client: an error code and a text.
 
 import { AssertionError } from "../base/assert.ts";
+import { ERROR, type Trace } from "../base/trace.ts";
 import { HostError } from "../host/host.ts";
 import { ErrorCode, KafkaError } from "../wire/kafka/errors.ts";
 
@@ -12,7 +13,7 @@ export interface Failure {
 
 /** Where failures are counted and traced. */
 export interface FailureNotes {
-  readonly trace: (line: string) => void;
+  readonly trace: Trace;
 }
 
 /** What an exception says to a client. */
@@ -46,9 +47,9 @@ export function refusalOf(
   if (error instanceof AssertionError) throw error;
   const failure = failureOf(error);
   if (failure.errorCode === ErrorCode.UNKNOWN_SERVER_ERROR) {
-    broker.trace(`Failed to ${action}: ${describe(error)}`);
+    broker.trace(`Failed to ${action}: ${describe(error)}`, ERROR);
   } else if (failure.errorCode === ErrorCode.KAFKA_STORAGE_ERROR) {
-    broker.trace(`Failed to ${action}: ${failure.errorMessage}`);
+    broker.trace(`Failed to ${action}: ${failure.errorMessage}`, ERROR);
   }
   return failure;
 }

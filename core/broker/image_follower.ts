@@ -6,6 +6,7 @@
 // deleted the topic, and the sign of that is a topic of the same name with
 // another id, or the topic's disappearance while this broker looked on.
 
+import { ERROR } from "../base/trace.ts";
 import type { TopicConfig } from "../config/topic_config.ts";
 import { topicConfigFromBroker } from "../config/topic_defaults.ts";
 import type { Cluster } from "../controller/cluster.ts";
@@ -248,7 +249,10 @@ export class ImageFollower {
         isNew: !this.#isStarting || image.partitionEpoch === -1,
       });
     } catch (error) {
-      trace(`No log for ${topic.name}-${image.index}: ${describe(error)}`);
+      trace(
+        `No log for ${topic.name}-${image.index}: ${describe(error)}`,
+        ERROR,
+      );
       this.#retryLater();
       return null;
     }

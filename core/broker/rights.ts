@@ -3,6 +3,8 @@
 // Answers are remembered until a rule changes, so that Produce and Fetch pay one
 // look-up for a topic.
 
+import { type Trace } from "../base/trace.ts";
+import { BrokerLogger } from "../config/log_levels.ts";
 import type { AclStore } from "../security/acl/acl_store.ts";
 import { plainAddress } from "../security/acl/address.ts";
 import {
@@ -27,7 +29,7 @@ export interface Access {
 export interface RightsOptions {
   /** Null where everybody may do everything. */
   readonly access: Access | null;
-  readonly trace: (line: string) => void;
+  readonly trace: Trace;
 }
 
 /** Whom a connection is of; who logs in becomes somebody else. */
@@ -131,17 +133,37 @@ export class Rights {
         access.settings,
       );
       answers.known |= bit;
-      if (isAllowed) answers.allowed |= bit;
+      if (isAllowed) {
+        answers.allowed |= bit;
+        this.#tell(true, operation, resourceType, name);
+      }
     }
     if ((answers.allowed & bit) !== 0) return true;
     if (isRefusal && (answers.told & bit) === 0) {
       answers.told |= bit;
-      this.#options.trace(
-        `Refused ${this.#principal} at ${this.#who.peerHost}: ` +
-          `no right to ${operation} on ${resourceType} ${JSON.stringify(name)}`,
-      );
+      this.#tell(false, operation, resourceType, name);
     }
     return false;
+  }
+
+  #tell(
+    isAllowed: boolean,
+    operation: Operation,
+    resourceType: ResourceType,
+    name: string,
+  ): void {
+    const { principal, peerHost: host } = this.#who;
+    const what = `${operation} on ${resourceType} ${JSON.stringify(name)}`;
+    this.#options.trace(
+      isAllowed
+        ? `Allowed ${principal} at ${host}: ${what}`
+        : `Refused ${principal} at ${host}: no right to ${what}`,
+      {
+        logger: BrokerLogger.access,
+        level: isAllowed ? "debug" : "info",
+        fields: { principal, host, operation, resourceType, name },
+      },
+    );
   }
 
   /** Forgets what was answered to somebody else, or by other rules. */

@@ -7,6 +7,7 @@
 // logs closed and marked clean, the session ended.
 
 import { assert } from "../base/assert.ts";
+import { ERROR } from "../base/trace.ts";
 import type { BrokerConfig } from "../config/broker_config.ts";
 import { httpListeners } from "../config/http_listeners.ts";
 import { type BrokerListener, brokerListeners } from "../config/listeners.ts";
@@ -17,7 +18,8 @@ import type { BalanceSettings } from "../controller/leader_balance.ts";
 import { openCluster } from "../controller/cluster_member.ts";
 import type { ZnodeClient } from "../coordination/znode_client.ts";
 import { OFFSETS_TOPIC } from "../groups/group_coordinator.ts";
-import type { Host } from "../host/host.ts";
+import type { Host, Listener } from "../host/host.ts";
+import type { SendSpan } from "../host/spans.ts";
 import type { Program } from "../monitor/process_mbeans.ts";
 import { ServerLog } from "../monitor/server_log.ts";
 import type { ConsoleProgram } from "../console/console_routes.ts";
@@ -59,6 +61,7 @@ import {
   newTransactionCoordinator,
 } from "./coordinators.ts";
 import { Monitoring } from "./monitor/monitoring.ts";
+import { requestTraces } from "./monitor/request_traces.ts";
 import { timedZnodes } from "./monitor/timed_znodes.ts";
 import type { Access } from "./rights.ts";
 import { FollowerReads } from "./follower_reads.ts";
@@ -98,6 +101,10 @@ export interface BrokerOptions {
   readonly trace: Trace;
   /** What it tells of its process. */
   readonly program?: Program;
+  /** Where `jmx.port` names none. */
+  readonly jmxPort?: number;
+  /** Takes traces of requests. */
+  readonly sendSpan?: SendSpan;
   readonly onLoading?: LogDirsOptions["onLoading"];
 }
 
@@ -182,6 +189,7 @@ class Start {
   #links: LinkSecurity = UNSECURED;
   /** What answers over HTTP. */
   readonly #http: MonitorServer;
+  #jmx: Listener | null = null;
   #stopFollowing: () => void = () => {};
   #stopped: Promise<boolean> | null = null;
   #isBroken = false;
@@ -256,6 +264,7 @@ class Start {
       this.#ownName,
       { open: (listener) => this.#openTls(listener) },
     );
+    this.#jmx = await this.#startJmx();
     const identity = knownIdentity(host, config);
     const znodes = await this.#session();
     const cluster = await openCluster({
@@ -274,6 +283,7 @@ class Start {
       controlTimeoutMs: () =>
         this.#configuration.config["controller.socket.timeout.ms"],
       rack: config["broker.rack"],
+      jmxPort: this.#jmx?.address.port,
       trace: this.#traceOf("controller"),
       uncleanElectionDefault: () =>
         this.#configuration.config["unclean.leader.election.enable"],
@@ -313,6 +323,17 @@ class Start {
       failed: this.#failed,
       shutdown: () => this.#stopped ??= this.#stop(),
     };
+  }
+
+  async #startJmx(): Promise<Listener | null> {
+    const { host, config, jmxPort, trace } = this.#options;
+    if ((config["jmx.port"] ?? jmxPort) === undefined) return null;
+    const { startBrokerJmx } = await import("./monitor/broker_jmx.ts");
+    return await startBrokerJmx(
+      { host, config, inheritedPort: jmxPort, trace },
+      () => this.#broker,
+      (listener) => this.#openTls(listener),
+    );
   }
 
   async #openTls(listener: BrokerListener) {
@@ -401,6 +422,7 @@ class Start {
     this.#peerWatch?.close();
     this.#tokens?.close();
     this.#monitoring.close();
+    this.#jmx?.close();
     this.#peers?.close();
     this.#logDirs?.abandon();
     await this.#cluster?.close().catch(() => {});
@@ -637,6 +659,8 @@ class Start {
     });
     this.#broker = broker;
     this.#monitoring.start(broker);
+    const { sendSpan } = this.#options;
+    if (sendSpan) this.#monitoring.onRequest = requestTraces(broker, sendSpan);
     for (const { listener } of bound) this.#metrics.listener(listener);
     this.#handler = dispatcher({
       broker,
@@ -678,7 +702,7 @@ class Start {
 
   #loseDirectory(path: string, error: Error): void {
     const { trace } = this.#options;
-    trace(`The log directory "${path}" has failed: ${error.message}`);
+    trace(`The log directory "${path}" has failed: ${error.message}`, ERROR);
     this.#follower?.refresh();
     this.#refreshShards();
     this.#cluster?.replicasLost();
@@ -694,7 +718,10 @@ class Start {
   #break(reason: string, error: unknown): void {
     if (this.#isBroken || this.#stopped !== null) return;
     this.#isBroken = true;
-    this.#options.trace(`The broker stops after ${reason}: ${describe(error)}`);
+    this.#options.trace(
+      `The broker stops after ${reason}: ${describe(error)}`,
+      ERROR,
+    );
     this.#server.stopAccepting();
     this.#fail(error instanceof Error ? error : new Error(String(error)));
   }
@@ -716,6 +743,7 @@ class Start {
     this.#peerWatch?.close();
     this.#tokens?.close();
     this.#monitoring.close();
+    this.#jmx?.close();
     this.#peers?.close();
     const cluster = this.#cluster!;
     const logDirs = this.#logDirs!;

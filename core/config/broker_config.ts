@@ -13,7 +13,7 @@ import { brokerRowsEnsemble } from "./broker_config_ensemble.ts";
 import { brokerRowsGroups } from "./broker_config_groups.ts";
 import { brokerRowsUnused } from "./broker_config_unused.ts";
 import { METADATA_VERSIONS } from "./metadata_versions.ts";
-import { monitorRows } from "./monitor_rows.ts";
+import { brokerRowsMonitor } from "./monitor_rows.ts";
 import { configTable, type Values } from "./table.ts";
 import { type ConfigRows, INT_MAX, LONG_MAX } from "./row.ts";
 
@@ -1260,7 +1260,7 @@ export const brokerConfig = configTable({
   ...brokerRowsEnsemble,
   ...brokerRowsAccess,
   ...brokerRowsGroups,
-  ...monitorRows,
+  ...brokerRowsMonitor,
   ...brokerRowsUnused,
 });
 

@@ -195,7 +195,7 @@ Deno.test("loadBrokerConfig() names keys of others, and refuses them with strict
     // As images make them of their environment, and other makers' programs read them.
     ...["heap.opts=-Xmx1g", "version=3.9", "opts=", "home=/opt/kafka"],
     ...["confluent.balancer.enable=true", "log4j.loggers=kafka=INFO"],
-    ...["jmx.port=9999", "log.cleanup.interval.mins=1", "=1"],
+    ...["rmi.port=9999", "log.cleanup.interval.mins=1", "=1"],
     ...["retention.ms=1000"],
   ];
   const { unknown, doubts, config } = load(lines.join("\n"));

@@ -11,6 +11,7 @@ import { KIB } from "../base/units.ts";
 import { coordinatorRowsLogins } from "./coordinator_config_logins.ts";
 import { coordinatorRowsTls } from "./coordinator_config_tls.ts";
 import { coordinatorRowsUnused } from "./coordinator_config_unused.ts";
+import { coordinatorRowsMonitor } from "./monitor_rows.ts";
 import { configTable, type Values } from "./table.ts";
 import { type ConfigRows, INT_MAX, LONG_MAX } from "./row.ts";
 
@@ -342,6 +343,7 @@ export const coordinatorRowsUsed = {
 export const coordinatorConfig = configTable({
   ...coordinatorRowsUsed,
   ...coordinatorRowsTls,
+  ...coordinatorRowsMonitor,
   ...coordinatorRowsLogins,
   ...coordinatorRowsUnused,
 });

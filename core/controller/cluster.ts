@@ -14,6 +14,7 @@
 //
 // Errors of the admin calls are `KafkaError`s with Kafka's codes and wording.
 
+import { type Trace } from "../base/trace.ts";
 import type { ZnodeClient } from "../coordination/znode_client.ts";
 import type { Host } from "../host/host.ts";
 import type { KafkaError } from "../wire/kafka/errors.ts";
@@ -42,6 +43,8 @@ export interface ClusterOptions {
   /** Advertised addresses, the listener of each among them. */
   readonly endpoints: readonly BrokerEndpoint[];
   readonly rack?: string | null;
+  /** Told to tools that find brokers by their znodes. */
+  readonly jmxPort?: number;
   readonly features?: Readonly<Record<string, FeatureRange>>;
   /** Where brokers reach each other; where left out, this one sends none as controller. */
   readonly endpointBetweenBrokers?: (
@@ -65,7 +68,7 @@ export interface ClusterOptions {
    */
   readonly beforeJoining?: (cluster: Cluster) => Promise<void>;
   /** Told of what cannot be answered to anybody: one line, no secrets. */
-  readonly trace?: (line: string) => void;
+  readonly trace?: Trace;
   /** Whether this broker has lost its replica of a partition with a log directory; none where left out. */
   readonly isReplicaLost?: (topic: string, index: number) => boolean;
   /** Topics with `unclean.leader.election.enable` unset; false where left out. */

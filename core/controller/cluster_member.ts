@@ -2,6 +2,7 @@
 // and admin calls together. The contract is in cluster.ts.
 
 import { Serial } from "../base/serial.ts";
+import { ERROR, INFO } from "../base/trace.ts";
 import type { Cluster, ClusterOptions } from "./cluster.ts";
 import {
   type BrokerEndpoint,
@@ -389,13 +390,13 @@ export class ClusterMember implements Cluster {
       if (this.#registeredBy === null || this.#state !== "open") return;
       this.#controller.resign();
       await this.#register();
-      trace?.(`Broker ${this.brokerId} is registered anew`);
+      trace?.(`Broker ${this.brokerId} is registered anew`, INFO);
     }).catch((error) => this.#lost(error));
   }
 
   get #registration() {
-    const { rack = null, features = {} } = this.#options;
-    return { endpoints: this.#endpoints, rack, features, isKq: true };
+    const { rack = null, features = {}, jmxPort } = this.#options;
+    return { endpoints: this.#endpoints, rack, features, jmxPort, isKq: true };
   }
 
   get #registrationTimeoutMs(): number {
@@ -472,6 +473,7 @@ export class ClusterMember implements Cluster {
       : "the session has ended";
     this.#options.trace?.(
       `Broker ${this.brokerId} has left its cluster: ${why}`,
+      ERROR,
     );
     for (const run of [...this.#lostListeners]) run();
   }

@@ -1,6 +1,7 @@
 // Carries moves of replicas on, for the controller: completes those whose replicas are
 // in sync, and begins some for topics that shall have more replicas than they have.
 
+import { INFO, type Trace } from "../base/trace.ts";
 import type { ZnodeClient } from "../coordination/znode_client.ts";
 import type { ClusterImage, TopicImage } from "./cluster_image.ts";
 import {
@@ -21,7 +22,7 @@ export interface ReplicaMovesOptions {
   readonly znodes: ZnodeClient;
   /** How many replicas some topics shall have, by their names. */
   readonly wantedReplicas: () => ReadonlyMap<string, number>;
-  readonly trace: (line: string) => void;
+  readonly trace: Trace;
 }
 
 /** See the file's header; the decisions are in decide_move.ts and decide_raise.ts. */
@@ -113,6 +114,7 @@ export class ReplicaMoves {
       this.#told.add(name);
       this.#options.trace(
         `Gives each partition of ${name} ${factor} replicas, as configured, now that there are brokers for them`,
+        INFO,
       );
     }
     return raises.map(({ partition, target }) =>

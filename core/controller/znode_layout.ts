@@ -100,6 +100,7 @@ export interface BrokerRegistration {
   readonly features: Readonly<Record<string, FeatureRange>>;
   /** Whether it is one of kq; other brokers pass over that. */
   readonly isKq?: boolean;
+  readonly jmxPort?: number;
 }
 
 export function encodeBroker(
@@ -119,7 +120,7 @@ export function encodeBroker(
     ),
     endpoints: endpoints.map(formatEndpoint),
     ...(rack === null ? {} : { rack }),
-    jmx_port: -1,
+    jmx_port: registration.jmxPort ?? -1,
     port: plain?.port ?? -1,
     host: plain?.host ?? null,
     version: 5,

@@ -8,11 +8,14 @@
 // The ports are bound before the files are opened, so that a port in use leaves no
 // trace; clients that come too early are sent away and come again.
 
+import { type LineFacts, type Trace, WARN } from "../base/trace.ts";
 import { KIB } from "../base/units.ts";
 import type { CoordinatorConfig } from "../config/coordinator_config.ts";
 import { sessionTimeouts } from "../config/coordinator_config_load.ts";
 import { ConfigError } from "../config/config_error.ts";
+import { CoordinatorLogger } from "../config/log_levels.ts";
 import { type Address, type Disk, type Host, HostError } from "../host/host.ts";
+import type { Program } from "../monitor/process_mbeans.ts";
 import type { SnapshotPacking } from "./data_files.ts";
 import type { Rules } from "./rules.ts";
 import type { Membership } from "./membership.ts";
@@ -23,6 +26,7 @@ import { Epochs } from "./quorum/epochs.ts";
 import type { Peer } from "./quorum/peer.ts";
 import type { HttpServer } from "../http/http_server.ts";
 import { ClientService, type SaslUsers } from "./server/client_service.ts";
+import { startJmx, startMetricsProvider } from "./server/monitor_ports.ts";
 import type { ServerView } from "./server/server_view.ts";
 import { StandaloneReplica } from "./server/standalone_replica.ts";
 import { wordGate } from "./server/word_gate.ts";
@@ -44,8 +48,12 @@ export interface CoordinatorOptions {
   readonly release?: string;
   /** Resident memory of the process in bytes, for diagnostics. */
   readonly residentBytes?: () => number;
+  /** What it tells of its process. */
+  readonly program?: Program;
+  /** Where `jmx.port` names none. */
+  readonly jmxPort?: number;
   /** One line for what an operator should know. */
-  readonly trace: (line: string) => void;
+  readonly trace: Trace;
 }
 
 /** A server that runs. */
@@ -160,6 +168,7 @@ class Starting {
     const view = this.#viewOf(store, peer, clientAddress);
     this.#view = view;
     const admin = await this.#startAdmin(view);
+    await this.#startMonitors(view);
     return {
       clientAddress,
       open,
@@ -201,6 +210,7 @@ class Starting {
       trace(
         `No file has the access control list of ${path}, nor of ${others.length} others: ` +
           "only who may do everything can use them",
+        WARN,
       );
     }
     return store;
@@ -259,7 +269,8 @@ class Starting {
       rules: rulesOf(config, this.#options.logins),
       containerCheckMs: config["znode.container.checkIntervalMs"],
       onFailure: (error) => this.#fail(error),
-      trace,
+      trace: (line: string, facts?: LineFacts) =>
+        trace(line, { logger: CoordinatorLogger.quorum, ...facts }),
     });
     this.#closes.push(() => peer.stop());
     await peer.start();
@@ -323,7 +334,17 @@ class Starting {
       selfId: membership?.selfId ?? 0,
       members: () => peer?.configs.active ?? membership?.members ?? null,
       residentBytes: residentBytes ?? (() => 0),
+      program: this.#options.program ?? null,
     };
+  }
+
+  async #startMonitors(view: ServerView): Promise<void> {
+    const { jmxPort, trace } = this.#options;
+    const tls = () => this.#tls.forClients(true);
+    const jmx = await startJmx(view, { inheritedPort: jmxPort, tls, trace });
+    this.#closes.push(() => jmx?.close());
+    const provider = await startMetricsProvider(view, trace);
+    this.#closes.push(() => provider?.close());
   }
 
   /** Diagnostics over HTTP are not worth a server that does not start. */
@@ -336,13 +357,14 @@ class Starting {
     };
     try {
       const { startAdminServer } = await import("./server/admin_server.ts");
-      const admin = await startAdminServer(view, address);
+      const admin = await startAdminServer(view, address, trace);
       this.#closes.push(() => admin.close());
       return admin;
     } catch (error) {
       if (!(error instanceof Error && error.name === "HostError")) throw error;
       trace(
         `No admin server: ${error.message}; set admin.serverPort, or admin.enableServer=false`,
+        WARN,
       );
       return null;
     }

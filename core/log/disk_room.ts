@@ -6,6 +6,7 @@
 // The file system is asked once a second, and in between as often as half of the
 // room above the limit was appended; an append itself only adds to a count.
 
+import { ERROR, INFO, type Trace } from "../base/trace.ts";
 import { MIB } from "../base/units.ts";
 import { type Host, HostError } from "../host/host.ts";
 import { KafkaError } from "../wire/kafka/errors.ts";
@@ -24,7 +25,7 @@ export interface DiskRoomOptions {
   /** `log.dirs.min.free.bytes`: `null` where it is not set, 0 for no limit. */
   readonly minFreeBytes: number | null;
   /** Told when records are refused, and when they are taken again, in one line. */
-  readonly report: (text: string) => void;
+  readonly report: Trace;
 }
 
 /** The room of one directory. */
@@ -85,11 +86,12 @@ export class DiskRoom {
       this.#refusal = `Log directory "${path}" is nearly full: ${freeBytes} ` +
         `bytes are free, and log.dirs.min.free.bytes keeps ${limitBytes}; ` +
         "records are taken again when room was made.";
-      if (!wasLow) report(this.#refusal);
+      if (!wasLow) report(this.#refusal, ERROR);
     } else if (wasLow) {
       this.#refusal = null;
       report(
         `Log directory "${path}" takes records again: ${freeBytes} bytes are free.`,
+        INFO,
       );
     }
   }

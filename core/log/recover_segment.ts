@@ -6,6 +6,7 @@
 // damage: it is reported and stepped over, never cut, and never served. From the
 // recovery point on it is a torn tail: the log ends before it.
 
+import { ERROR, type Trace } from "../base/trace.ts";
 import { batchMagic, batchSize } from "../record/batch_header.ts";
 import {
   type BatchScan,
@@ -43,7 +44,7 @@ export interface RecoveryState {
   readonly reading?: RecoveryReading;
   readonly config: SegmentConfig;
   /** Told of damage and of what is cut, in one line each. */
-  readonly report: (text: string) => void;
+  readonly report: Trace;
 }
 
 /** Where a segment lies among the others. */
@@ -114,6 +115,7 @@ export function recoverSegment(
       `Damaged below the recovery point ${state.recoveryPoint}: ${where}; offsets ${range.startOffset} to ${
         range.endOffset - 1
       } are not served`,
+      ERROR,
     );
     damaged.push(range);
     segment.corruptRanges = damaged;

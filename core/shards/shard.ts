@@ -11,6 +11,7 @@
 // an append that fails leaves the state as it was. Reads too are answered only
 // when all that they may have seen is durable.
 
+import { ERROR, INFO, type Trace } from "../base/trace.ts";
 import type { Host } from "../host/host.ts";
 import { KafkaError } from "../wire/kafka/errors.ts";
 import { loadShard } from "./load_shard.ts";
@@ -36,7 +37,7 @@ export interface ShardOptions<S, R> {
    * a new shard has to be loaded from the log.
    */
   readonly onFailed: (shard: Shard<S, R>) => void;
-  readonly trace: (line: string) => void;
+  readonly trace: Trace;
 }
 
 type Phase = "loading" | "active" | "failed" | "unloaded";
@@ -103,12 +104,13 @@ export class Shard<S, R> {
           `Loaded ${
             content.count(this.state)
           } ${content.name} from ${recordCount} records of ${log.name} in ${this.loadMs} ms`,
+          INFO,
         );
       }
     } catch (error) {
       if (this.#phase !== "loading") return;
       const reason = error instanceof Error ? error.message : String(error);
-      trace(`Cannot load the ${content.name} of ${log.name}: ${reason}`);
+      trace(`Cannot load the ${content.name} of ${log.name}: ${reason}`, ERROR);
       this.#fail();
     }
   }

@@ -9,6 +9,7 @@
 // with another `sessionId`. Ephemerals and watches of the former are gone; whoever
 // had any makes them again.
 
+import { INFO, type Trace } from "../../base/trace.ts";
 import type {
   CreateMode,
   SessionState,
@@ -27,7 +28,7 @@ export interface LastingOptions {
   /** Begins a session; tried again for as long as it fails. */
   readonly open: () => Promise<ZnodeClient>;
   /** One line for what an operator should know. */
-  readonly trace: (line: string) => void;
+  readonly trace: Trace;
 }
 
 /** Between two tries to begin a session. */
@@ -183,7 +184,7 @@ class LastingZnodes implements ZnodeClient {
 
   #connected(): void {
     if (this.#isConnected) return;
-    this.#options.trace("Connected to the coordinator again");
+    this.#options.trace("Connected to the coordinator again", INFO);
     this.#isConnected = true;
     for (const wake of this.#waiting.splice(0)) wake();
     this.#tell("connected");

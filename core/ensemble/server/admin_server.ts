@@ -1,22 +1,38 @@
 // A server's diagnostics over HTTP: `/commands` lists them, `/commands/NAME` is
-// one as JSON.
+// one as JSON. It has the addresses of `monitor_routes.ts` as well.
 //
 // Source: ZooKeeper documentation, "The AdminServer".
 
+import { type Trace, WARN } from "../../base/trace.ts";
 import type { Address } from "../../host/host.ts";
 import { type HttpAnswer, plainAnswer } from "../../http/http_answer.ts";
 import { expectMethod } from "../../http/http_request.ts";
-import { type HttpServer, startHttpServer } from "../../http/http_server.ts";
+import {
+  type HttpRoute,
+  type HttpServer,
+  startHttpServer,
+} from "../../http/http_server.ts";
 import type { ServerView } from "./server_view.ts";
+
+const MONITOR_PATHS = /^\/(metrics|livez|readyz|jolokia(\/.*)?)$/;
 
 /** @throws {HostError} `inUse`, `permission`, `unresolved` of the address. */
 export function startAdminServer(
   view: ServerView,
   address: Address,
+  trace: Trace,
 ): Promise<HttpServer> {
-  return startHttpServer(view.host, address, (request) => {
+  let monitor: HttpRoute | undefined;
+  const route: HttpRoute = async (request) => {
+    if (MONITOR_PATHS.test(request.path)) {
+      const { monitorRoutes } = await import("./monitor_routes.ts");
+      return (monitor ??= monitorRoutes(view))(request);
+    }
     expectMethod(request, "GET");
     return answer(view, request.path);
+  };
+  return startHttpServer(view.host, address, route, {
+    onFault: (error) => trace(`HTTP: ${error}`, WARN),
   });
 }
 

@@ -6,6 +6,7 @@
 // Source: ZooKeeper documentation, "ZooKeeper Sessions".
 
 import { bytesEqual } from "../../base/bytes.ts";
+import { type Trace, WARN } from "../../base/trace.ts";
 import type { Address, Connection, Host } from "../../host/host.ts";
 import type { TlsListening } from "../../host/tls.ts";
 import { BufferPool } from "../../rpc/buffer_pool.ts";
@@ -61,7 +62,7 @@ export interface ServiceOptions {
   /** Answers words of four letters. */
   readonly answerWord: ConnectionOwner["answerWord"];
   /** One line for each connection that is refused or ended by this side. */
-  readonly trace: (line: string) => void;
+  readonly trace: Trace;
   /** Told of what must not happen. */
   readonly onFatal: (error: unknown) => void;
 }
@@ -239,7 +240,7 @@ export class ClientService implements ConnectionOwner, ReplicaEvents {
     }
     const { closeReason } = connection;
     if (closeReason !== null && closeReason !== "") {
-      this.#options.trace(`Closed ${connection.peer}: ${closeReason}`);
+      this.#options.trace(`Closed ${connection.peer}: ${closeReason}`, WARN);
     }
   }
 
@@ -339,6 +340,7 @@ export class ClientService implements ConnectionOwner, ReplicaEvents {
           (isTooMany
             ? `it has ${count} connections already (maxClientCnxns)`
             : `${this.#connections.size} connections are open already`),
+        WARN,
       );
       this.counts.rejectedCount++;
       return io.close();

@@ -4,6 +4,7 @@
 import type { CoordinatorConfig } from "../../config/coordinator_config.ts";
 import { sessionTimeouts } from "../../config/coordinator_config_load.ts";
 import type { Address, Host } from "../../host/host.ts";
+import type { Program } from "../../monitor/process_mbeans.ts";
 import type { LeaderTerm } from "../quorum/leader_term.ts";
 import type { Peer } from "../quorum/peer.ts";
 import type { QuorumConfig } from "../quorum/quorum_config.ts";
@@ -30,6 +31,8 @@ export interface ServerView {
   readonly selfId: number;
   readonly members: () => QuorumConfig | null;
   readonly residentBytes: () => number;
+  /** `null` under simulation. */
+  readonly program: Program | null;
 }
 
 /** The release of ZooKeeper whose protocol this is: clients decide by it what they may ask. */

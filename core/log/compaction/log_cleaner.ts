@@ -14,6 +14,7 @@
 // Source: Kafka documentation, "Log Compaction"; KIP-226, KIP-346.
 
 import { assert } from "../../base/assert.ts";
+import { ERROR, type Trace } from "../../base/trace.ts";
 import type { BrokerConfig } from "../../config/broker_config.ts";
 import type { Host } from "../../host/host.ts";
 import { KafkaError } from "../../wire/kafka/errors.ts";
@@ -37,7 +38,7 @@ export interface LogCleanerOptions {
   /** All logs that are online. */
   readonly logs: () => Iterable<PartitionLog>;
   /** Told of logs that cannot be compacted, in one line each. */
-  readonly report: (text: string) => void;
+  readonly report: Trace;
   /** Any number that changes whenever the broker has served somebody. */
   readonly activity?: () => number;
 }
@@ -338,6 +339,7 @@ export class LogCleaner {
     if (isKnown) return;
     this.#options.report(
       `Cannot compact ${log.name}: ${error.message}; it is left as it is until the next start, or until "kq compact" works`,
+      ERROR,
     );
   }
 

@@ -1,0 +1,41 @@
+// A broker's port for JMX. It is bound before anything is touched, and has no MBeans
+// until the broker serves.
+
+import type { Listener } from "../../host/host.ts";
+import type { TlsServer } from "../../host/tls.ts";
+import type { BrokerListener } from "../../config/listeners.ts";
+import {
+  type JmxOptions,
+  startJmxServer,
+} from "../../monitor/jmx/jmx_server.ts";
+import { MbeanTable } from "../../monitor/mbean_table.ts";
+import { tlsListening } from "../../security/tls/secured_net.ts";
+import type { Broker } from "../broker.ts";
+import { brokerMbeans } from "./broker_mbeans.ts";
+
+/** Its keys are `ssl.*`, or `listener.name.jmx.ssl.*`; a password says who a client is. */
+const AS_LISTENER = {
+  name: "JMX",
+  securityProtocol: "SASL_SSL",
+} as BrokerListener;
+
+/** As `startJmxServer`. */
+export function startBrokerJmx(
+  options: Omit<JmxOptions, "table" | "tls">,
+  serving: () => Broker | null,
+  keysOf: (listener: BrokerListener) => Promise<(() => TlsServer) | null>,
+): Promise<Listener | null> {
+  return startJmxServer({
+    ...options,
+    table: () => {
+      const broker = serving();
+      return broker === null ? new MbeanTable([]) : brokerMbeans(broker);
+    },
+    tls: async () =>
+      tlsListening({
+        server: (await keysOf(AS_LISTENER))!,
+        allowsPlain: true,
+        trace: options.trace,
+      }),
+  });
+}

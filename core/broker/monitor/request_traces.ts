@@ -1,0 +1,62 @@
+// Traces of the requests that were slow, and of one in so many. They are made afterwards,
+// from the times that are taken anyway: all others cost a comparison.
+//
+// Source: OpenTelemetry, "Semantic conventions for RPC spans".
+
+import { SECOND_MS } from "../../base/units.ts";
+import type { SendSpan, Span } from "../../host/spans.ts";
+import { type EndedRequest, phasesOf } from "../../metrics/request_metrics.ts";
+import type { Broker } from "../broker.ts";
+
+/** They wait for records or members, as their clients want: that is not being slow. */
+const WAITING: ReadonlySet<string> = new Set([
+  "FetchConsumer",
+  "FetchFollower",
+  "JoinGroup",
+  "SyncGroup",
+]);
+
+/** A broker on which all is slow shall not be slowed further. */
+const PER_SECOND_MAX = 100;
+
+/** What is to be told of each request that is over. */
+export function requestTraces(
+  broker: Pick<Broker, "config" | "brokerId">,
+  send: SendSpan,
+) {
+  let requestCount = 0;
+  let second = { startMs: -Infinity, count: 0 };
+  return (request: EndedRequest): void => {
+    const { config, brokerId } = broker;
+    const { name, receivedMs, handledMs, answeredMs, sentMs } = request;
+    const wantedMs = WAITING.has(name) ? answeredMs - handledMs : 0;
+    const isSlow = sentMs - receivedMs - wantedMs >= config["otel.slow.ms"];
+    const every = config["otel.sample.every"];
+    if (!isSlow && (every === 0 || ++requestCount % every !== 0)) return;
+    if (sentMs - second.startMs >= SECOND_MS) {
+      second = { startMs: sentMs, count: 0 };
+    }
+    if (++second.count > PER_SECOND_MAX) return;
+    send(spanOf(request, { "kq.broker": brokerId, "kq.slow": isSlow }));
+  };
+}
+
+function spanOf(request: EndedRequest, own: Span["attributes"]): Span {
+  const { name, facts } = request;
+  const told = Object.entries(facts).map((
+    [key, value],
+  ) => [`kq.${key}`, value]);
+  return {
+    name,
+    fromMs: request.receivedMs,
+    toMs: request.sentMs,
+    attributes: {
+      "rpc.system": "kafka",
+      "rpc.method": name,
+      ...own,
+      ...Object.fromEntries(told),
+    },
+    error: facts.error === "NONE" ? null : `${facts.error}`,
+    parts: phasesOf(request).filter(([, fromMs, toMs]) => toMs > fromMs),
+  };
+}

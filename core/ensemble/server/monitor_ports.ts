@@ -1,0 +1,48 @@
+// The ports on which a coordinator is watched, beside that of its admin server: JMX, and
+// the one of ZooKeeper's provider for Prometheus. Each is loaded where it is wanted.
+
+import { type Trace, WARN } from "../../base/trace.ts";
+import { HostError, type Listener } from "../../host/host.ts";
+import type { JmxOptions } from "../../monitor/jmx/jmx_server.ts";
+import type { ServerView } from "./server_view.ts";
+
+/** @throws {ConfigError} */
+export async function startJmx(
+  view: ServerView,
+  options: Pick<JmxOptions, "inheritedPort" | "tls" | "trace">,
+): Promise<Listener | null> {
+  const { host, config } = view;
+  if ((config["jmx.port"] ?? options.inheritedPort) === undefined) return null;
+  const { startJmxServer } = await import("../../monitor/jmx/jmx_server.ts");
+  const { serverMbeans } = await import("./server_mbeans.ts");
+  const table = serverMbeans(view);
+  return await startJmxServer({ ...options, host, config, table: () => table });
+}
+
+/** Metrics are not worth a server that does not start. */
+export async function startMetricsProvider(
+  view: ServerView,
+  trace: Trace,
+): Promise<Listener | null> {
+  const { host, config } = view;
+  if (!/prometheus/i.test(config["metricsProvider.className"] ?? "")) {
+    return null;
+  }
+  const { startHttpServer } = await import("../../http/http_server.ts");
+  const { monitorRoutes } = await import("./monitor_routes.ts");
+  const address = {
+    host: config["metricsProvider.httpHost"],
+    port: config["metricsProvider.httpPort"],
+  };
+  try {
+    const server = await startHttpServer(host, address, monitorRoutes(view), {
+      onFault: (error) => trace(`HTTP: ${error}`, WARN),
+    });
+    trace(`/metrics on ${address.host}, port ${server.address.port}`);
+    return server;
+  } catch (error) {
+    if (!(error instanceof HostError)) throw error;
+    trace(`No metrics: ${error.message}; set metricsProvider.httpPort`, WARN);
+    return null;
+  }
+}

@@ -1,0 +1,94 @@
+// A coordinator's /metrics, /jolokia, /livez and /readyz. Dashboards know ZooKeeper by two
+// sets of names, and both are told: those of its own provider for Prometheus
+// (`znode_count`), and those that jmx_exporter makes of its MBeans (`zookeeper_nodecount`).
+//
+// Source: ZooKeeper documentation, "ZooKeeper Monitor Guide".
+
+import { plainAnswer } from "../../http/http_answer.ts";
+import { expectMethod } from "../../http/http_request.ts";
+import type { HttpRoute } from "../../http/http_server.ts";
+import { jolokiaRoute } from "../../monitor/jolokia.ts";
+import { only } from "../../monitor/mbean.ts";
+import { Pace } from "../../monitor/pace.ts";
+import { processSeries } from "../../monitor/process_mbeans.ts";
+import {
+  mbeanSeries,
+  metricsAnswer,
+  metricsText,
+  type Naming,
+  type Series,
+  type SeriesName,
+} from "../../monitor/prometheus.ts";
+import { monitorFacts } from "./monitor_facts.ts";
+import { DOMAIN, serverMbeans, TREE } from "./server_mbeans.ts";
+import { roleOf, type ServerView } from "./server_view.ts";
+
+export function monitorRoutes(view: ServerView): HttpRoute {
+  const { host: { clock }, program } = view;
+  const table = serverMbeans(view);
+  const jolokia = jolokiaRoute(table, clock);
+  const lasting = [
+    ...mbeanSeries(table.rows, exporterNames),
+    ...program === null ? [] : processSeries(program),
+  ];
+  return async (request) => {
+    if (/^\/jolokia(\/|$)/.test(request.path)) return await jolokia(request);
+    expectMethod(request, "GET");
+    switch (request.path) {
+      case "/metrics":
+        return metricsAnswer(
+          metricsText([...providerSeries(view), ...lasting]),
+          new Pace(clock),
+        );
+      case "/livez":
+        return plainAnswer(200, "alive");
+      case "/readyz":
+        return (roleOf(view) ?? "readOnly") === "readOnly"
+          ? plainAnswer(
+            503,
+            "The server has no leader: most of its ensemble must run and reach each other.",
+          )
+          : plainAnswer(200, "ready");
+      default:
+        return plainAnswer(
+          404,
+          "Here are /metrics, /jolokia, /livez and /readyz.",
+        );
+    }
+  };
+}
+
+const exporterNames: Naming = ({ domain, keys }, attribute) => {
+  if (domain !== DOMAIN) return [];
+  const replicaId = /^replica\.(\d+)$/.exec(keys.name1 ?? "")?.[1];
+  const labels = {
+    ...replicaId && { replicaId },
+    ...keys.name2 && { memberType: keys.name2 },
+  };
+  const prefixes = Object.values(keys).includes(TREE) ? ["", `${TREE}_`] : [""];
+  return prefixes.map((prefix) => ({
+    name: `zookeeper_${prefix}${attribute.name}`.toLowerCase(),
+    kind: "untyped",
+    labels,
+  }));
+};
+
+function providerSeries(view: ServerView): Series[] {
+  return monitorFacts(view).filter(([, value]) => !Number.isNaN(Number(value)))
+    .map(([name, value]) => ({
+      ...providerName(name),
+      help: "As mntr tells it.",
+      subjects: only(value),
+      read: Number,
+    }));
+}
+
+function providerName(name: string): SeriesName {
+  const [, part, whole] = /^(cnt|sum)_(.*)/.exec(name) ?? [];
+  if (part === undefined) return { name, kind: "untyped" };
+  return {
+    name: whole,
+    kind: "summary",
+    suffix: part === "cnt" ? "_count" : "_sum",
+  };
+}

@@ -1,0 +1,15 @@
+// Traces, as they are handed to whoever sends them on.
+
+/** Something that took time, and its parts. Times are of the monotonic clock. */
+export interface Span {
+  readonly name: string;
+  readonly fromMs: number;
+  readonly toMs: number;
+  readonly attributes: Readonly<Record<string, string | number | boolean>>;
+  /** `null` where it went well. */
+  readonly error: string | null;
+  readonly parts:
+    readonly (readonly [name: string, fromMs: number, toMs: number])[];
+}
+
+export type SendSpan = (span: Span) => void;

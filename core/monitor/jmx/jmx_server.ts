@@ -1,0 +1,142 @@
+// JMX as a JVM serves it, for the tools that know Kafka only by JMX_PORT:
+//
+//   service:jmx:rmi:///jndi/rmi://HOST:PORT/jmxrmi
+//
+// One port has the registry and all objects. With TLS it takes plain connections too,
+// since Java asks a registry so unless it is told otherwise; the registry then sends it
+// on to TLS, before any password.
+
+import { INFO, type Trace, WARN } from "../../base/trace.ts";
+import { ConfigError } from "../../config/config_error.ts";
+import type { MonitorConfig } from "../../config/monitor_rows.ts";
+import {
+  type Connection,
+  type Host,
+  HostError,
+  type Listener,
+} from "../../host/host.ts";
+import type { TlsListening } from "../../host/tls.ts";
+import type { MbeanTable } from "../mbean_table.ts";
+import { RmiError } from "./java_reader.ts";
+import { passwordFile } from "./password_file.ts";
+import { RemoteObjects } from "./remote_objects.ts";
+import { RmiConnection } from "./rmi_connection.ts";
+
+const CONNECTIONS_MAX = 64;
+const THIS_MACHINE = /^(localhost|::1|127(\.\d+){3})$/;
+
+export interface JmxOptions {
+  readonly host: Host;
+  readonly config: MonitorConfig;
+  /** That of the environment, for where the configuration names none. */
+  readonly inheritedPort?: number;
+  readonly table: () => MbeanTable;
+  /** The server's own keys, on a port that allows plain connections. */
+  readonly tls: () => Promise<TlsListening>;
+  readonly trace: Trace;
+}
+
+/**
+ * @returns `null` where the port is the environment's and taken: several servers may
+ * have inherited it.
+ * @throws {ConfigError}
+ */
+export async function startJmxServer(
+  options: JmxOptions,
+): Promise<Listener | null> {
+  const { host, config, inheritedPort, trace } = options;
+  refuseUnprotected(config);
+  const clients = new Clients(options);
+  const tls = config["jmx.ssl"] ? await options.tls() : null;
+  const address = {
+    host: config["jmx.host"],
+    port: config["jmx.port"] ?? inheritedPort!,
+  };
+  try {
+    const listener = await host.net.listen(
+      address,
+      (io) => void clients.serve(io),
+      tls,
+    );
+    trace(`JMX on ${address.host}, port ${listener.address.port}`, INFO);
+    const close = () => {
+      listener.close();
+      clients.close();
+    };
+    return { address: listener.address, close };
+  } catch (error) {
+    if (!(error instanceof HostError)) throw error;
+    const problem = `${error.message}; set another jmx.port or jmx.host`;
+    if (config["jmx.port"] !== null) {
+      throw new ConfigError(problem, { key: "jmx.port" });
+    }
+    trace(`No JMX on JMX_PORT: ${problem}`, WARN);
+    return null;
+  }
+}
+
+function refuseUnprotected(config: MonitorConfig): void {
+  const host = config["jmx.host"];
+  if (
+    THIS_MACHINE.test(host) ||
+    (config["jmx.password.file"] && config["jmx.ssl"])
+  ) return;
+  throw new ConfigError(
+    `jmx.host: others than this machine could read JMX on ${
+      JSON.stringify(host)
+    }. ` +
+      "Listen on 127.0.0.1, or set jmx.password.file and jmx.ssl=true",
+    { key: "jmx.host" },
+  );
+}
+
+/** Few at a time: who has been still for longest makes room, and Java connects again. */
+class Clients {
+  readonly #open = new Set<RmiConnection>();
+  readonly #objects: RemoteObjects;
+
+  constructor(private readonly options: JmxOptions) {
+    const { host, config, trace } = options;
+    const path = config["jmx.password.file"];
+    this.#objects = new RemoteObjects({
+      ...options,
+      advertisedHost: config["jmx.advertised.host"] || null,
+      usesTls: config["jmx.ssl"],
+      isUser: path ? passwordFile(host, path, trace) : null,
+    });
+  }
+
+  async serve(io: Connection): Promise<void> {
+    if (this.#open.size >= CONNECTIONS_MAX) {
+      this.#drop(
+        this.#open.values().reduce((a, b) => a.movedMs <= b.movedMs ? a : b),
+      );
+    }
+    const connection = new RmiConnection(
+      io,
+      this.options.host.clock,
+      this.#objects,
+    );
+    this.#open.add(connection);
+    try {
+      await connection.run();
+    } catch (error) {
+      if (error instanceof HostError) return;
+      const reason = error instanceof RmiError
+        ? `it sent ${error.message}`
+        : error;
+      this.options.trace(`JMX: closed ${io.peer}: ${reason}`, WARN);
+    } finally {
+      this.#drop(connection);
+    }
+  }
+
+  close(): void {
+    for (const connection of this.#open) this.#drop(connection);
+  }
+
+  #drop(connection: RmiConnection): void {
+    this.#open.delete(connection);
+    connection.close();
+  }
+}

@@ -1,0 +1,151 @@
+// The four objects behind a port of JMX. A client asks the registry for the server, and
+// the server, with its password, for the connection; the fourth grants leases on them.
+//
+// The connection's id is drawn at each start and told only to who has logged in. As in
+// a JVM, to know it is the right to use it.
+//
+// Source: Java Remote Method Invocation Specification; JMX Remote API, "RMI Connector".
+
+import { encodeHex } from "../../base/bytes.ts";
+import { type Trace, WARN } from "../../base/trace.ts";
+import type { Host } from "../../host/host.ts";
+import type { MbeanTable } from "../mbean_table.ts";
+import * as java from "./java_classes.ts";
+import { writeUtf } from "./java_stream.ts";
+import { block, type JavaClass, type JavaValue } from "./java_writer.ts";
+import { mbeanMethods, refuseChange } from "./mbean_methods.ts";
+import {
+  JavaException,
+  methodsByHash,
+  type RemoteCall,
+  type RemoteMethod,
+} from "./remote_method.ts";
+
+export const OBJECT_ID_BYTES = 22;
+
+const REGISTRY = 0;
+const LEASES = 2;
+const SERVER = 100;
+const SERVER_NAME = "jmxrmi";
+const LEASE_MS = 600_000;
+/** Makes guessing slow. */
+const REFUSAL_MS = 1000;
+
+export interface RemoteOptions {
+  readonly host: Host;
+  readonly table: () => MbeanTable;
+  /** Where clients are sent; `null` for the address by which they came. */
+  readonly advertisedHost: string | null;
+  readonly usesTls: boolean;
+  /** `null` where everybody is let in. */
+  readonly isUser: ((name: string, password: string) => boolean) | null;
+  readonly trace: Trace;
+}
+
+/** By their hashes; RMI's own objects go by numbers. */
+type Methods = ReadonlyMap<bigint | number, RemoteMethod>;
+
+/** See the file's header. */
+export class RemoteObjects {
+  readonly #options: RemoteOptions;
+  readonly #connectionId: Uint8Array;
+  readonly #objects: ReadonlyMap<string, Methods>;
+
+  constructor(options: RemoteOptions) {
+    this.#options = options;
+    this.#connectionId = options.host.randomBytes(OBJECT_ID_BYTES);
+    this.#objects = new Map([
+      [encodeHex(idOf(REGISTRY)), this.#registry()],
+      [encodeHex(idOf(LEASES)), leases],
+      [encodeHex(idOf(SERVER)), this.#server()],
+      [encodeHex(this.#connectionId), mbeanMethods(options.table)],
+    ]);
+  }
+
+  /** @throws {JavaException} Where there is none. */
+  method(objectId: Uint8Array, key: bigint | number): RemoteMethod {
+    const methods = this.#objects.get(encodeHex(objectId));
+    if (methods === undefined) {
+      throw new JavaException(java.NO_OBJECT, "No such object: connect again");
+    }
+    return methods.get(key) ?? refuseChange();
+  }
+
+  #registry(): Methods {
+    const lookUp = ([name]: unknown[], call: RemoteCall) => {
+      if (name === SERVER_NAME) {
+        return this.#stub(java.SERVER_STUB, idOf(SERVER), call);
+      }
+      throw new JavaException(java.NOT_BOUND, `Only ${SERVER_NAME} is here`);
+    };
+    return new Map([
+      [1, {
+        valueCount: 0,
+        answer: () => ({ of: java.STRINGS, items: [SERVER_NAME] }),
+      }],
+      [2, { valueCount: 1, answer: lookUp }],
+    ]);
+  }
+
+  #server(): Methods {
+    return methodsByHash({
+      "getVersion()Ljava/lang/String;": () => "1.0 kq",
+      "newClient(Ljava/lang/Object;)Ljavax/management/remote/rmi/RMIConnection;":
+        ([credentials], call) => this.#logIn([credentials].flat(), call),
+    });
+  }
+
+  async #logIn(
+    [name, password]: unknown[],
+    call: RemoteCall,
+  ): Promise<JavaValue> {
+    const { isUser, trace } = this.#options;
+    const isWhole = typeof name === "string" && typeof password === "string";
+    if (isUser === null || (isWhole && isUser(name, password))) {
+      return this.#stub(java.CONNECTION_STUB, this.#connectionId, call);
+    }
+    const reason = isWhole
+      ? "wrong user or password"
+      : "it takes a user and a password";
+    trace(`JMX: refused ${call.peer}: ${reason}`, WARN);
+    await call.wait(REFUSAL_MS);
+    throw new JavaException(
+      java.NOT_ALLOWED,
+      `Authentication failed: ${reason}`,
+    );
+  }
+
+  /** What tells a client where an object is, and how to get there. */
+  #stub(of: JavaClass, id: Uint8Array, { local }: RemoteCall): JavaValue {
+    const { advertisedHost, usesTls } = this.#options;
+    const { host, port } = addressOf(local);
+    const place = block((out) => {
+      writeUtf(out, usesTls ? "UnicastRef2" : "UnicastRef");
+      if (usesTls) out.bool(true);
+      writeUtf(out, advertisedHost ?? host);
+      out.int32(port);
+    });
+    const sockets = usesTls ? [{ of: java.TLS_SOCKETS }] : [];
+    const wantsNoReceipt = Uint8Array.of(0);
+    return { of, more: [place, ...sockets, id, wantsNoReceipt] };
+  }
+}
+
+/** `clean` and `dirty`; nothing here is ever collected. */
+const leases: Methods = new Map<number, RemoteMethod>([
+  [0, { valueCount: 4, answer: () => {} }],
+  [1, {
+    valueCount: 3,
+    answer: () => ({ of: java.LEASE, fields: { value: LEASE_MS } }),
+  }],
+]);
+
+function idOf(number: number): Uint8Array {
+  return new Uint8Array(OBJECT_ID_BYTES).fill(number, 7, 8);
+}
+
+/** Of one side of a connection. */
+export function addressOf(side: string) {
+  const [, host, port] = /^\[?(?:::ffff:)?(.*?)\]?:(\d+)$/.exec(side)!;
+  return { host, port: Number(port) };
+}
