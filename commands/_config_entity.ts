@@ -9,7 +9,7 @@ import {
 } from "../core/client/admin_types.ts";
 
 export const ENTITY_ARGUMENTS = [
-  { name: "TYPE", flag: "entity-type", doc: "topic or broker" },
+  { name: "TYPE", flag: "entity-type", doc: "topic, broker or broker-loggers" },
   {
     name: "NAME",
     flag: "entity-name",
@@ -37,18 +37,25 @@ export function configEntity(type: string, name: string): ConfigResource {
     }
     return { type: ConfigResourceType.broker, name };
   }
+  if (kind === "broker-logger") {
+    if (/^\d{1,9}$/.test(name)) {
+      return { type: ConfigResourceType.brokerLogger, name };
+    }
+    throw new UsageError(`expected a broker's id, got ${JSON.stringify(name)}`);
+  }
   if (LIMITED.includes(kind)) {
     throw new UsageError(`quotas of a ${kind} are set by kq quota set`);
   }
   throw new UsageError(
     `expected topic or broker, got ${JSON.stringify(type)}${
-      didYouMean(type, ["topic", "broker"])
+      didYouMean(type, ["topic", "broker", "broker-loggers"])
     }`,
   );
 }
 
 /** The entity as it was typed. */
 export function entityName({ type, name }: ConfigResource): string {
+  if (type === ConfigResourceType.brokerLogger) return `broker-loggers ${name}`;
   return type === ConfigResourceType.topic
     ? `topic ${name}`
     : `broker ${name === "" ? "default" : name}`;

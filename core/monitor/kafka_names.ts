@@ -11,15 +11,19 @@
 // Strimzi, and with that of Confluent's jmx-monitoring-stacks.
 
 import { type Attribute, type MbeanRow, QUANTILES } from "./mbean.ts";
-import type { Naming, SeriesName } from "./prometheus.ts";
+import {
+  kindOf,
+  type LabelOf,
+  type Naming,
+  type SeriesName,
+} from "./prometheus.ts";
 
 export interface Dialect {
   readonly naming: Naming;
-  readonly labelOf: (tag: string) => string;
+  readonly labelOf: LabelOf;
 }
 
 const SOCKETS = "socket-server-metrics";
-const SOCKET_TAGS = /^(clientSoftware|networkProcessor)/;
 const IDLE = "RequestHandlerAvgIdlePercent";
 const DEPRECATED = "DeprecatedRequestsPerSec";
 
@@ -46,7 +50,7 @@ export const strimziLinted: Dialect = {
 
 export const confluent: Dialect = {
   naming: spelt(confluentNames, lowerCase),
-  labelOf: (tag) => SOCKET_TAGS.test(tag) ? snakeCase(tag) : lowerCase(tag),
+  labelOf: confluentLabel,
 };
 
 function spelt(naming: Naming, spell: (name: string) => string): Naming {
@@ -124,6 +128,15 @@ function confluentRate(
   return isTold ? [plain(name)] : [];
 }
 
+function confluentLabel(tag: string, name: string): string {
+  if (name.includes("_deprecated")) {
+    return tag === "request" ? "api_name" : `api_${tag}`;
+  }
+  return name.includes("_socketservermetrics_")
+    ? snakeCase(tag)
+    : lowerCase(tag);
+}
+
 function wholeName({ domain, keys }: MbeanRow, attribute: Attribute): string {
   return `${domain}_${keys.type}_${keys.name ?? attribute.name}`;
 }
@@ -139,10 +152,8 @@ function quantile(
     : [{ name, kind, labels: { quantile: share } }];
 }
 
-/** Prometheus keeps `_total` for counters, and `_count` for summaries. */
 function plain(name: string): SeriesName {
-  if (/[-_]count$/.test(name)) return { name, kind: "untyped" };
-  return { name, kind: /[-_]total$/.test(name) ? "counter" : "gauge" };
+  return { name, kind: kindOf(safe(name)) };
 }
 
 function safe(name: string): string {

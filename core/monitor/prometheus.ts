@@ -32,6 +32,9 @@ export type Naming = (
   attribute: Attribute,
 ) => readonly SeriesName[];
 
+/** What a tag is called in the first series that is about its subjects. */
+export type LabelOf = (tag: string, seriesName: string) => string;
+
 const METRICS_TYPE = "text/plain; version=0.0.4; charset=utf-8";
 const NUMBERS: ReadonlySet<string> = new Set(["int", "long", "double"]);
 /** After so many the clock is looked at. */
@@ -56,7 +59,7 @@ export function mbeanSeries(
   );
 }
 
-/** Series about the same, by the rest of their names; one that ends in `_total` only rises. */
+/** Series about the same, by the rest of their names. */
 export function seriesOf<T>(
   prefix: string,
   subjects: Subjects<T>,
@@ -66,11 +69,17 @@ export function seriesOf<T>(
 ): Series[] {
   return Object.entries(reads).map(([name, [help, read]]): Series<T> => ({
     name: prefix + name,
-    kind: name.endsWith("_total") ? "counter" : "gauge",
+    kind: kindOf(name),
     help,
     subjects,
     read,
   }));
+}
+
+/** Prometheus keeps `_total` for counters, and `_count` and `_sum` for summaries. */
+export function kindOf(name: string): SeriesName["kind"] {
+  if (/_(count|sum)$/.test(name)) return "untyped";
+  return name.endsWith("_total") ? "counter" : "gauge";
 }
 
 /** The answer to a scrape. */
@@ -78,14 +87,10 @@ export function metricsAnswer(texts: Iterable<string>, pace: Pace): HttpAnswer {
   return { status: 200, type: METRICS_TYPE, body: pace.pieces(texts) };
 }
 
-/**
- * The text, in short parts; samples of one name stand together, as the format wants it.
- *
- * @param labelOf What a tag is called.
- */
+/** The text, in short parts; samples of one name stand together, as the format wants it. */
 export function* metricsText(
   all: readonly Series[],
-  labelOf: (tag: string) => string = (tag) => tag,
+  labelOf: LabelOf = (tag) => tag,
 ): Generator<string> {
   const lists = new Map<Subjects, Labelled[]>();
   for (const [name, same] of Map.groupBy(all, ({ name }) => name)) {
@@ -94,7 +99,7 @@ export function* metricsText(
     }\n`;
     for (const series of same) {
       const list = lists.get(series.subjects) ??
-        (yield* labelled(series.subjects, labelOf));
+        (yield* labelled(series, labelOf));
       lists.set(series.subjects, list);
       for (let at = 0; at < list.length; at += SUBJECTS_AT_ONCE) {
         const lines = linesOf(series, list.slice(at, at + SUBJECTS_AT_ONCE));
@@ -114,10 +119,10 @@ interface Labelled {
 
 /** Yields empty texts meanwhile, so that others get their turn. */
 function* labelled(
-  subjects: Subjects,
-  labelOf: (tag: string) => string,
+  { subjects, name }: Series,
+  labelOf: LabelOf,
 ): Generator<string, Labelled[]> {
-  const names = subjects.tags.map(labelOf);
+  const names = subjects.tags.map((tag) => labelOf(tag, name));
   const list: Labelled[] = [];
   for (const subject of subjects.all()) {
     list.push({

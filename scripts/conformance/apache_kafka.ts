@@ -234,3 +234,8 @@ export async function startApacheKafka(
   child.stderr.pipeTo(log.writable).catch(() => {});
   return child;
 }
+
+/** jmx_exporter and jmxterm; `null` as for `kafkaClassPath`. */
+export function monitorsClassPath(): Promise<string | null> {
+  return fetchedJars("jmx-monitors", "pom_monitors.xml");
+}

@@ -146,13 +146,20 @@ export function refuseChange(): never {
   );
 }
 
-const changing: Methods = {
-  [`invoke(${NAME}${STRING}${PACKED}[${STRING}${USER})${OBJECT}`]: refuseChange,
-  [`setAttribute(${NAME}${PACKED}${USER})V`]: refuseChange,
-  [`setAttributes(${NAME}${PACKED}${USER})${LIST}`]: refuseChange,
-  [`createMBean(${STRING}${NAME}${USER})${INSTANCE}`]: refuseChange,
-  [`unregisterMBean(${NAME}${USER})V`]: refuseChange,
-};
+/** They are known, so that the connection can go on after them. */
+const changing: Methods = Object.fromEntries([
+  `invoke(${NAME}${STRING}${PACKED}[${STRING}${USER})${OBJECT}`,
+  `setAttribute(${NAME}${PACKED}${USER})V`,
+  `setAttributes(${NAME}${PACKED}${USER})${LIST}`,
+  ...[NAME, NAME + NAME].flatMap((names) => [
+    `createMBean(${STRING}${names}${USER})${INSTANCE}`,
+    `createMBean(${STRING}${names}${PACKED}[${STRING}${USER})${INSTANCE}`,
+  ]),
+  `unregisterMBean(${NAME}${USER})V`,
+  `addNotificationListener(${NAME}${NAME}${PACKED}${PACKED}${USER})V`,
+  `removeNotificationListener(${NAME}${NAME}${PACKED}${PACKED}${USER})V`,
+  `removeNotificationListener(${NAME}${NAME}${USER})V`,
+].map((signature) => [signature, refuseChange]));
 
 /** Of a string or an ObjectName; empty for all else. */
 function textOf(value: unknown): string {
