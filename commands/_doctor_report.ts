@@ -28,25 +28,38 @@ export async function printReport(
         : outcomes,
     });
   }
-  for (const [check, rows] of unwell) {
-    const shown = format === "wide" ? rows : rows.slice(0, LINES_MAX);
-    for (const row of shown) await out.line(printable(lineOf(row)));
-    const more = rows.length - shown.length;
-    if (more > 0) await out.line(`${check}: and ${more} more (-o wide)`);
-  }
+  const having = (wanted: Outcome["status"]) =>
+    outcomes.filter(({ status }) => status === wanted);
+  const skipped = having("skipped");
+  const lines = [
+    ...findingLines(having("found"), format === "wide" ? Infinity : LINES_MAX),
+    ...reasonLines("could not check", having("failed")),
+  ];
+  for (const line of lines) await out.line(printable(line));
   await out.flush();
-  const skipped = outcomes.filter(({ status }) => status === "skipped");
-  for (const [why, rows] of Map.groupBy(skipped, ({ what }) => what)) {
-    const checks = rows.map(({ check }) => check).join(", ");
-    note(printable(`skipped ${checks}: ${why}`));
-  }
-  const passed = outcomes.filter(({ status }) => status === "ok").length;
+  for (const line of reasonLines("skipped", skipped)) note(printable(line));
+  const passed = having("ok").length;
   const others = new Set(skipped.map(({ check }) => check)).difference(unwell);
   note(`checks: ${passed} well, ${unwell.size} not, ${others.size} skipped`);
 }
 
-function lineOf({ check, status, what, why, mend }: Outcome): string {
-  return status === "failed"
-    ? `${check}: could not be checked: ${what}`
-    : `${check}: ${what}; ${why}. To mend: ${mend}`;
+function findingLines(found: readonly Outcome[], most: number): string[] {
+  return [...Map.groupBy(found, ({ check }) => check)].flatMap(
+    ([check, rows]) => {
+      const lines = rows.slice(0, most).map(({ what, why, mend }) =>
+        `${what}; ${why}. To mend: ${mend}`
+      );
+      if (rows.length > most) {
+        lines.push(`and ${rows.length - most} more (-o wide)`);
+      }
+      return lines.map((line) => `${check}: ${line}`);
+    },
+  );
+}
+
+/** One line a reason: a broker that does not answer is in the way of most checks. */
+function reasonLines(verb: string, outcomes: readonly Outcome[]): string[] {
+  return [...Map.groupBy(outcomes, ({ what }) => what)].map(([reason, rows]) =>
+    `${verb} ${rows.map(({ check }) => check).join(", ")}: ${reason}`
+  );
 }
