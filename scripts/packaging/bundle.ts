@@ -1,5 +1,7 @@
 // Makes one file of a program and all that it imports.
 
+import { builtPage } from "../../core/host/deno_page.ts";
+
 /** Runs a command; its output, trimmed. */
 export async function run(
   command: string,
@@ -35,7 +37,7 @@ export async function bundle(entry: string, output: string): Promise<string[]> {
 }
 
 /**
- * Bundles kq itself, with what `kq version` prints set before its first line.
+ * Bundles kq itself, with what `kq version` prints and the console's page in front.
  *
  * @param kind How it is packed, in the words of `kq version`.
  * @returns The folders of the libraries that are in it.
@@ -52,7 +54,8 @@ export async function bundleProgram(
   refuseEarlyImports(program);
   await Deno.writeTextFile(
     output,
-    `globalThis.KQ_BUILD=${JSON.stringify(build)};\n${program}`,
+    `globalThis.KQ_BUILD=${JSON.stringify(build)};\n` +
+      `globalThis.KQ_PAGE=${JSON.stringify(await builtPage())};\n${program}`,
   );
   return libraries;
 }

@@ -2,7 +2,7 @@
 
 import { createHash } from "node:crypto";
 import { dirname } from "node:path/posix";
-import { bundleProgram, run } from "./bundle.ts";
+import { bundle, bundleProgram, run } from "./bundle.ts";
 import { copyrightOf } from "./copyright.ts";
 
 /** As Debian and OCI both call it. */
@@ -38,8 +38,13 @@ export async function sourceDate(): Promise<Date> {
 export async function putProgram(root: string, kind: string): Promise<void> {
   const home = "/usr/lib/kq";
   put(`${root}${home}/deno`, Deno.readFileSync(Deno.execPath()), 0o755);
-  const libraries = await bundleProgram(kind, `${root}${home}/kq.js`);
+  const program = `${root}${home}/kq.js`;
+  const libraries = new Set([
+    // The program has the page minified, where its libraries have no names.
+    ...await bundle("core/console/page/page.tsx", program),
+    ...await bundleProgram(kind, program),
+  ]);
   const start = `#!/bin/sh\ndeno=${home}/deno program=${home}/kq.js\n`;
   put(`${root}/usr/bin/kq`, start + ownText("launch.sh"), 0o755);
-  put(`${root}/usr/share/doc/kq/copyright`, copyrightOf(libraries));
+  put(`${root}/usr/share/doc/kq/copyright`, copyrightOf([...libraries]));
 }

@@ -1,7 +1,7 @@
 # The image is read by skopeo, unpacked by umoci, and run as its configuration says: as process 1 of its own
 # namespaces, with nothing to write to but /data.
 
-needs skopeo umoci jq iproute2
+needs skopeo umoci jq iproute2 curl
 made image
 cd "$work"
 expect "it is an archive of Docker's, too" linux "$(skopeo inspect "docker-archive:$package" | jq -r .Os)"
@@ -27,10 +27,13 @@ ended() {
   broker=
 }
 
-start KAFKA_NODE_ID=1
+start KAFKA_NODE_ID=1 KAFKA_HTTP_LISTENERS=127.0.0.1:9404
 await_broker inside kq cluster info
 echo a | quietly inside sh -c 'kq topic create orders && kq produce orders'
 expect "clients are told localhost" 1 "$(grep -c 'told localhost:9092' broker.log)"
+for path in page.js metrics; do
+  expect "/$path is served" 200 "$(nsenter --net --target $(first) curl -s --noproxy '*' --compressed -o answer -w '%{http_code}' "127.0.0.1:9404/$path")"
+done
 kill -TERM $(first)
 ended
 expect "SIGTERM stops it cleanly" 0 "$status"
