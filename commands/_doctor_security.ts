@@ -7,7 +7,7 @@ import { configOfListener } from "../core/config/listener_keys.ts";
 import { brokerListeners } from "../core/config/listeners.ts";
 import { openListeners } from "../core/config/open_listeners.ts";
 import { readConfig } from "../core/config/table.ts";
-import type { Host } from "../core/host/host.ts";
+import { type Host, HostError } from "../core/host/host.ts";
 import {
   type CertificateEnd,
   endOf,
@@ -15,6 +15,7 @@ import {
 } from "../core/host/node_certificates.ts";
 import { formatAddress } from "../core/rpc/client.ts";
 import { documentAt } from "../core/security/sasl/documents.ts";
+import { parseJaasLine } from "../core/security/sasl/jaas.ts";
 import { parseJwks } from "../core/security/sasl/jwks.ts";
 import { identityOf } from "../core/security/tls/key_store.ts";
 import { pemBlocks } from "../core/security/tls/pem.ts";
@@ -55,13 +56,15 @@ export const securityChecks: readonly Check[] = [{
 }, {
   name: "jwks",
   ofFile: ({ host, texts }) =>
-    ofEach(jwksOf(texts), (url) => missingKeys(host, url)),
+    ofEach(jwksOf(texts), (url) => missingKeys(host, url, trustOf(texts))),
   ofCluster: (cluster) =>
     ofEach(
       cluster.brokers,
       async ({ id }) =>
         ofEach(jwksOf(await cluster.brokerTexts(id)), (url) => {
-          if (/^https?:/i.test(url)) return missingKeys(cluster.host, url);
+          if (/^https?:/i.test(url)) {
+            return missingKeys(cluster.host, url, null);
+          }
           throw new NotTold(`${url} is on the broker's machine`);
         }),
     ),
@@ -178,11 +181,30 @@ function jwksOf(texts: Texts): Set<string> {
   return new Set(named.map(([, url]) => url.trim()));
 }
 
-async function missingKeys(host: Host, url: string): Promise<Findings> {
+/** Whom a broker believes to be the issuer: that is among the options of its login. */
+function trustOf(texts: Texts): Texts {
+  return new Map(
+    [...texts].filter(([key]) => key.endsWith(".oauthbearer.sasl.jaas.config"))
+      .flatMap(([key, text]) => [...parseJaasLine(text, key).options]),
+  );
+}
+
+/** @param trust `null` where it is not known: brokers keep it secret. */
+async function missingKeys(
+  host: Host,
+  url: string,
+  trust: Texts | null,
+): Promise<Findings> {
   let reason = "it has none for signatures";
   try {
-    if (parseJwks(await documentAt(host, JWKS, url)()).length > 0) return [];
+    const read = documentAt(host, JWKS, url, { options: trust ?? new Map() });
+    if (parseJwks(await read()).length > 0) return [];
   } catch (error) {
+    if (!trust && error instanceof HostError && error.kind === "untrusted") {
+      throw new NotTold(
+        "the issuer answers, and only the broker's file says whom to trust",
+      );
+    }
     reason = asError(error).message;
   }
   return [{

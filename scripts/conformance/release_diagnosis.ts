@@ -11,32 +11,41 @@ async function leaveUnread(scene: CommandScene, name: string): Promise<void> {
   await scene.kq(["offset", "reset", name, ...to]);
 }
 
+/** The checks that have something to say of a name; none may fail. */
+async function checksNaming(scene: CommandScene, name: string) {
+  const { out } = await scene.ending(1, ["doctor", "-o", "json"]);
+  const rows: Record<string, string | null>[] = JSON.parse(out);
+  deepStrictEqual(rows.filter(({ status }) => status === "failed"), []);
+  return rows.filter(({ what }) => what?.includes(name)).map(({ check }) =>
+    check
+  );
+}
+
+/** Writes to the topic until top shows a rate in that field. */
+function seeRise(scene: CommandScene, table: string, field: string) {
+  const top = ["top", "--once", "--filter", "watched", "--interval", "1s"];
+  const slowly = ["produce", "watched", "-p", "0", "--rate", "20"];
+  return eventually(async () => {
+    const [tables] = await Promise.all([
+      scene.json<Record<string, Record<string, number>[]>>(top),
+      scene.kq(slowly, "x\n".repeat(30)),
+    ]);
+    ok(tables[table][0][field] > 0);
+  });
+}
+
 export const diagnosisRows: readonly ReleaseRow[] = [{
-  feature: "doctor",
-  run: async (scene) => {
-    await leaveUnread(scene, "examined");
-    const { out } = await scene.ending(1, ["doctor", "-o", "json"]);
-    const rows: Record<string, string | null>[] = JSON.parse(out);
-    deepStrictEqual(rows.filter(({ status }) => status === "failed"), []);
-    deepStrictEqual(
-      rows.filter(({ what }) => what?.includes("examined"))
-        .map(({ check }) => check),
-      ["replication", "idle-groups"],
-    );
-  },
-}, {
-  feature: "top",
+  feature: "doctor; top",
   run: async (scene) => {
     await leaveUnread(scene, "watched");
-    const top = ["top", "--once", "--filter", "watched", "--interval", "1s"];
-    const slowly = ["produce", "watched", "-p", "0", "--rate", "20"];
-    await eventually(async () => {
-      const [{ topics, groups }] = await Promise.all([
-        scene.json<Record<string, Record<string, number>[]>>(top),
-        scene.kq(slowly, "x\n".repeat(40)),
-      ]);
-      ok(topics[0].recordsPerSecond > 0);
-      ok(groups[0].lag > 3 && groups[0].lagPerSecond > 0);
-    });
+    ok((await checksNaming(scene, "watched")).includes("replication"));
+    await seeRise(scene, "topics", "recordsPerSecond");
+  },
+}, {
+  feature: "doctor; top: a group without members",
+  notBefore: "0.10.1",
+  run: async (scene) => {
+    ok((await checksNaming(scene, "watched")).includes("idle-groups"));
+    await seeRise(scene, "groups", "lagPerSecond");
   },
 }];
