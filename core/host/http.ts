@@ -1,9 +1,11 @@
-// An HTTP server as the rest of kq sees it: HTTP/1.1 and HTTP/2 alike, on one port.
+// HTTP as SQL sees it: a server of HTTP/1.1, HTTP/2 and WebSockets on one port, and a client.
 
 import type { Address } from "./host.ts";
+import type { TlsServer } from "./tls.ts";
 
 /** A request, and the way to its answer. */
 export interface HttpExchange {
+  /** `WS` for a WebSocket: `begin` with 101 takes it, and each `write` is a message then. */
   readonly method: string;
   /** Without what follows `?`. */
   readonly path: string;
@@ -30,4 +32,25 @@ export interface HttpServer {
 export type ServeHttp = (
   address: Address,
   answer: (exchange: HttpExchange) => Promise<void>,
+  tls?: Pick<TlsServer, "identity" | "versions"> | null,
 ) => Promise<HttpServer>;
+
+export interface HttpQuestion {
+  readonly method: string;
+  /** A user and a password in it are sent as a Basic login. */
+  readonly url: URL;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body: string | null;
+  readonly signal: AbortSignal;
+}
+
+/**
+ * Resolves with the head of the answer; it follows no redirection.
+ *
+ * @throws {HostError} Where there is none.
+ */
+export type AskHttp = (
+  question: HttpQuestion,
+) => Promise<
+  { readonly status: number; readonly body: AsyncIterable<Uint8Array> }
+>;

@@ -7,14 +7,18 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Http2ServerRequest, Http2ServerResponse } from "node:http2";
 import type { Socket } from "node:net";
 import { HostError } from "./host.ts";
-import type { HttpExchange, ServeHttp } from "./http.ts";
+import type { AskHttp, HttpExchange, ServeHttp } from "./http.ts";
+import type { TlsClient } from "./tls.ts";
 
 type Request = IncomingMessage | Http2ServerRequest;
 type Response = ServerResponse | Http2ServerResponse;
 
 const PREFACE = "PRI";
+const WEBSOCKET = /^GET [^]*^upgrade: *websocket/im;
+/** A connection that says nothing for so long is closed. */
+const FIRST_BYTES_MS = 30_000;
 
-export const serveHttp: ServeHttp = ({ host, port }, answer) => {
+export const serveHttp: ServeHttp = ({ host, port }, answer, tls = null) => {
   const net = process.getBuiltinModule("node:net");
   const http = process.getBuiltinModule("node:http");
   const http2 = process.getBuiltinModule("node:http2");
@@ -22,20 +26,56 @@ export const serveHttp: ServeHttp = ({ host, port }, answer) => {
     const exchange = exchangeOf(request, response);
     answer(exchange).catch(() => response.destroy());
   };
-  const first = http.createServer(take);
+  const first = http.createServer({ requestTimeout: 0 }, take);
   const second = http2.createServer(take);
-  const open = new Set<Socket>();
-  const listener = net.createServer((socket) => {
-    open.add(socket);
-    socket.on("close", () => open.delete(socket));
+  // A server of its own: one that listens for upgrades would get those to h2c, too.
+  const third = http.createServer(take).on(
+    "upgrade",
+    (request, socket, head) => {
+      // Else it looks for a native module, which no executable has.
+      process.env.WS_NO_BUFFER_UTIL = "1";
+      import("./node_websocket.ts")
+        .then(({ socketAnswer }) =>
+          answer({
+            ...requestOf(request),
+            method: "WS",
+            ...socketAnswer(request, socket, head),
+          })
+        )
+        .catch(() => socket.destroy());
+    },
+  );
+  const sort = (socket: Socket) => {
+    const timer = setTimeout(() => socket.destroy(), FIRST_BYTES_MS);
+    socket.on("close", () => clearTimeout(timer));
     socket.on("error", () => socket.destroy());
     socket.once("data", (bytes: Uint8Array) => {
-      const text = new TextDecoder().decode(bytes.subarray(0, PREFACE.length));
+      clearTimeout(timer);
+      const text = new TextDecoder().decode(bytes);
       socket.pause();
       socket.unshift(bytes);
-      (text === PREFACE ? second : first).emit("connection", socket);
+      const server = text.startsWith(PREFACE)
+        ? second
+        : WEBSOCKET.test(text)
+        ? third
+        : first;
+      server.emit("connection", socket);
       socket.resume();
     });
+  };
+  const listener = tls === null
+    ? net.createServer(sort)
+    : process.getBuiltinModule("node:tls").createServer({
+      cert: tls.identity.chain,
+      key: tls.identity.privateKey,
+      minVersion: tls.versions[0],
+      maxVersion: tls.versions.at(-1),
+      ALPNProtocols: ["h2", "http/1.1"],
+    }, sort);
+  const open = new Set<Socket>();
+  listener.on("connection", (socket: Socket) => {
+    open.add(socket.setNoDelay());
+    socket.on("close", () => open.delete(socket));
   });
   return new Promise((resolve, reject) => {
     listener.once("error", (error) => {
@@ -62,29 +102,78 @@ export const serveHttp: ServeHttp = ({ host, port }, answer) => {
   });
 };
 
-function exchangeOf(request: Request, response: Response): HttpExchange {
+function requestOf(request: Request) {
   const [path, ...query] = (request.url ?? "/").split("?");
-  const gone = new AbortController();
-  response.on("close", () => gone.abort());
+  const { headers } = request;
   return {
     method: request.method ?? "GET",
     path,
     query: query.join("?"),
-    header: (name) => request.headers[name]?.toString() ?? null,
-    body: request as AsyncIterable<Uint8Array>,
+    header: (name: string) =>
+      (headers[name] ?? (name === "host" ? headers[":authority"] : null))
+        ?.toString() ?? null,
+    // Who stops reading can still answer.
+    body: request.iterator({ destroyOnReturn: false }) as AsyncIterable<
+      Uint8Array
+    >,
+  };
+}
+
+function exchangeOf(request: Request, response: Response): HttpExchange {
+  const gone = new AbortController();
+  // One signature for both kinds of response.
+  const to = response as ServerResponse;
+  to.on("close", () => gone.abort());
+  return {
+    ...requestOf(request),
     gone: gone.signal,
-    begin(status, headers) {
-      response.writeHead(status, headers);
-    },
+    begin: (status, headers) => void to.writeHead(status, headers),
     write(text) {
       if (gone.signal.aborted) return Promise.resolve();
-      return new Promise((done) => {
-        // One signature for both kinds of response.
-        const to = response as ServerResponse;
-        to.write(text, () => done());
-        gone.signal.addEventListener("abort", () => done(), { once: true });
+      if (text === "") return Promise.resolve(to.flushHeaders());
+      return new Promise((resolve) => {
+        const done = () => {
+          to.off("close", done);
+          resolve();
+        };
+        to.on("close", done).write(text, done);
       });
     },
-    end: () => void response.end(),
+    end() {
+      to.end();
+      request.resume();
+    },
   };
+}
+
+/** @param tls What is shown and trusted, for https. */
+export function httpClient({ identity, authorities }: TlsClient): AskHttp {
+  return ({ method, url, headers, body, signal }) =>
+    new Promise((resolve, reject) => {
+      const { request } = url.protocol === "https:"
+        ? process.getBuiltinModule("node:https")
+        : process.getBuiltinModule("node:http");
+      const trust = {
+        ca: authorities ?? undefined,
+        cert: identity?.chain,
+        key: identity?.privateKey,
+      };
+      request(
+        url,
+        { method, headers, signal, agent: false, ...trust },
+        (answer) => resolve({ status: answer.statusCode!, body: answer }),
+      )
+        .on(
+          "error",
+          (cause) =>
+            reject(
+              new HostError(
+                "other",
+                `no answer from ${url.origin}: ${cause.message}`,
+                { cause },
+              ),
+            ),
+        )
+        .end(body ?? undefined);
+    });
 }
