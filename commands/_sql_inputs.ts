@@ -1,257 +1,299 @@
 // What the queries of `kq sql` read: topics and files, declared or looked at first.
 
 import type { CommandContext } from "../core/cli/command.ts";
-import type { Catalog } from "../core/sql/engine/catalog.ts";
+import {
+  type OffsetExpression,
+  parseOffset,
+} from "../core/cli/offset_expression.ts";
+import { printable } from "../core/cli/rows.ts";
+import { decompress } from "../core/compress/codecs.ts";
+import { giveWay } from "../core/host/host.ts";
+import {
+  type Input,
+  inputOf,
+  type InputSize,
+} from "../core/sql/cluster/cluster.ts";
+import {
+  newSurroundings,
+  planFor,
+  scopeOf,
+  type Surroundings,
+} from "../core/sql/engine/apply.ts";
+import { Catalog } from "../core/sql/engine/catalog.ts";
 import type { TopicRecord } from "../core/sql/engine/record_reader.ts";
+import type { StepTimes } from "../core/sql/engine/step_times.ts";
+import { type Arrivals, openArrivals } from "../core/sql/input/arrivals.ts";
+import {
+  recordsOfRows,
+  streamOfColumns,
+} from "../core/sql/input/derived_records.ts";
 import { openFile } from "../core/sql/input/file_records.ts";
+import { createStatement } from "../core/sql/input/infer_columns.ts";
+import { inferFramed } from "../core/sql/input/infer_framed.ts";
+import { type QueryPlan, sourcesOf } from "../core/sql/plan/query_plan.ts";
+import type { Scope } from "../core/sql/plan/scope.ts";
+import type { Source } from "../core/sql/plan/source.ts";
+import type { Registry } from "../core/sql/registry/registry.ts";
+import { Schemas } from "../core/sql/registry/schemas.ts";
+import { SqlError } from "../core/sql/sql_error.ts";
+import type { Query, SourceName, Statement } from "../core/sql/text/syntax.ts";
 import {
-  createStatement,
-  inferSource,
-} from "../core/sql/input/infer_columns.ts";
-import { TimeOrder } from "../core/sql/input/time_order.ts";
-import {
-  isSchemaFormat,
-  registerColumns,
-  schemaIdOf,
-} from "../core/sql/formats/registry.ts";
-import { createSource } from "../core/sql/plan/create_source.ts";
-import type { SideFormat, Source } from "../core/sql/plan/source.ts";
-import type { Query, StatementOf } from "../core/sql/text/syntax.ts";
-import { type Clock, sleep } from "../core/host/host.ts";
-import { SchemaTopic } from "./_sql_schemas.ts";
-import type { SqlTopics } from "./_sql_topics.ts";
+  needsOrder,
+  PrintedQuery,
+  queryRows,
+} from "../core/sql/topology/printed_query.ts";
+import type { Row } from "../core/sql/types/sql_type.ts";
+import type { Span, SqlTopics } from "./_sql_topics.ts";
 
-/** Records as they come; `null` at the end. */
-interface Input {
-  next(): Promise<readonly TopicRecord[] | null>;
-  /** Has those of all partitions come by their times. */
-  order(): void;
-  close(): void;
+/** What the command line says of the cluster; it is connected to when a statement first needs it. */
+export interface LocalCluster {
+  topics(): Promise<SqlTopics>;
+  registry(): Promise<Registry>;
+  readonly span: Omit<Span, "untilEnd">;
+  close(): Promise<void>;
 }
 
-/** Records that have come, all of one topic. */
-export interface Arrivals {
-  readonly topic: string;
-  readonly records: readonly TopicRecord[];
-}
+/** Those of Parquet that its reader does not bring. */
+const INFLATERS = {
+  GZIP: (bytes: Uint8Array, maxBytes: number) =>
+    decompress("gzip", bytes, { maxBytes }),
+  ZSTD: (bytes: Uint8Array, maxBytes: number) =>
+    decompress("zstd", bytes, { maxBytes }),
+};
 
-function isFramed({ format }: SideFormat): boolean {
-  return isSchemaFormat(format) && format.isFramed;
-}
+type Named = Pick<SourceName, "name" | "at"> & Partial<SourceName>;
 
 export class SqlInputs {
-  readonly #context: CommandContext;
-  readonly #catalog: Catalog;
-  readonly #topics: () => Promise<SqlTopics>;
-  readonly #hasEnd: () => boolean;
-  /** Of sources that are open since their columns were looked at. */
-  readonly #open = new Map<string, Input>();
-  readonly #files = new Set<string>();
-  #registry: SchemaTopic | null = null;
-  /** Topics without a record to tell their columns by. */
-  readonly empty = new Set<string>();
+  readonly catalog = new Catalog();
+  readonly surroundings: Surroundings;
+  readonly schemas: Schemas;
+  /** What opens files and subqueries, by their names. */
+  readonly #others = new Map<string, () => Input | Promise<Input>>();
+  /** Sources that no statement has declared, and whether they had records to go by. */
+  readonly #inferred = new Map<string, boolean>();
+  /** Of the present statement. */
+  readonly #asOf = new Map<string, OffsetExpression>();
+  #hasEnd = false;
 
   constructor(
-    context: CommandContext,
-    catalog: Catalog,
-    topics: () => Promise<SqlTopics>,
-    hasEnd: () => boolean,
+    readonly context: CommandContext,
+    readonly cluster: LocalCluster,
   ) {
-    this.#context = context;
-    this.#catalog = catalog;
-    this.#topics = topics;
+    const { host } = context;
+    this.surroundings = newSurroundings({
+      nowMs: () => host.clock.wallMs(),
+      random: () => host.random(),
+    });
+    this.schemas = new Schemas(
+      this.catalog.schemas,
+      cluster.registry,
+      host.clock,
+    );
+  }
+
+  get scope(): Scope {
+    return scopeOf(this.catalog, this.surroundings);
+  }
+
+  /** Looks at all that a statement reads and nobody has declared. */
+  async prepare(statement: Statement, hasEnd: boolean): Promise<void> {
     this.#hasEnd = hasEnd;
+    this.#asOf.clear();
+    // Files and empty topics may have changed, and a declaration goes before a guess.
+    for (const [name, isSure] of this.#inferred) {
+      if (isSure && !(statement.kind === "create" && statement.name === name)) {
+        continue;
+      }
+      for (
+        const known of [this.catalog.sources, this.#inferred, this.#others]
+      ) known.delete(name);
+    }
+    await this.schemas.forStatement(statement, this.catalog.settings);
+    if ("query" in statement) await this.#declareAll(statement.query);
+    if ("into" in statement) {
+      await this.#declare({ name: statement.into, at: statement.at });
+    }
+    if (statement.kind === "describe" && statement.what === "source") {
+      await this.#declare(statement);
+    }
+    if (
+      statement.kind === "explain" && typeof statement.statement !== "string"
+    ) await this.prepare(statement.statement, true);
   }
 
-  /** Looks at sources that no statement has declared. */
-  async declare({ from, joins }: Query): Promise<void> {
+  async #declareAll({ from, joins }: Query): Promise<void> {
     for (const each of [from, ...joins.map((join) => join.source)]) {
-      await this.declareOne(each);
+      await this.#declare(each);
     }
   }
 
-  async declareOne(
-    { name, isFile = false, at }: {
-      readonly name: string;
-      readonly isFile?: boolean;
-      readonly at: number;
-    },
-  ): Promise<void> {
-    if (this.#catalog.sources.has(name)) return;
-    if (isFile) {
-      this.#files.add(name);
-      const { source } = openFile(this.#context.host.disk, name, at);
-      this.#catalog.sources.set(name, source);
-      return;
+  async #declare({ name, isFile, query, asOf, at }: Named): Promise<void> {
+    if (asOf && isFile) {
+      throw new SqlError("AS OF is for topics; WHERE does it for files", at);
     }
-    const topics = await this.#topics();
-    const topic = await topics.find(name);
-    const reading = await topics.open(topic);
-    const samples = await reading.sample();
-    const source = await this.#framed(name, topic, samples) ??
-      inferSource(name, topic, samples);
-    if (samples.length === 0) this.empty.add(topic);
-    else this.#context.note(createStatement(source));
-    this.#catalog.sources.set(name, source);
-    this.#open.set(name, reading);
+    if (asOf) {
+      this.#asOf.set(
+        name,
+        parseOffset(`@${asOf}`, this.context.host.clock.wallMs()),
+      );
+    }
+    if (this.catalog.sources.has(name)) return;
+    this.#inferred.set(name, false);
+    const source = query
+      ? this.#subquery(name, query)
+      : isFile
+      ? this.#file(name, at)
+      : this.#topic(name);
+    this.catalog.sources.set(name, await source);
   }
 
-  /** A topic whose values begin with the id of a schema that the registry has. */
-  async #framed(
-    name: string,
-    topic: string,
-    samples: readonly TopicRecord[],
-  ): Promise<Source | null> {
-    const ids = samples.map(({ value }) => value && schemaIdOf(value));
-    if (ids.length === 0 || ids.includes(null)) return null;
-    const { schemas, types, settings } = this.#catalog;
-    await this.loadSchemas();
-    const schema = schemas.byId(ids[0]!);
-    if (schema === null || schemas.latest(`${topic}-value`) === null) {
-      return null;
+  async #subquery(name: string, query: Query): Promise<Source> {
+    await this.#declareAll(query);
+    const plan = this.plan(query);
+    if (!this.hasEnd(plan)) {
+      throw new SqlError(
+        "a subquery needs records that end: --until-end",
+        query.at,
+      );
     }
-    const format = schema.kind === "JSON" ? "JSON_SR" : schema.kind;
-    const statement: StatementOf<"create"> = {
-      kind: "create",
-      what: "STREAM",
+    const source = streamOfColumns(name, plan.columns);
+    this.#others.set(
       name,
-      orReplace: false,
-      ifNotExists: false,
-      isReadOnly: false,
-      columns: [],
-      properties: new Map([["KAFKA_TOPIC", topic], ["VALUE_FORMAT", format]]),
-      at: 0,
-    };
-    const { values, value } = createSource(statement, types, settings, schemas);
-    const keyed = samples.map(({ key }) => ({ key, value: null }));
-    return { ...inferSource(name, topic, keyed), values, value };
+      async () => inputOf(recordsOfRows(source, await this.rows(plan))),
+    );
+    return source;
   }
 
-  async #schemaTopic(): Promise<SchemaTopic> {
-    const { config } = await this.#topics();
-    return this.#registry ??= new SchemaTopic(this.#context, config);
-  }
-
-  async loadSchemas(): Promise<void> {
-    await (await this.#schemaTopic()).load(this.#catalog.schemas);
-  }
-
-  /** Has a topic's schemas kept before its records name them. */
-  async register({ keys, values, key, value }: Source): Promise<void> {
-    registerColumns(keys, key);
-    registerColumns(values, value);
-    if (!isFramed(key) && !isFramed(value)) return;
-    await (await this.#schemaTopic()).save(this.#catalog.schemas);
-  }
-
-  async close(): Promise<void> {
-    await this.#registry?.close();
-  }
-
-  isFile({ name }: Source): boolean {
-    return this.#files.has(name);
-  }
-
-  async #input(source: Source): Promise<Input> {
-    const { name, topic } = source;
-    if (this.isFile(source)) {
-      const { records } = openFile(this.#context.host.disk, topic, 0);
-      const lists = records[Symbol.iterator]();
-      return {
-        next: () => Promise.resolve(lists.next().value ?? null),
-        order() {},
-        close: () => void lists.return?.(),
-      };
+  async #file(path: string, at: number): Promise<Source> {
+    const { disk } = this.context.host;
+    if (/\.parquet$/i.test(path) && disk.stat(path) !== null) {
+      const { openParquet } = await import("../core/sql/input/parquet_rows.ts");
+      const { columns, rows } = await openParquet(disk, path, INFLATERS);
+      const source = streamOfColumns(path, columns);
+      this.#others.set(path, () => inputOf(recordsOfRows(source, rows())));
+      return source;
     }
-    const open = this.#open.get(name);
-    this.#open.delete(name);
-    return open ?? await (await this.#topics()).open(topic);
+    this.#others.set(
+      path,
+      () => inputOf(this.#paced(openFile(disk, path, at).records)),
+    );
+    return openFile(disk, path, at).source;
   }
 
-  /**
-   * All records of some sources.
-   *
-   * @param isOrdered By their times, as joins need them.
-   */
-  async *read(
-    sources: readonly Source[],
-    isOrdered: boolean,
-  ): AsyncGenerator<Arrivals> {
-    const inputs = new Map<string, Input>();
-    for (const source of sources) {
-      if (inputs.has(source.topic)) continue;
-      const input = await this.#input(source);
-      if (isOrdered) input.order();
-      inputs.set(source.topic, input);
-    }
-    try {
-      if (inputs.size > 1) {
-        const { clock } = this.#context.host;
-        return yield* merged(inputs, clock, !this.#hasEnd());
-      }
-      const [[topic, input]] = inputs;
-      while (true) {
-        const records = await input.next();
-        if (records === null) return;
-        yield { topic, records };
-      }
-    } finally {
-      for (const input of inputs.values()) input.close();
+  /** With room between the lists of a file for Ctrl-C to be heard. */
+  async *#paced<T>(lists: Iterable<T>): AsyncGenerator<T> {
+    for (const list of lists) {
+      yield list;
+      await giveWay(this.context.host.clock);
+      if (this.context.interrupted.aborted) return;
     }
   }
-}
 
-/** Where records never end, those that are there do not wait for long for others. */
-const SILENCE_MS = 200;
-
-/** Several inputs by time. */
-async function* merged(
-  inputs: ReadonlyMap<string, Input>,
-  clock: Clock,
-  isEndless: boolean,
-): AsyncGenerator<Arrivals> {
-  const order = new TimeOrder<string, TopicRecord>(inputs.keys());
-  const coming = new Map<
-    string,
-    Promise<readonly [string, readonly TopicRecord[] | null]>
-  >();
-  while (true) {
-    const arrivals = order.take();
-    if (arrivals.length > 0) yield* byTopic(arrivals);
-    const { waitedFor } = order;
-    if (waitedFor.length === 0) return;
-    for (const topic of waitedFor) {
-      if (coming.has(topic)) continue;
-      const next = inputs.get(topic)!.next();
-      coming.set(topic, next.then((records) => [topic, records]));
-    }
-    const silence = isEndless && !order.isEmpty
-      ? [sleep(clock, SILENCE_MS).then(() => null)]
-      : [];
-    const first = await Promise.race([...coming.values(), ...silence]);
-    if (first === null) {
-      yield* byTopic(order.take(true));
-      continue;
-    }
-    const [topic, records] = first;
-    coming.delete(topic);
-    if (records === null) order.end(topic);
-    else order.add(topic, records);
-  }
-}
-
-/** Neighbours of one topic together. */
-function* byTopic(
-  records: readonly (readonly [string, TopicRecord])[],
-): Iterable<Arrivals> {
-  for (let start = 0; start < records.length;) {
-    const [topic] = records[start];
-    let end = start + 1;
-    while (end < records.length && records[end][0] === topic) end++;
-    yield {
+  async #topic(name: string): Promise<Source> {
+    const topics = await this.cluster.topics();
+    const topic = await topics.find(name);
+    let samples: readonly TopicRecord[] = await topics.sample(
       topic,
-      records: records.slice(start, end).map(([, record]) => record),
+      this.#spanOf(name),
+    );
+    if (samples.length === 0 && !this.#hasEnd) {
+      const input = await topics.read(topic, {
+        from: "earliest",
+        hasEnd: false,
+      });
+      samples = await input.next().finally(() => input.close()) ?? [];
+    }
+    const source = await inferFramed(name, topic, samples, this.schemas);
+    if (samples.length > 0) {
+      this.context.note(printable(createStatement(source)));
+    }
+    this.#inferred.set(name, samples.length > 0);
+    return source;
+  }
+
+  #spanOf(name: string): Span {
+    const { from, to } = this.cluster.span;
+    const isLatest = !this.#hasEnd &&
+      this.catalog.settingTexts.get("auto.offset.reset") === "latest";
+    return {
+      from: isLatest ? { kind: "latest" } : from,
+      to: this.#asOf.get(name) ?? to,
+      untilEnd: this.#hasEnd,
     };
-    start = end;
+  }
+
+  plan(query: Query): QueryPlan {
+    try {
+      return planFor(query, this.catalog, this.surroundings, false);
+    } catch (error) {
+      const empty = this.#inferred.entries().find(([name, isSure]) =>
+        !isSure && this.catalog.sources.has(name) && !this.#others.has(name)
+      );
+      if (!(error instanceof SqlError) || empty === undefined) throw error;
+      throw new SqlError(
+        `${error.message}; the topic of ${
+          empty[0]
+        } is empty, so that its columns are not known: CREATE STREAM declares them`,
+        error.at,
+      );
+    }
+  }
+
+  /** Whether a source's records end whatever the command line says. */
+  readonly isFinite = ({ name }: Source): boolean =>
+    this.#others.has(name) || this.#asOf.has(name);
+
+  hasEnd(plan: QueryPlan): boolean {
+    return this.#hasEnd || sourcesOf(plan).every(this.isFinite);
+  }
+
+  async size({ name, topic }: Source): Promise<InputSize> {
+    if (!this.#others.has(name)) {
+      return await (await this.cluster.topics()).size(
+        topic,
+        this.#spanOf(name),
+      );
+    }
+    const info = name.startsWith("(")
+      ? null
+      : this.context.host.disk.stat(name);
+    return {
+      recordCount: null,
+      sizeBytes: info === null || info.isDirectory ? null : info.sizeBytes,
+    };
+  }
+
+  arrivals(
+    plan: QueryPlan,
+    isOrdered: boolean,
+  ): Promise<AsyncIterable<Arrivals>> {
+    return openArrivals(sourcesOf(plan), {
+      open: async ({ name, topic }) =>
+        this.#others.get(name)?.() ??
+          (await this.cluster.topics()).open(topic, this.#spanOf(name)),
+      schemas: this.schemas,
+      clock: this.context.host.clock,
+      hasEnd: this.hasEnd(plan),
+      isOrdered,
+    });
+  }
+
+  async rows(
+    plan: QueryPlan,
+    times?: StepTimes,
+  ): Promise<AsyncIterable<readonly Row[]>> {
+    const hasEnd = this.hasEnd(plan);
+    if (!hasEnd && plan.orderBy.length > 0) {
+      throw new SqlError(
+        "ORDER BY needs records that end: --until-end",
+        plan.orderBy[0].of.at,
+      );
+    }
+    const arrivals = await this.arrivals(plan, needsOrder(plan, hasEnd));
+    const rows = queryRows(
+      new PrintedQuery(plan, this.scope, hasEnd),
+      times?.reading(arrivals) ?? arrivals,
+    );
+    return times?.computing(rows) ?? rows;
   }
 }

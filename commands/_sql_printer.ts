@@ -1,8 +1,9 @@
 // Rows of a query on standard output, as they come.
 
-import type { Output } from "../core/cli/output.ts";
-import { printable } from "../core/cli/rows.ts";
+import { csvCell, printable } from "../core/cli/rows.ts";
+import type { Listing } from "../core/sql/engine/listings.ts";
 import { jsonWriter, quoted } from "../core/sql/formats/json_text.ts";
+import { fitted, rowLines, widthOf } from "../core/sql/shell/table_layout.ts";
 import { textOf } from "../core/sql/types/java_text.ts";
 import {
   type Field,
@@ -12,9 +13,28 @@ import {
   type Value,
 } from "../core/sql/types/sql_type.ts";
 
-export const SQL_OUTPUTS = ["table", "csv", "ndjson", "json"] as const;
+/** The last two are those of ksqlDB's shell. */
+export const SQL_OUTPUTS = [
+  "table",
+  "csv",
+  "ndjson",
+  "json",
+  "TABULAR",
+  "JSON",
+] as const;
 
 export type SqlOutput = typeof SQL_OUTPUTS[number];
+
+/** Where rows are printed, and how much room there is. */
+export interface Paper {
+  text(text: string): Promise<void>;
+  /** Of the terminal; `Infinity` where there is none. */
+  readonly width: number;
+  /** The most for a cell; 0 leaves it to the terminal's width. */
+  readonly columnWidth: number;
+  /** Whether a longer cell goes on in the next line; else it is cut. */
+  readonly wraps: boolean;
+}
 
 /** Prints rows in lists; `end` makes the document whole. */
 export interface RowPrinter {
@@ -23,7 +43,7 @@ export interface RowPrinter {
 }
 
 export function rowPrinter(
-  out: Output,
+  out: Paper,
   output: SqlOutput,
   columns: readonly Field[],
 ): RowPrinter {
@@ -36,6 +56,9 @@ export function rowPrinter(
         end: () => Promise.resolve(),
       };
     }
+    case "TABULAR":
+      return boxPrinter(out, columns);
+    case "JSON":
     case "json":
       return jsonPrinter(out, columns);
     case "csv":
@@ -62,7 +85,7 @@ function objectWriter(columns: readonly Field[]): (row: Row) => string {
   };
 }
 
-function jsonPrinter(out: Output, columns: readonly Field[]): RowPrinter {
+function jsonPrinter(out: Paper, columns: readonly Field[]): RowPrinter {
   const write = objectWriter(columns);
   let isFirst = true;
   return {
@@ -72,7 +95,7 @@ function jsonPrinter(out: Output, columns: readonly Field[]): RowPrinter {
         isFirst = false;
       }
     },
-    end: () => out.line(isFirst ? "[]" : "\n]"),
+    end: () => out.text(isFirst ? "[]\n" : "\n]\n"),
   };
 }
 
@@ -85,26 +108,22 @@ function cellWriters(
   );
 }
 
-function csvCell(text: string): string {
-  return /[",\r\n]|^\s|\s$|^$/.test(text)
-    ? `"${text.replaceAll('"', '""')}"`
-    : text;
-}
-
-function csvPrinter(out: Output, columns: readonly Field[]): RowPrinter {
+function csvPrinter(out: Paper, columns: readonly Field[]): RowPrinter {
   const writers = cellWriters(columns);
+  const cell = (text: string) =>
+    csvCell(out.width < Infinity ? printable(text) : text);
   let hasHeader = false;
   const header = async () => {
     if (hasHeader) return;
     hasHeader = true;
-    await out.line(columns.map(({ name }) => csvCell(name)).join(","));
+    await out.text(`${columns.map(({ name }) => cell(name)).join(",")}\n`);
   };
   return {
     async print(rows) {
       await header();
       const lines = rows.map((row) => {
         const cells = writers.map((write, index) =>
-          row[index] === null ? "" : csvCell(write(row[index]))
+          row[index] === null ? "" : cell(write(row[index]))
         );
         return `${cells.join(",")}\n`;
       });
@@ -114,46 +133,77 @@ function csvPrinter(out: Output, columns: readonly Field[]): RowPrinter {
   };
 }
 
-/** Wider cells are cut where a person looks, and later ones may be wider than the first. */
-const CELL_MAX = 60;
-
-function tablePrinter(out: Output, columns: readonly Field[]): RowPrinter {
+function shownCells(
+  columns: readonly Field[],
+  nothing: string,
+): (row: Row) => string[] {
   const writers = cellWriters(columns);
-  const isRight = columns.map(({ type }) => isNumber(type));
-  let widths: number[] | null = null;
-  const cut = (text: string) =>
-    out.isTerminal && [...text].length > CELL_MAX
-      ? `${[...text].slice(0, CELL_MAX - 1).join("")}…`
-      : text;
-  const line = async (cells: readonly string[]) => {
-    const padded = cells.map((cell, index) => {
-      const blanks = " ".repeat(Math.max(0, widths![index] - [...cell].length));
-      return isRight[index] ? blanks + cell : cell + blanks;
-    });
-    await out.line(padded.join("  ").trimEnd());
+  return (row) =>
+    writers.map((write, index) =>
+      row[index] === null ? nothing : printable(write(row[index]))
+    );
+}
+
+/** Columns are as wide as their cells so far, as far as there is room. */
+function tablePrinter(out: Paper, columns: readonly Field[]): RowPrinter {
+  const cellsOf = shownCells(columns, "-");
+  const look = {
+    wraps: out.wraps,
+    isRight: columns.map(({ type }) => isNumber(type)),
   };
-  const begin = async (rows: readonly (readonly string[])[]) => {
-    if (widths !== null) return;
-    const header = columns.map(({ name }) => printable(name));
-    widths = header.map((name, index) =>
-      rows.reduce(
-        (width, row) => Math.max(width, [...row[index]].length),
-        [...name].length,
+  const header = [columns.map(({ name }) => printable(name))];
+  let wanted = columns.map(() => 0);
+  const print = (rows: readonly Row[]) => {
+    const cells = [...header.splice(0), ...rows.map(cellsOf)];
+    wanted = wanted.map((before, index) =>
+      Math.min(
+        out.columnWidth || Infinity,
+        cells.reduce(
+          (most, row) => Math.max(most, widthOf(row[index])),
+          before,
+        ),
       )
     );
-    await line(header);
+    const widths = fitted(wanted, out.width - 2 * (columns.length - 1));
+    return out.text(
+      cells.flatMap((row) => rowLines(row, widths, look)).map((line) =>
+        `${line.join("  ").trimEnd()}\n`
+      ).join(""),
+    );
   };
-  return {
-    async print(rows) {
-      if (rows.length === 0) return;
-      const cells = rows.map((row) =>
-        writers.map((write, index) =>
-          row[index] === null ? "-" : cut(printable(write(row[index])))
-        )
-      );
-      await begin(cells);
-      for (const row of cells) await line(row);
-    },
-    end: () => begin([]),
-  };
+  return { print, end: () => print([]) };
+}
+
+const BOX_WIDTH = 120;
+
+/** Boxes of one width. */
+function boxPrinter(out: Paper, columns: readonly Field[]): RowPrinter {
+  const cellsOf = shownCells(columns, "null");
+  const room = (out.width < Infinity ? out.width : BOX_WIDTH) - columns.length -
+    1;
+  const widths = out.columnWidth > 0
+    ? columns.map(() => out.columnWidth)
+    : fitted(columns.map(() => Infinity), room);
+  const box = (cells: readonly string[]) =>
+    rowLines(cells, widths, out).map((line) => `|${line.join("|")}|\n`).join(
+      "",
+    );
+  const rule = `+${widths.map((width) => "-".repeat(width)).join("+")}+\n`;
+  const header = [rule, box(columns.map(({ name }) => printable(name))), rule];
+  const print = (rows: readonly Row[]) =>
+    out.text([...header.splice(0), ...rows.map(cellsOf).map(box)].join(""));
+  return { print, end: () => print([]) };
+}
+
+/** A list as ksqlDB's shell has it. */
+export function dashedList({ columns, rows }: Listing): string[] {
+  const cells = [columns, ...rows].map((row) => row.map(printable));
+  const widths = columns.map((_, index) =>
+    cells.reduce((most, row) => Math.max(most, widthOf(row[index])), 0)
+  );
+  const [header, ...lines] = cells.map((row) =>
+    ` ${rowLines(row, widths, { wraps: false })[0].join(" | ")} `
+  );
+  const rule = "-".repeat(widthOf(header));
+  return [header, rule, ...lines, rule];
 }

@@ -1,8 +1,9 @@
-// The records of a topic for a query: a few to tell its columns by, then all from one
-// place to another, in the order of their times where that counts.
+// The records of a topic for a query: from one place to another, in the order of their
+// times where that counts.
 
 import type { CommandContext } from "../core/cli/command.ts";
 import type { Consumer } from "../core/client/consumer.ts";
+import type { Input } from "../core/sql/cluster/cluster.ts";
 import type { TopicRecord } from "../core/sql/engine/record_reader.ts";
 import { TimeOrder } from "../core/sql/input/time_order.ts";
 import type { Reading } from "./_reading.ts";
@@ -11,107 +12,65 @@ import { type WaitLimits, Waits } from "./_waits.ts";
 const POLL_MS = 1000;
 /** Where records never end, one that is there does not wait for long for others. */
 const SILENCE_MS = 100;
-/** How many of the last records of each partition are looked at, besides the first ones. */
-const SAMPLE_COUNT = 50;
 
-export class TopicReading {
+export class TopicReading implements Input {
   readonly #context: CommandContext;
   readonly #consumer: Consumer;
-  readonly #readings: readonly Reading[];
   readonly #open: Map<number, Reading>;
   readonly #waits: Waits;
   readonly #release: () => void;
   #isClosed = false;
-  /** Read for the sample, and still to be given. */
-  #ahead: TopicRecord[] = [];
+  #isPolling = false;
   #order: TimeOrder<number, TopicRecord> | null = null;
-  #hasBegun = false;
 
   constructor(
     context: CommandContext,
     consumer: Consumer,
     readings: readonly Reading[],
-    { limits, release }: {
+    { limits, release, end }: {
+      readonly end: AbortSignal;
       readonly limits: WaitLimits;
       /** Takes the consumer back. */
-      readonly release: () => void;
+      readonly release: (isIdle: boolean) => void;
     },
   ) {
     this.#context = context;
     this.#consumer = consumer;
-    this.#readings = readings;
     this.#open = new Map(
       readings.map((reading) => [reading.partition, reading]),
     );
     this.#waits = new Waits(context, limits);
-    this.#release = release;
-    context.interrupted.addEventListener("abort", () => consumer.wakeup());
+    const close = () => this.close();
+    this.#release = () => {
+      end.removeEventListener("abort", close);
+      release(!this.#isPolling);
+    };
+    end.addEventListener("abort", close);
+    consumer.assign(readings);
+    for (const reading of readings) consumer.seek(reading, reading.position);
+    if (end.aborted) close();
   }
 
-  /** Some of the last records and some of the first. */
-  async sample(): Promise<TopicRecord[]> {
-    const last = this.#readings.filter(({ to, position }) =>
-      to < Infinity && to - position > SAMPLE_COUNT
-    );
-    const samples: TopicRecord[] = [];
-    if (last.length > 0) {
-      this.#consumer.assign(last);
-      for (const reading of last) {
-        this.#consumer.seek(reading, reading.to - SAMPLE_COUNT);
-      }
-      const chunks = await this.#consumer.poll(POLL_MS);
-      for (const { records, partition } of chunks) {
-        samples.push(
-          ...records.slice(0, SAMPLE_COUNT).map((record) => ({
-            ...record,
-            partition,
-          })),
-        );
-      }
-    }
-    this.#begin();
-    this.#ahead = await this.next() ?? [];
-    return [...samples, ...this.#ahead.slice(0, 2 * SAMPLE_COUNT)];
-  }
-
-  /** Brings partitions together by time, as joins need them. */
   order(): void {
     this.#order = new TimeOrder(this.#open.keys());
-    const ahead = Map.groupBy(this.#ahead, ({ partition }) => partition);
-    for (const [place, records] of ahead) this.#order.add(place, records);
-    this.#ahead = [];
   }
 
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    this.#consumer.assign([]);
-    this.#consumer.wakeup();
+    if (this.#isPolling) this.#consumer.wakeup();
     this.#release();
-  }
-
-  #begin(): void {
-    this.#hasBegun = true;
-    this.#consumer.assign(this.#readings);
-    for (const reading of this.#readings) {
-      this.#consumer.seek(reading, reading.position);
-    }
   }
 
   /** The next records, at least one; `null` at the end, or where somebody interrupts. */
   async next(): Promise<TopicRecord[] | null> {
-    if (this.#ahead.length > 0) {
-      const ahead = this.#ahead;
-      this.#ahead = [];
-      return ahead;
-    }
-    if (!this.#hasBegun) this.#begin();
     const order = this.#order;
-    while (!this.#isClosed && !this.#context.interrupted.aborted) {
+    while (!this.#isClosed) {
       this.#closeFinished();
       if (order === null) {
         if (this.#open.size === 0) return null;
-        const records = (await this.#poll(POLL_MS)).flatMap(([, own]) => own);
+        const lists = (await this.#poll(POLL_MS)).map(([, own]) => own);
+        const records = ([] as TopicRecord[]).concat(...lists);
         if (records.length > 0) return records;
         continue;
       }
@@ -140,7 +99,13 @@ export class TopicReading {
   }
 
   async #poll(timeoutMs: number): Promise<[number, TopicRecord[]][]> {
-    const chunks = await this.#consumer.poll(timeoutMs);
+    this.#isPolling = true;
+    const chunks = await this.#consumer.poll(timeoutMs).catch((error) => {
+      if (this.#isClosed) return [];
+      throw error;
+    });
+    this.#isPolling = false;
+    if (this.#isClosed) return [];
     this.#waits.look(this.#consumer.obstacles());
     if (chunks.length === 0) this.#context.out.checkReader();
     return chunks.flatMap(({ records, partition }) => {

@@ -1,62 +1,135 @@
-// Queries that go on until somebody interrupts: each is a stream application, whose
-// group remembers how far it came.
+// Queries of `kq sql` that write to a topic: up to the end of their records, or until
+// somebody interrupts, each as a stream application whose group remembers how far it came.
 
-import type { CommandContext } from "../core/cli/command.ts";
-import { untilInterrupted } from "./_waits.ts";
+import { encodeUtf8 } from "../core/base/bytes.ts";
+import { crc32 } from "../core/base/crc32.ts";
+import { ExitCode } from "../core/cli/exit_code.ts";
+import { ExitError } from "../core/cli/usage_error.ts";
+import { nodeDatabases } from "../core/host/node_databases.ts";
 import type { PersistentQuery } from "../core/sql/engine/catalog.ts";
-import type { Scope } from "../core/sql/plan/scope.ts";
+import { isRecordQuery } from "../core/sql/engine/record_query.ts";
+import type { ResultRecord } from "../core/sql/engine/record_writer.ts";
+import { sourcesOf } from "../core/sql/plan/query_plan.ts";
+import { applicationConfig } from "../core/sql/plan/settings.ts";
+import { SqlError } from "../core/sql/sql_error.ts";
 import { buildTopology } from "../core/sql/topology/build.ts";
+import { keptQuery } from "../core/sql/topology/kept_query.ts";
 import {
   createStreams,
   type Streams,
 } from "../core/streams/runtime/streams.ts";
+import type { SqlInputs } from "./_sql_inputs.ts";
+import { untilInterrupted } from "./_waits.ts";
 
-/** What ksqlDB calls the group of a query, before the query's id. */
-const GROUP_PREFIX = "_confluent-ksql-default_query_";
+export async function copyToEnd(
+  query: PersistentQuery,
+  inputs: SqlInputs,
+): Promise<void> {
+  const { id, plan, sink: { topic } } = query;
+  const { producer } = await inputs.cluster.topics();
+  const run = keptQuery({
+    ...query,
+    sink: await inputs.schemas.forWriting(query.sink),
+  }, inputs.scope);
+  let count = 0;
+  let failure: Error | null = null;
+  const write = async (records: readonly ResultRecord[]) => {
+    count += records.length;
+    for (const record of records) {
+      await producer.sendNoWait(
+        { topic, ...record },
+        (error) => failure ??= error,
+      );
+    }
+    if (failure !== null) throw failure;
+  };
+  // Aggregates write each change, in the order of time.
+  for await (
+    const arrivals of await inputs.arrivals(plan, !isRecordQuery(plan))
+  ) {
+    await write(
+      arrivals.records.flatMap((record) => run.push(arrivals.topic, record)),
+    );
+  }
+  if (!inputs.context.interrupted.aborted) await write(run.finish());
+  await producer.flush();
+  if (failure !== null) throw failure;
+  inputs.context.note(
+    `${id} wrote ${count} record${count === 1 ? "" : "s"} to ${topic}`,
+  );
+}
 
 export class RunningQueries {
-  readonly #context: CommandContext;
-  readonly #streams: Streams[] = [];
+  readonly #inputs: SqlInputs;
+  readonly #running = new Map<PersistentQuery, Streams>();
 
-  constructor(context: CommandContext) {
-    this.#context = context;
+  constructor(inputs: SqlInputs) {
+    this.#inputs = inputs;
   }
 
-  async start(
-    query: PersistentQuery,
-    scope: Scope,
-    config: ReadonlyMap<string, string>,
-  ): Promise<void> {
-    const { nodeDatabases } = await import("../core/host/node_databases.ts");
+  /** Has these run, and no others. */
+  async follow(wanted: ReadonlyMap<string, PersistentQuery>): Promise<void> {
+    for (const [query, streams] of this.#running) {
+      if (wanted.get(query.id) === query) continue;
+      this.#running.delete(query);
+      await streams.close();
+    }
+    for (const query of wanted.values()) {
+      if (!query.isPaused && !this.#running.has(query)) {
+        await this.#start(query);
+      }
+    }
+  }
+
+  async #start(query: PersistentQuery): Promise<void> {
+    const { context, cluster, schemas, scope, catalog: { settingTexts } } =
+      this.#inputs;
+    const { id, plan, sink } = query;
+    const sources = sourcesOf(plan);
+    // Other runs count their ids from 0, too.
+    const mark = crc32(
+      encodeUtf8([sink, ...sources].map(({ topic }) => topic).join()),
+    ).toString(16);
     const streams = createStreams(
-      { ...this.#context.host, databases: nodeDatabases() },
-      buildTopology(query, scope),
-      new Map([...config, ["application.id", GROUP_PREFIX + query.id]]),
+      { ...context.host, databases: nodeDatabases() },
+      buildTopology({ plan, sink: await schemas.forWriting(sink) }, scope),
+      new Map([
+        ...applicationConfig(settingTexts),
+        [
+          "auto.offset.reset",
+          settingTexts.get("auto.offset.reset") ??
+            (cluster.span.from.kind === "latest" ? "latest" : "earliest"),
+        ],
+        ...(await cluster.topics()).config,
+        ["application.id", `_kq-sql-${id}-${mark}`],
+      ]),
+      {
+        beforeRecords: (topic, records) =>
+          schemas.forRecords(sources, topic, records),
+      },
     );
-    this.#streams.push(streams);
-    await untilInterrupted(this.#context, streams.start());
-    this.#context.note(
-      `${query.id} writes to ${query.sink.topic} until Ctrl-C; the same statement goes on ` +
-        "from there",
+    this.#running.set(query, streams);
+    await untilInterrupted(context, streams.start());
+    context.note(
+      `${id} writes to ${sink.topic} until Ctrl-C; the same statement goes on from there`,
     );
   }
 
   /** @throws What ends one of them. */
   async untilInterrupted(): Promise<void> {
-    if (this.#streams.length === 0) return;
-    const { interrupted } = this.#context;
-    const end = Promise.withResolvers<void>();
-    interrupted.addEventListener("abort", () => end.resolve());
-    if (interrupted.aborted) end.resolve();
-    await Promise.race([
-      end.promise,
-      ...this.#streams.map((streams) => streams.ended),
-    ]);
-    const failed = this.#streams.find(({ failure }) => failure !== null);
-    if (failed !== undefined) throw failed.failure;
-  }
-
-  async close(): Promise<void> {
-    await Promise.all(this.#streams.map((streams) => streams.close()));
+    const all = [...this.#running.values()];
+    if (all.length === 0) return;
+    await untilInterrupted(
+      this.#inputs.context,
+      Promise.race(all.map(({ ended }) => ended)),
+    ).catch(() => {
+      // That is how they are meant to end.
+    });
+    const failure = all.find((streams) => streams.failure !== null)?.failure;
+    if (failure) {
+      throw failure instanceof SqlError
+        ? new ExitError(ExitCode.FAILED, failure.message)
+        : failure;
+    }
   }
 }

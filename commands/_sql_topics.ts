@@ -4,73 +4,69 @@
 import type { CommandContext } from "../core/cli/command.ts";
 import { ExitCode } from "../core/cli/exit_code.ts";
 import type { OffsetExpression } from "../core/cli/offset_expression.ts";
-import { ExitError } from "../core/cli/usage_error.ts";
-import { Admin } from "../core/client/admin.ts";
+import { ExitError, UsageError } from "../core/cli/usage_error.ts";
+import { Admin, createAdmin } from "../core/client/admin.ts";
+import type {
+  TopicDescription,
+  TopicListing,
+} from "../core/client/admin_types.ts";
 import { type Consumer, createConsumer } from "../core/client/consumer.ts";
 import type { IsolationLevel } from "../core/client/list_offsets.ts";
 import { createProducer, type Producer } from "../core/client/producer.ts";
-import type { TopicListing } from "../core/client/admin_types.ts";
+import { sleep } from "../core/host/host.ts";
+import {
+  type Input,
+  inputOf,
+  type InputSize,
+  listsOf,
+  type ReadOptions,
+  type TopicToMake,
+} from "../core/sql/cluster/cluster.ts";
+import type { TopicRecord } from "../core/sql/engine/record_reader.ts";
 import type { ResultRecord } from "../core/sql/engine/record_writer.ts";
 import { likelyName } from "../core/sql/likely_name.ts";
-import type { Source } from "../core/sql/plan/source.ts";
-import { planReading } from "./_reading.ts";
+import type { UserCluster } from "../core/sql/server/logins.ts";
+import { KafkaError } from "../core/wire/kafka/errors.ts";
+import { planReading, type Reading } from "./_reading.ts";
 import { TopicReading } from "./_sql_reading.ts";
-import { partitionsOf } from "./_topic_partitions.ts";
-import { lookingUp, type WaitLimits } from "./_waits.ts";
+import { LAST_WAIT_MS, lookingUp, waitLimits } from "./_waits.ts";
 
-export interface TopicOptions {
-  readonly config: ReadonlyMap<string, string>;
+/** From where to where a topic is read. */
+export interface Span {
   readonly from: OffsetExpression;
   readonly to: OffsetExpression | null;
   readonly untilEnd: boolean;
-  readonly limits: WaitLimits;
 }
 
-export class SqlTopics {
+/** Of the first and of the last records of some partitions, so many tell the columns. */
+const SAMPLE = { recordCount: 50, partitionCount: 8, sizeBytes: 32_768 };
+const SPARE_MAX = 4;
+
+export class SqlTopics implements UserCluster {
+  readonly admin: Admin;
   readonly #context: CommandContext;
-  readonly #options: TopicOptions;
-  readonly #consumers: Consumer[] = [];
-  readonly #admin: Admin;
-  /** Those that no reading has. */
+  readonly #timeoutMs: number | undefined;
+  readonly #consumers = new Set<Consumer>();
+  /** Those that readings with an end have left. */
   readonly #spare: Consumer[] = [];
   #producer: Producer | null = null;
-  #failure: Error | null = null;
 
-  constructor(context: CommandContext, options: TopicOptions) {
+  constructor(
+    context: CommandContext,
+    readonly config: ReadonlyMap<string, string>,
+    timeoutMs: number | undefined,
+  ) {
     this.#context = context;
-    this.#options = options;
-    const first = this.#newConsumer();
-    this.#spare.push(first);
-    this.#admin = new Admin(first.cluster);
+    this.#timeoutMs = timeoutMs;
+    this.admin = createAdmin(context.host, config);
   }
 
-  #newConsumer(): Consumer {
-    // Who reads does not make topics.
-    const config = new Map([
-      ["auto.offset.reset", "none"],
-      ...this.#options.config,
-      ["allow.auto.create.topics", "false"],
-    ]);
-    const consumer = createConsumer(this.#context.host, config);
-    this.#consumers.push(consumer);
-    return consumer;
-  }
-
-  get config(): ReadonlyMap<string, string> {
-    return this.#options.config;
-  }
-
-  async clusterId(): Promise<string> {
-    const cluster = await this.#lookUp(() => this.#admin.describeCluster());
-    return cluster.clusterId ?? "";
+  get producer(): Producer {
+    return this.#producer ??= createProducer(this.#context.host, this.config);
   }
 
   list(): Promise<TopicListing[]> {
-    return this.#lookUp(() => this.#admin.listTopics());
-  }
-
-  async names(): Promise<string[]> {
-    return (await this.list()).map(({ name }) => name);
+    return this.#lookUp(() => this.admin.listTopics({ includeInternal: true }));
   }
 
   /**
@@ -79,7 +75,7 @@ export class SqlTopics {
    * @throws {ExitError} Where there is none, or several.
    */
   async find(name: string): Promise<string> {
-    const names = await this.names();
+    const names = (await this.list()).map((topic) => topic.name);
     if (names.includes(name)) return name;
     const alike = names.filter((topic) =>
       topic.toUpperCase() === name.toUpperCase()
@@ -94,98 +90,216 @@ export class SqlTopics {
     );
   }
 
-  /** Its records, as the command line says from where to where. */
-  async open(topic: string): Promise<TopicReading> {
-    const { from, to, untilEnd, config, limits } = this.#options;
-    const isolationLevel =
-      (config.get("isolation.level") ?? "read_uncommitted") as IsolationLevel;
-    const readings = await this.#lookUp(async () => {
-      const partitions = await partitionsOf(this.#admin, [{
-        topic,
-        partitions: null,
-      }]);
-      return await planReading(this.#admin, {
-        partitions,
-        from,
-        to,
-        untilEnd,
+  async read(
+    topic: string,
+    { from, hasEnd, end }: ReadOptions,
+  ): Promise<Input> {
+    const planned = await this.#plan(topic, {
+      from: { kind: from === "latest" ? from : "earliest" },
+      to: null,
+      untilEnd: hasEnd,
+    });
+    const readings = typeof from === "string"
+      ? planned
+      : planned.map((reading) =>
+        notBefore(reading, from[reading.partition] ?? 0)
+      );
+    return this.#reading(readings, { end });
+  }
+
+  async open(topic: string, span: Span): Promise<Input> {
+    return this.#reading(await this.#plan(topic, span));
+  }
+
+  /** Some of the last records of a span and some of the first; of the whole topic where it has none. */
+  async sample(topic: string, span: Span): Promise<TopicRecord[]> {
+    const filled = async (own: Span) =>
+      (await this.#plan(topic, own)).filter(hasRecords).slice(
+        0,
+        SAMPLE.partitionCount,
+      );
+    let readings = await filled({ ...span, untilEnd: true });
+    if (readings.length === 0) {
+      readings = await filled({
+        from: { kind: "earliest" },
+        to: null,
+        untilEnd: true,
+      });
+    }
+    const last = readings.map((reading) =>
+      notBefore(reading, reading.to - SAMPLE.recordCount)
+    );
+    const first = readings.map((reading, index) => ({
+      ...reading,
+      to: Math.min(last[index].from, reading.position + SAMPLE.recordCount),
+    }));
+    const lists = [last, first].map((part) =>
+      Array.fromAsync(listsOf(this.#reading(part, { isSample: true })))
+    );
+    return (await Promise.all(lists)).flat(2);
+  }
+
+  #plan(topic: string, span: Span): Promise<Reading[]> {
+    return this.#lookUp(async () =>
+      planReading(this.admin, {
+        ...span,
+        partitions: (await this.#describe(topic)).partitions.map((
+          { partition },
+        ) => ({ topic, partition })).sort((a, b) => a.partition - b.partition),
         group: undefined,
-        isolationLevel,
+        isolationLevel: (this.config.get("isolation.level") ??
+          "read_uncommitted") as IsolationLevel,
         startsOfLast: () => {
-          throw new ExitError(
-            ExitCode.USAGE,
+          throw new UsageError(
             "SQL begins at an offset, a time or the start, not before the end",
           );
         },
+      })
+    );
+  }
+
+  #reading(
+    all: readonly Reading[],
+    { end = this.#context.interrupted, isSample = false } = {},
+  ): Input {
+    const readings = all.filter(hasRecords);
+    if (readings.length === 0) return inputOf([].values());
+    const hasEnd = readings[0].to < Infinity;
+    const isShared = hasEnd && !isSample;
+    const consumer = (isShared ? this.#spare.pop() : null) ??
+      createConsumer(this.#context.host, {
+        "auto.offset.reset": "none",
+        // A fetch that waits at the end would stand in the way of the next reading.
+        ...hasEnd ? { "fetch.max.wait.ms": "5" } : {},
+        ...Object.fromEntries(this.config),
+        ...isSample
+          ? { "max.partition.fetch.bytes": String(SAMPLE.sizeBytes) }
+          : {},
+        "allow.auto.create.topics": "false",
       });
-    });
-    const consumer = this.#spare.pop() ?? this.#newConsumer();
-    const release = () => void this.#spare.push(consumer);
+    this.#consumers.add(consumer);
+    const release = (isIdle: boolean) => {
+      if (
+        isShared && isIdle && this.#spare.length < SPARE_MAX &&
+        this.#consumers.has(consumer)
+      ) {
+        consumer.assign([]);
+        this.#spare.push(consumer);
+      } else if (this.#consumers.delete(consumer)) consumer.close();
+    };
     return new TopicReading(this.#context, consumer, readings, {
-      limits,
+      limits: waitLimits(this.#timeoutMs, hasEnd),
       release,
+      end,
     });
   }
 
-  /**
-   * Makes the topic of a stream or table where it is missing.
-   *
-   * @param like Whose number of partitions it gets where nothing says one.
-   */
-  async make(
-    { topic, newTopic, what }: Pick<Source, "topic" | "newTopic" | "what">,
-    like?: string,
-  ): Promise<void> {
-    if ((await this.names()).includes(topic)) return;
-    const { partitions, replicas, retentionMs } = newTopic;
-    const [example] = like === undefined || partitions !== null
-      ? []
-      : await this.#admin.describeTopics([like]);
+  async offsets(topic: string, kind: "earliest" | "latest"): Promise<number[]> {
+    return (await this.#plan(topic, {
+      from: { kind },
+      to: null,
+      untilEnd: false,
+    })).map(({ from }) => from);
+  }
+
+  async size(topic: string, span?: Span): Promise<InputSize> {
+    const whole = {
+      from: { kind: "earliest" },
+      to: null,
+      untilEnd: true,
+    } as const;
+    const count = (readings: Reading[]) =>
+      readings.filter(hasRecords).reduce(
+        (sum, { position, to }) => sum + to - position,
+        0,
+      );
+    // Not every user may ask, and a topic may be gone.
+    const partitions = await this.#plan(topic, whole).catch(() => null);
+    if (partitions === null) return { recordCount: null, sizeBytes: null };
+    const recordCount = count(
+      span ? await this.#plan(topic, { ...span, untilEnd: true }) : partitions,
+    );
+    const brokers = await this.admin.describeLogDirs({ partitions }).catch(
+      () => [],
+    );
+    const replicas = brokers.flatMap(({ directories }) =>
+      directories.flatMap((each) => each.replicas)
+    );
+    const sizes = new Map(
+      replicas.map(({ partition, sizeBytes }) => [partition, sizeBytes]),
+    );
+    const share = recordCount / (count(partitions) || 1);
+    return {
+      recordCount,
+      sizeBytes: sizes.size === 0
+        ? null
+        : Math.round(sizes.values().reduce((a, b) => a + b) * share),
+    };
+  }
+
+  /** All that is done goes by these very connections, so that the cluster itself refuses. */
+  require(_right: "READ" | "WRITE", _topic: string): Promise<void> {
+    return Promise.resolve();
+  }
+
+  async #describe(topic: string): Promise<TopicDescription> {
+    const [described] = await this.admin.describeTopics([topic]);
+    if (described.error === null) return described;
+    if (described.error.errorName !== "UNKNOWN_TOPIC_OR_PARTITION") {
+      throw described.error;
+    }
+    throw new KafkaError(
+      "UNKNOWN_TOPIC_OR_PARTITION",
+      `topic ${topic} does not exist (SHOW TOPICS)`,
+    );
+  }
+
+  async make(topic: TopicToMake): Promise<void> {
+    const isThere = async () =>
+      (await this.list()).some(({ name }) => name === topic.name);
+    if (await isThere()) return;
     const [{ error }] = await this.#lookUp(() =>
-      this.#admin.createTopics([{
-        name: topic,
-        partitionCount: partitions ?? example?.partitions.length,
-        replicationFactor: replicas ?? undefined,
-        configs: {
-          ...what === "TABLE" ? { "cleanup.policy": "compact" } : {},
-          ...retentionMs === null
-            ? {}
-            : { "retention.ms": String(retentionMs) },
-        },
-      }])
+      this.admin.createTopics([topic])
     );
     if (error !== null && error.errorName !== "TOPIC_ALREADY_EXISTS") {
       throw error;
+    }
+    // Brokers hear of it a little later.
+    for (let tries = 0; tries < 100 && !await isThere(); tries++) {
+      await sleep(this.#context.host.clock, 50);
     }
   }
 
   async remove(topic: string): Promise<void> {
     const [{ error }] = await this.#lookUp(() =>
-      this.#admin.deleteTopics([topic])
+      this.admin.deleteTopics([topic])
     );
-    if (error !== null) throw error;
+    if (error !== null && error.errorName !== "UNKNOWN_TOPIC_OR_PARTITION") {
+      throw error;
+    }
   }
 
-  /** Sends a record; what fails is thrown by the next call, or by `flush`. */
-  async send(topic: string, record: ResultRecord): Promise<void> {
-    this.#producer ??= createProducer(this.#context.host, this.config);
-    await this.#producer.sendNoWait({ topic, ...record }, (error) => {
-      this.#failure ??= error;
-    });
-    if (this.#failure !== null) throw this.#failure;
-  }
-
-  async flush(): Promise<void> {
-    await this.#producer?.flush();
-    if (this.#failure !== null) throw this.#failure;
+  async write(topic: string, record: ResultRecord): Promise<number> {
+    return (await this.producer.send({ topic, ...record })).offset;
   }
 
   async close(): Promise<void> {
     for (const consumer of this.#consumers) consumer.close();
-    await this.#producer?.close();
+    this.#consumers.clear();
+    await this.#producer?.close({ timeoutMs: LAST_WAIT_MS });
+    this.admin.close();
   }
 
   #lookUp<T>(use: () => Promise<T>): Promise<T> {
-    return lookingUp(this.#context, this.#admin.cluster, use);
+    return lookingUp(this.#context, this.admin.cluster, use);
   }
+}
+
+function hasRecords({ position, to }: Reading): boolean {
+  return position < to;
+}
+
+function notBefore(reading: Reading, offset: number): Reading {
+  const from = Math.max(reading.position, offset);
+  return { ...reading, from, position: from };
 }

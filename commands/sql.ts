@@ -2,16 +2,25 @@
 
 import { command, type CommandContext } from "../core/cli/command.ts";
 import { clientConfig } from "../core/cli/connection.ts";
-import { connectionFlags } from "../core/cli/flags.ts";
+import { connectionFlags, type FlagValues } from "../core/cli/flags.ts";
 import { parseOffset } from "../core/cli/offset_expression.ts";
-import { readNamedFile, readText } from "../core/cli/read_text.ts";
+import { readText } from "../core/cli/read_text.ts";
 import { UsageError } from "../core/cli/usage_error.ts";
-import { decodeUtf8 } from "../core/base/bytes.ts";
+import type { Registry } from "../core/sql/registry/registry.ts";
 import { parseKeyValues } from "./_admin.ts";
+import {
+  httpAsker,
+  httpUrl,
+  openRegistry,
+  registryFlags,
+} from "./_sql_http.ts";
+import type { LocalCluster } from "./_sql_inputs.ts";
+import { LocalBackend } from "./_sql_local.ts";
 import { SQL_OUTPUTS } from "./_sql_printer.ts";
-import { SqlRunner } from "./_sql_session.ts";
+import { RemoteBackend } from "./_sql_remote.ts";
+import { SqlScreen } from "./_sql_screen.ts";
+import { ScriptSession } from "./_sql_session.ts";
 import { SqlTopics } from "./_sql_topics.ts";
-import { waitLimits } from "./_waits.ts";
 
 const FLAGS = {
   "until-end": {
@@ -43,6 +52,40 @@ const FLAGS = {
     value: "FILE",
     doc: "Run the statements in a file",
   },
+  execute: {
+    kind: "text",
+    short: "e",
+    value: "STATEMENTS",
+    doc: "The same as the argument",
+  },
+  analyze: {
+    kind: "switch",
+    doc: "Say on standard error where the time of each query went",
+  },
+  "query-row-limit": {
+    kind: "whole",
+    min: 1,
+    value: "N",
+    doc: "End each query after so many rows",
+  },
+  "query-timeout": {
+    kind: "duration",
+    value: "TIME",
+    doc: "End each query after so long",
+  },
+  user: {
+    kind: "text",
+    short: "u",
+    value: "NAME",
+    doc: "Log in at the server",
+  },
+  password: {
+    kind: "text",
+    short: "p",
+    value: "TEXT",
+    doc: "For --user (KQ_SQL_PASSWORD)",
+  },
+  ...registryFlags,
   define: {
     kind: "text",
     short: "d",
@@ -63,7 +106,8 @@ export default command({
     "Without STATEMENTS it reads them from standard input, at a terminal one by one.\n" +
     "A topic's columns are taken from its records, unless CREATE STREAM or CREATE\n" +
     "TABLE declares them; what was taken is said on standard error. FROM 'x.csv',\n" +
-    "'x.ndjson' and 'kq-data/orders-0' read files and a stopped broker's log.",
+    "'x.ndjson' and 'kq-data/orders-0' read files and a stopped broker's log.\n" +
+    "With a URL as the last argument, statements go to that SQL server.",
   args: [{
     name: "STATEMENTS",
     doc: "One or more statements, with ; between them",
@@ -75,61 +119,129 @@ export default command({
     'kq sql "select region, count(*) from orders group by region" --until-end',
     "kq sql \"select id, amount from orders where region = 'eu'\" -o ndjson",
     "kq sql \"select * from 'orders.csv' order by amount desc limit 3\"",
+    'kq sql "show queries" http://127.0.0.1:8088',
   ],
   finishesItself: true,
   run: async (context, { flags, args }) => {
-    if (flags.file !== undefined && args.length > 0) {
-      throw new UsageError("--file and STATEMENTS exclude each other");
-    }
-    const isShell = flags.file === undefined && args.length === 0 &&
-      context.process.stdinIsTerminal;
-    const nowMs = context.host.clock.wallMs();
-    const from = parseOffset(flags["from-offset"], nowMs);
-    const to = flags["to-offset"] === undefined
-      ? null
-      : parseOffset(flags["to-offset"], nowMs);
-    const hasEnd = flags["until-end"] || to !== null;
-    const connected = new Map<boolean, SqlTopics>();
-    const open = async (world: CommandContext, untilEnd: boolean) => {
-      const known = connected.get(untilEnd);
-      if (known !== undefined) return known;
-      const config = await clientConfig(context, flags);
-      if (flags["isolation-level"] !== undefined) {
-        config.set("isolation.level", flags["isolation-level"]);
-      }
-      const limits = waitLimits(flags.timeout, untilEnd || to !== null);
-      const options = { config, from, to, untilEnd, limits };
-      const topics = new SqlTopics(world, options);
-      connected.set(untilEnd, topics);
-      return topics;
-    };
-    const runner = (world: CommandContext) =>
-      new SqlRunner(world, {
-        output: flags.output,
-        variables: new Map(
-          [...parseKeyValues("--define", flags.define)].map((
-            [name, value],
-          ) => [name.toUpperCase(), value]),
-        ),
-        hasEnd: isShell && !hasEnd ? null : hasEnd,
-        topics: (untilEnd) => open(world, untilEnd && to === null),
-      });
+    const url = /^https?:\/\/\S*$/.test(args.at(-1) ?? "")
+      ? args.at(-1)
+      : undefined;
+    const script = await scriptOf(
+      context,
+      flags,
+      url === undefined ? args : args.slice(0, -1),
+    );
+    checkFlags(flags, url);
+    const screen = new SqlScreen(
+      context,
+      flags.output,
+      flags["query-row-limit"],
+    );
+    const hasEnd = flags["until-end"] || flags["to-offset"] !== undefined ||
+      (script === null ? null : false);
+    const session = new ScriptSession(context, {
+      screen,
+      variables: new Map(
+        [...parseKeyValues("--define", flags.define)].map((
+          [name, value],
+        ) => [name.toUpperCase(), value]),
+      ),
+      timeoutMs: flags["query-timeout"],
+      connect: (own, server = url) =>
+        server === undefined
+          ? new LocalBackend(own, {
+            screen,
+            cluster: localCluster(own, flags),
+            hasEnd,
+            analyzes: flags.analyze,
+          })
+          : new RemoteBackend(own, {
+            screen,
+            url: serverUrl(own, flags, server),
+            asker: async () => httpAsker(own, await clientConfig(own, flags)),
+          }),
+    });
     try {
-      if (isShell) {
+      if (script === null) {
         const { runShell } = await import("./_sql_shell.ts");
-        return await runShell(context, runner);
+        return await runShell(context, session);
       }
-      const script = flags.file !== undefined
-        ? decodeUtf8(readNamedFile(context, flags.file))
-        : args.length > 0
-        ? args.join(" ")
-        : await readText(context, "-");
-      if (script.trim() === "") {
-        throw new UsageError('which statement? kq sql "select * from orders"');
-      }
-      await runner(context).run(script);
+      await session.run(script);
+      await session.backend.linger();
     } finally {
-      for (const topics of connected.values()) await topics.close();
+      await session.close();
     }
   },
 });
+
+type Flags = FlagValues<typeof FLAGS>;
+
+function checkFlags(flags: Flags, url: string | undefined): void {
+  if (url === undefined) return;
+  const local =
+    (["until-end", "to-offset", "analyze", "schema-registry"] as const).find((
+      name,
+    ) => flags[name]) ??
+      (flags["from-offset"] === "earliest" ? null : "from-offset");
+  if (local !== null) {
+    throw new UsageError(
+      `--${local} is not for a server, whose queries end unless they say EMIT CHANGES`,
+    );
+  }
+}
+
+/** `null` where somebody is going to type it. */
+async function scriptOf(
+  context: CommandContext,
+  { file, execute }: Flags,
+  words: readonly string[],
+): Promise<string | null> {
+  const given = [file, execute, words[0]].filter((each) => each !== undefined);
+  if (given.length > 1) {
+    throw new UsageError("--file, --execute and STATEMENTS exclude each other");
+  }
+  if (given.length === 0 && context.process.stdinIsTerminal) return null;
+  const script = execute ??
+    (words.length > 0 ? words.join(" ") : await readText(context, file ?? "-"));
+  if (script.trim() !== "") return script;
+  throw new UsageError('which statement? kq sql "select * from orders"');
+}
+
+function serverUrl(
+  context: CommandContext,
+  { user, password }: Flags,
+  text: string,
+): URL {
+  const url = httpUrl("a server", text);
+  if (user === undefined) return url;
+  url.username = encodeURIComponent(user);
+  url.password = encodeURIComponent(
+    password ?? context.process.env("KQ_SQL_PASSWORD") ?? "",
+  );
+  return url;
+}
+
+function localCluster(context: CommandContext, flags: Flags): LocalCluster {
+  const nowMs = context.host.clock.wallMs();
+  const { "from-offset": from, "to-offset": to, "isolation-level": isolation } =
+    flags;
+  let connected: Promise<SqlTopics> | null = null;
+  let registry: Promise<Registry> | null = null;
+  const topics = () =>
+    connected ??= clientConfig(context, flags).then((config) => {
+      if (isolation !== undefined) config.set("isolation.level", isolation);
+      return new SqlTopics(context, config, flags.timeout);
+    });
+  return {
+    topics,
+    registry: () =>
+      registry ??= topics().then((own) =>
+        openRegistry(context, flags["schema-registry"], own)
+      ),
+    span: {
+      from: parseOffset(from, nowMs),
+      to: to === undefined ? null : parseOffset(to, nowMs),
+    },
+    close: async () => (await connected?.catch(() => null))?.close(),
+  };
+}

@@ -9,8 +9,7 @@ import { printable } from "../core/cli/rows.ts";
 import { UsageError } from "../core/cli/usage_error.ts";
 import { runTest } from "../core/sql/cases/run_test.ts";
 import { readTests, type SqlTest } from "../core/sql/cases/test_file.ts";
-import { aggregateFunctions } from "../core/sql/functions/aggregates/all.ts";
-import { scalarFunctions } from "../core/sql/functions/all.ts";
+import { newSurroundings } from "../core/sql/engine/apply.ts";
 import { SqlError } from "../core/sql/sql_error.ts";
 
 export default command({
@@ -38,13 +37,10 @@ export default command({
       const folder = file.slice(0, file.lastIndexOf("/") + 1);
       for (const test of testsOf(file, text)) {
         const failure = runTest(test, {
-          surroundings: {
-            functions: scalarFunctions,
-            aggregates: aggregateFunctions,
-            world: { nowMs: () => clock.wallMs(), random: () => random() },
-            faults: { count: 0, last: null },
-            misfits: { count: 0, last: null },
-          },
+          surroundings: newSurroundings({
+            nowMs: () => clock.wallMs(),
+            random: () => random(),
+          }),
           readScript: (path) => {
             // Tests of ksqlDB write paths from their own root.
             const beside = folder + path.replace(/^\/+/, "");

@@ -1,111 +1,234 @@
 // kq sql server
 
 import { VERSION } from "../core/cli/build_info.ts";
-import { command } from "../core/cli/command.ts";
+import { command, type CommandContext } from "../core/cli/command.ts";
 import { clientConfig } from "../core/cli/connection.ts";
-import { connectionFlags } from "../core/cli/flags.ts";
+import { connectionFlags, type FlagValues } from "../core/cli/flags.ts";
+import { printable } from "../core/cli/rows.ts";
 import { UsageError } from "../core/cli/usage_error.ts";
-import { aggregateFunctions } from "../core/sql/functions/aggregates/all.ts";
-import { scalarFunctions } from "../core/sql/functions/all.ts";
-import { settingName } from "../core/sql/plan/settings.ts";
+import { readClientConfig } from "../core/client/client_settings.ts";
+import { adminConfig } from "../core/config/client_config.ts";
+import type { Address } from "../core/host/host.ts";
+import { serveHttp } from "../core/host/node_http.ts";
+import type { TlsServer } from "../core/host/tls.ts";
+import { newSurroundings } from "../core/sql/engine/apply.ts";
+import { changeSetting } from "../core/sql/plan/settings.ts";
 import { Engine } from "../core/sql/server/engine.ts";
+import { Logins } from "../core/sql/server/logins.ts";
 import { Routes } from "../core/sql/server/routes.ts";
 import { SqlError } from "../core/sql/sql_error.ts";
 import { parseKeyValues } from "./_admin.ts";
-import { ClusterWorld } from "./_sql_world.ts";
+import { registryFlags } from "./_sql_http.ts";
+import { SqlTopics } from "./_sql_topics.ts";
+import { UserTopics } from "./_sql_user.ts";
+import { checkRelease, lockState, worldOf } from "./_sql_world.ts";
+import { lookingUp, untilInterrupted } from "./_waits.ts";
 
 const DEFAULT_PORT = 8088;
+
+/** So often, the commands of other servers are looked for. */
+const FOLLOW_MS = 1000;
+
+const FLAGS = {
+  listen: {
+    kind: "text",
+    value: "HOST:PORT",
+    default: `127.0.0.1:${DEFAULT_PORT}`,
+    doc: "Where clients connect",
+  },
+  "service-id": {
+    kind: "text",
+    value: "ID",
+    default: "default_",
+    doc: "Servers of one id share their streams and queries",
+  },
+  "state-dir": {
+    kind: "text",
+    value: "DIRECTORY",
+    default: "kq-sql-state",
+    doc: "Where queries keep their state",
+  },
+  set: {
+    kind: "text",
+    short: "c",
+    many: true,
+    value: "KEY=VALUE",
+    doc: "A setting of all queries, such as auto.offset.reset=earliest",
+  },
+  keystore: {
+    kind: "text",
+    value: "FILE",
+    doc:
+      "Serve https with this key and certificate: PEM, PKCS12 or JKS (KQ_KEYSTORE_PASSWORD)",
+  },
+  anonymous: {
+    kind: "switch",
+    doc: "Ask for no login even so: everybody has the server's own rights",
+  },
+  ...registryFlags,
+  ...connectionFlags,
+} as const;
+
+type Flags = FlagValues<typeof FLAGS>;
 
 export default command({
   details:
     "Speaks ksqlDB's REST API, to its clients as well. What statements make is kept in\n" +
-    "the cluster, so that a server which is started again goes on where it was.",
+    "the cluster, so that a server which is started again goes on where it was.\n" +
+    "Where it logs in at the cluster, its clients do so too, and have their own rights.",
   args: [],
-  flags: {
-    listen: {
-      kind: "text",
-      value: "HOST:PORT",
-      default: `127.0.0.1:${DEFAULT_PORT}`,
-      doc: "Where clients connect",
-    },
-    "service-id": {
-      kind: "text",
-      value: "ID",
-      default: "default_",
-      doc: "Servers of one id share their streams and queries",
-    },
-    "state-dir": {
-      kind: "text",
-      value: "DIRECTORY",
-      default: "kq-sql-state",
-      doc: "Where queries keep their state",
-    },
-    set: {
-      kind: "text",
-      short: "c",
-      many: true,
-      value: "KEY=VALUE",
-      doc: "A setting of all queries, such as auto.offset.reset=earliest",
-    },
-    ...connectionFlags,
-  },
+  flags: FLAGS,
   examples: ["kq sql server", "kq sql server --listen 0.0.0.0:8088"],
   finishesItself: true,
   run: async (context, { flags }) => {
-    const { host, interrupted, note } = context;
-    const [, name, port] = /^(.*):(\d+)$/.exec(flags.listen) ?? [];
-    if (port === undefined) {
-      throw new UsageError(`--listen takes HOST:PORT, not ${flags.listen}`);
+    const { host } = context;
+    const note = (line: string) => context.note(printable(line));
+    const address = listenAddress(flags.listen);
+    const settings = givenSettings(flags.set);
+    const tls = await servedTls(context, flags.keystore);
+    const config = new Map([
+      ["isolation.level", "read_committed"],
+      ...await clientConfig(context, flags),
+    ]);
+    const logins = loginsOf(context, config, flags);
+    const topics = new SqlTopics(context, config, flags.timeout);
+    const undo: (() => unknown)[] = [
+      () => topics.close(),
+      () => logins?.close(),
+    ];
+    try {
+      const world = await worldOf({ ...context, note }, topics, flags);
+      const { clusterId } = await lookingUp(
+        context,
+        topics.admin.cluster,
+        () => topics.admin.describeCluster(),
+      );
+      const lock = lockState(host.disk, world.directory);
+      const engine = new Engine(
+        world,
+        newSurroundings({
+          nowMs: () => host.clock.wallMs(),
+          random: () => host.random(),
+        }),
+      );
+      undo.push(() => lock.release(), () => engine.close());
+      await checkRelease(topics.admin);
+      await engine.start();
+      const routes = new Routes(engine, {
+        version: VERSION,
+        clusterId: clusterId ?? "",
+        settings,
+      }, logins);
+      const server = await serveHttp(
+        address,
+        (exchange) => routes.answer(exchange),
+        tls,
+      );
+      undo.push(() => server.close());
+      const isLocal = /^(127\.|::1$)/.test(server.address.host);
+      if (!isLocal && logins === null) {
+        note("whoever reaches this server has its rights in the cluster");
+      }
+      if (!isLocal && logins !== null && tls === null) {
+        note("passwords come unencrypted; --keystore serves https");
+      }
+      note(
+        `SQL server ready on ${
+          tls ? "https" : "http"
+        }://${server.address.host}:${server.address.port}`,
+      );
+      await follow(context, engine);
+    } finally {
+      for (const step of undo.reverse()) await step();
     }
-    const config = await clientConfig(context, flags);
-    const settings = readSettings(flags.set);
-    const { nodeDatabases } = await import("../core/host/node_databases.ts");
-    const { serveHttp } = await import("../core/host/node_http.ts");
-    const serviceId = flags["service-id"];
-    const world = new ClusterWorld(context, {
-      config,
-      serviceId,
-      databases: nodeDatabases(),
-      stateDirectory: flags["state-dir"],
-    });
-    const engine = new Engine(world, {
-      functions: scalarFunctions,
-      aggregates: aggregateFunctions,
-      world: { nowMs: () => host.clock.wallMs(), random: () => host.random() },
-      faults: { count: 0, last: null },
-      misfits: { count: 0, last: null },
-    });
-    for (const failed of await engine.start()) note(`left out: ${failed}`);
-    const routes = new Routes(engine, world, {
-      version: VERSION,
-      clusterId: await world.clusterId(),
-      serviceId,
-      settings,
-    });
-    const server = await serveHttp(
-      { host: name, port: Number(port) },
-      (exchange) => routes.answer(exchange),
-    );
-    const { address } = server;
-    note(`SQL server ready on http://${address.host}:${address.port}`);
-    const end = Promise.withResolvers<void>();
-    interrupted.addEventListener("abort", () => end.resolve());
-    if (!interrupted.aborted) await end.promise;
-    await server.close();
-    await world.close();
   },
 });
 
-/** @throws {UsageError} For a setting that there is not. */
-function readSettings(texts: readonly string[]): Map<string, string> {
-  try {
-    return new Map(
-      [...parseKeyValues("--set", texts)].map((
-        [key, value],
-      ) => [settingName(key, null), value]),
+/** Until somebody interrupts. */
+async function follow(context: CommandContext, engine: Engine): Promise<void> {
+  let said = "";
+  while (true) {
+    const pause = Promise.withResolvers<void>();
+    const cancel = context.host.clock.after(FOLLOW_MS, pause.resolve);
+    try {
+      await untilInterrupted(context, pause.promise);
+      await engine.catchUp();
+      said = "";
+    } catch (error) {
+      if (context.interrupted.aborted) return cancel();
+      const { message } = error as Error;
+      if (message !== said) {
+        engine.world.note(`${engine.commandTopic} cannot be read: ${message}`);
+      }
+      said = message;
+    }
+  }
+}
+
+function loginsOf(
+  context: CommandContext,
+  config: ReadonlyMap<string, string>,
+  { anonymous, timeout }: Flags,
+): Logins | null {
+  if (anonymous || !/^SASL_/i.test(config.get("security.protocol") ?? "")) {
+    return null;
+  }
+  if (/OAUTH/i.test(config.get("sasl.mechanism") ?? "")) {
+    throw new UsageError(
+      "clients log in by name and password, which OAUTHBEARER has not: take SCRAM or PLAIN, or --anonymous",
     );
+  }
+  const shared = [...config].filter(([key]) => key !== "sasl.jaas.config");
+  return new Logins(
+    (user, password) =>
+      new UserTopics(
+        context,
+        new Map([...shared, ["sasl.username", user], [
+          "sasl.password",
+          password,
+        ]]),
+        timeout,
+      ),
+    context.host.clock,
+  );
+}
+
+async function servedTls(
+  context: CommandContext,
+  path: string | undefined,
+): Promise<TlsServer | null> {
+  if (path === undefined) return null;
+  const { tlsServerOf } = await import("../core/security/tls/server_tls.ts");
+  const password = context.process.env("KQ_KEYSTORE_PASSWORD");
+  const config = readClientConfig(adminConfig, {
+    "bootstrap.servers": "",
+    "ssl.keystore.location": path,
+    "ssl.keystore.type": /\.jks$/i.test(path)
+      ? "JKS"
+      : /\.(p12|pfx)$/i.test(path)
+      ? "PKCS12"
+      : "PEM",
+    ...password ? { "ssl.keystore.password": password } : {},
+  });
+  return await tlsServerOf("of SQL", config, "none", context.host);
+}
+
+function listenAddress(text: string): Address {
+  const [, host, port] = /^\[?(.*?)\]?:(\d+)$/.exec(text) ?? [];
+  if (Number(port) <= 65_535) return { host, port: Number(port) };
+  throw new UsageError(`--listen takes HOST:PORT, not ${text}`);
+}
+
+/** @throws {UsageError} For a setting that there is not. */
+function givenSettings(texts: readonly string[]): Map<string, string> {
+  const settings = new Map<string, string>();
+  try {
+    for (const [name, value] of parseKeyValues("--set", texts)) {
+      changeSetting(settings, { name, value });
+    }
   } catch (error) {
     if (!(error instanceof SqlError)) throw error;
     throw new UsageError(`--set: ${error.message}`);
   }
+  return settings;
 }

@@ -151,7 +151,7 @@ export function csvLine(row: Row, columns: readonly Column[]): string {
   }).join(",");
 }
 
-function csvCell(text: string): string {
+export function csvCell(text: string): string {
   return /[",\r\n]|^\s|\s$|^$/.test(text)
     ? `"${text.replaceAll('"', '""')}"`
     : text;

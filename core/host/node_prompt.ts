@@ -3,21 +3,27 @@
 
 import type { Prompt, PromptOptions } from "./prompt.ts";
 
-export function openPrompt({ words }: PromptOptions): Prompt {
+export function openPrompt({ words, history }: PromptOptions): Prompt {
   const { createInterface } = process.getBuiltinModule("node:readline");
   const reader = createInterface({
     input: process.stdin,
     output: process.stdout,
+    history: history.toReversed(),
     historySize: 1000,
     removeHistoryDuplicates: true,
     completer(line: string): [string[], string] {
-      const begun = /[\w`]*$/.exec(line)![0];
+      const begun = /\w*$/.exec(line)![0];
       const found = begun === ""
         ? []
         : words().filter((word) =>
           word.toUpperCase().startsWith(begun.toUpperCase())
         );
-      return [found, begun];
+      // What is typed stays, and the rest follows in its case.
+      const isSmall = begun === begun.toLowerCase();
+      const rests = found.map((word) =>
+        (isSmall ? word.toLowerCase() : word.toUpperCase()).slice(begun.length)
+      );
+      return [[...new Set(rests)].map((rest) => begun + rest), begun];
     },
   });
   const lines: string[] = [];
@@ -54,4 +60,9 @@ export function openPrompt({ words }: PromptOptions): Prompt {
     waiting = null;
   });
   return prompt;
+}
+
+/** Of standard output, where that is a terminal. */
+export function terminalWidth(): number {
+  return process.stdout.columns || 80;
 }

@@ -3,6 +3,8 @@
 export interface PromptOptions {
   /** Words that may stand where the last one is being typed. */
   readonly words: () => readonly string[];
+  /** Lines of earlier times, the oldest first. */
+  readonly history: readonly string[];
 }
 
 export interface Prompt {

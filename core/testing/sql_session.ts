@@ -2,13 +2,11 @@
 // are lists.
 
 import { decodeUtf8, encodeUtf8 } from "../base/bytes.ts";
-import { apply, scopeOf, type Surroundings } from "../sql/engine/apply.ts";
+import { apply, newSurroundings, scopeOf } from "../sql/engine/apply.ts";
 import { Catalog } from "../sql/engine/catalog.ts";
 import { recordQuery } from "../sql/engine/record_query.ts";
 import type { TopicRecord } from "../sql/engine/record_reader.ts";
 import { recordWriter } from "../sql/engine/record_writer.ts";
-import { aggregateFunctions } from "../sql/functions/aggregates/all.ts";
-import { scalarFunctions } from "../sql/functions/all.ts";
 import { compile } from "../sql/plan/compile.ts";
 import type { Compiled } from "../sql/plan/scope.ts";
 import { parseExpression } from "../sql/text/expressions.ts";
@@ -20,13 +18,10 @@ export const NOW_MS = Date.UTC(2024, 4, 1, 9, 30);
 
 export class SqlSession {
   readonly catalog = new Catalog();
-  readonly surroundings: Surroundings = {
-    functions: scalarFunctions,
-    aggregates: aggregateFunctions,
-    world: { nowMs: () => NOW_MS, random: () => 0.5 },
-    faults: { count: 0, last: null },
-    misfits: { count: 0, last: null },
-  };
+  readonly surroundings = newSurroundings({
+    nowMs: () => NOW_MS,
+    random: () => 0.5,
+  });
 
   /** Carries out statements. */
   run(text: string): this {

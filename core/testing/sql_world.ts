@@ -1,98 +1,111 @@
 // A cluster for an SQL server, in memory: what is written goes at once through all
 // queries, and requests are answered without a network.
 
+import { denoHost } from "../host/deno_host.ts";
 import type { HttpExchange } from "../host/http.ts";
 import { LiveTopics } from "../sql/cases/live_topics.ts";
-import type { PersistentQuery } from "../sql/engine/catalog.ts";
-import type { ListedTopic } from "../sql/engine/listings.ts";
-import type { TopicRecord } from "../sql/engine/record_reader.ts";
+import {
+  type Input,
+  inputOf,
+  type InputSize,
+  type ListedTopic,
+  type ReadOptions,
+  type SqlCluster,
+  type TopicToMake,
+} from "../sql/cluster/cluster.ts";
 import type { ResultRecord } from "../sql/engine/record_writer.ts";
-import { TimeOrder } from "../sql/input/time_order.ts";
-import type { QueryPlan } from "../sql/plan/query_plan.ts";
-import type { Scope } from "../sql/plan/scope.ts";
-import type { Source } from "../sql/plan/source.ts";
+import { TopicRegistry } from "../sql/registry/topic_registry.ts";
 import type { Routes } from "../sql/server/routes.ts";
-import type { Command, RowOptions, ServerWorld } from "../sql/server/world.ts";
-import { sourcesOf } from "../sql/topology/kept_query.ts";
-import { PrintedQuery } from "../sql/topology/printed_query.ts";
-import type { Row } from "../sql/types/sql_type.ts";
+import type { Runner, ServerWorld } from "../sql/server/world.ts";
+import { MemoryDatabases } from "../streams/state/memory_databases.ts";
 
-export class SqlWorld implements ServerWorld {
+export class MemoryCluster implements SqlCluster {
   readonly live = new LiveTopics();
-  readonly #topics = new Set<string>();
-  readonly #running = new Set<string>();
-  readonly #commands: Command[] = [];
+  readonly made = new Map<string, TopicToMake>();
 
-  topics(): Promise<readonly ListedTopic[]> {
-    return Promise.resolve([...this.#topics].map((name) => ({
-      name,
-      partitionCount: 1,
-      replicationFactor: 1,
-    })));
+  list(): Promise<ListedTopic[]> {
+    return Promise.resolve(
+      [...this.made.values()].map((
+        { name, partitionCount = 1, replicationFactor = 1 },
+      ) => ({ name, partitionCount, replicationFactor })),
+    );
   }
 
-  makeTopic({ topic }: Pick<Source, "topic">): Promise<void> {
-    this.#topics.add(topic);
-    return Promise.resolve();
-  }
-
-  removeTopic(topic: string): Promise<void> {
-    this.#topics.delete(topic);
-    return Promise.resolve();
-  }
-
-  write(topic: string, records: readonly ResultRecord[]): Promise<void> {
-    for (const record of records) this.live.write(topic, record);
-    return Promise.resolve();
-  }
-
-  async *rows(
-    plan: QueryPlan,
-    scope: Scope,
-    { hasEnd }: RowOptions,
-  ): AsyncGenerator<readonly Row[]> {
-    const printed = new PrintedQuery(plan, scope, hasEnd);
-    const topics = new Set(sourcesOf(plan).map(({ topic }) => topic));
-    const order = new TimeOrder<string, TopicRecord>(topics);
-    for (const topic of topics) {
-      order.add(topic, this.live.read(topic));
-      order.end(topic);
+  make(topic: TopicToMake): Promise<void> {
+    if (!this.made.has(topic.name)) {
+      this.made.set(topic.name, topic);
+      this.live.partitionCounts.set(topic.name, topic.partitionCount ?? 1);
     }
-    for (const [topic, record] of order.take()) {
-      if (printed.isDone) break;
-      printed.push(topic, record);
-      yield printed.takeRows();
-    }
-    yield printed.finish();
-    await Promise.resolve();
-  }
-
-  start(query: PersistentQuery, scope: Scope): void {
-    this.#running.add(query.id);
-    this.live.start(query, scope);
-  }
-
-  stop(id: string): Promise<void> {
-    this.#running.delete(id);
-    this.live.keep(this.#running);
     return Promise.resolve();
   }
 
-  stateOf(id: string): string {
-    return this.#running.has(id) ? "RUNNING" : "NOT_RUNNING";
+  remove(topic: string): Promise<void> {
+    return Promise.resolve(void this.made.delete(topic));
   }
 
-  async loadSchemas(): Promise<void> {}
-
-  async saveSchemas(): Promise<void> {}
-
-  commands(): Promise<readonly Command[]> {
-    return Promise.resolve(this.#commands);
+  write(topic: string, record: ResultRecord): Promise<number> {
+    this.live.write(topic, record);
+    return Promise.resolve(this.live.read(topic).at(-1)!.offset);
   }
 
-  addCommand(command: Command): Promise<number> {
-    return Promise.resolve(this.#commands.push(command) - 1);
+  /** Also a reading without an end has one: where nothing more is there. */
+  async read(topic: string, { from }: ReadOptions): Promise<Input> {
+    const starts = typeof from === "string"
+      ? await this.offsets(topic, from)
+      : [...from];
+    const { live } = this;
+    return inputOf(function* () {
+      for (const record of live.read(topic)) {
+        if (record.offset >= (starts[record.partition] ?? 0)) yield [record];
+      }
+    }());
   }
+
+  offsets(topic: string, which: "earliest" | "latest"): Promise<number[]> {
+    const offsets = Array(this.live.partitionCounts.get(topic) ?? 1).fill(0);
+    for (
+      const { partition } of which === "latest" ? this.live.read(topic) : []
+    ) offsets[partition]++;
+    return Promise.resolve(offsets);
+  }
+
+  size(topic: string): Promise<InputSize> {
+    return Promise.resolve({
+      recordCount: this.live.read(topic).length,
+      sizeBytes: null,
+    });
+  }
+
+  async require(): Promise<void> {}
+}
+
+export function memoryWorld(cluster: MemoryCluster): ServerWorld {
+  const { clock } = denoHost();
+  const running = new Set<string>();
+  const runner: Runner = {
+    async start({ id, prepare, scope }) {
+      running.add(id);
+      cluster.live.start(await prepare(), scope);
+    },
+    stop(id) {
+      running.delete(id);
+      return Promise.resolve(cluster.live.keep(running));
+    },
+    async clean() {},
+    failureOf: () => null,
+    committed: (_id, topic) => cluster.offsets(topic, "latest"),
+  };
+  return {
+    serviceId: "s",
+    cluster,
+    runner,
+    clock,
+    registry: new TopicRegistry(cluster, clock),
+    databases: new MemoryDatabases(),
+    directory: "",
+    note() {},
+    keepScript() {},
+  };
 }
 
 export interface Answer {
@@ -106,6 +119,7 @@ export async function request(
   path: string,
   body: string | null = null,
   headers: Readonly<Record<string, string>> = {},
+  onBegin = () => {},
 ): Promise<Answer> {
   let status = 0;
   let text = "";
@@ -116,7 +130,10 @@ export async function request(
     header: (name) => headers[name] ?? null,
     body: bodyOf(body ?? ""),
     gone: new AbortController().signal,
-    begin: (given) => void (status = given),
+    begin(given) {
+      status = given;
+      onBegin();
+    },
     write(piece) {
       text += piece;
       return Promise.resolve();

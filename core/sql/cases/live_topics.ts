@@ -1,27 +1,37 @@
 // Topics in memory, with queries that run at once on all that is written to them.
 
+import type { StoreFactory } from "../../streams/stores/byte_table.ts";
+import { memoryStores } from "../../streams/stores/memory_tables.ts";
 import type { PersistentQuery } from "../engine/catalog.ts";
 import type { TopicRecord } from "../engine/record_reader.ts";
 import type { ResultRecord } from "../engine/record_writer.ts";
+import { partitionOfKey } from "../engine/windowed_keys.ts";
+import { sourcesOf } from "../plan/query_plan.ts";
 import type { Scope } from "../plan/scope.ts";
-import { keptQuery, type KeptRun, sourcesOf } from "../topology/kept_query.ts";
+import type { KeyWindow, Source } from "../plan/source.ts";
+import { keptQuery, type KeptRun } from "../topology/kept_query.ts";
 
 interface Running {
   readonly topics: ReadonlySet<string>;
-  readonly target: string;
+  readonly sink: Source;
   readonly run: KeptRun;
+  readonly stores: StoreFactory;
 }
 
 export class LiveTopics {
+  /** Others have one. */
+  readonly partitionCounts = new Map<string, number>();
   readonly #records = new Map<string, TopicRecord[]>();
   readonly #queries = new Map<string, Running>();
 
-  /** Starts a query on what is written from now on. */
+  /** Starts a query on what is written from now on, with the state of the one that it replaces. */
   start(query: PersistentQuery, scope: Scope): void {
+    const stores = this.#queries.get(query.id)?.stores ?? memoryStores();
     this.#queries.set(query.id, {
+      stores,
       topics: new Set(sourcesOf(query.plan).map(({ topic }) => topic)),
-      target: query.sink.topic,
-      run: keptQuery(query, scope),
+      sink: query.sink,
+      run: keptQuery(query, scope, stores),
     });
   }
 
@@ -36,14 +46,25 @@ export class LiveTopics {
     return this.#records.get(topic) ?? [];
   }
 
-  write(topic: string, written: ResultRecord): void {
+  write(
+    topic: string,
+    written: ResultRecord,
+    window: KeyWindow | null = null,
+  ): void {
     const records = this.#records.get(topic) ?? [];
     this.#records.set(topic, records);
-    const record = { ...written, partition: 0, offset: records.length };
+    const count = this.partitionCounts.get(topic) ?? 1;
+    const partition = written.key === null
+      ? 0
+      : partitionOfKey(written.key, window, count);
+    const last = records.findLast((each) => each.partition === partition);
+    const record = { ...written, partition, offset: (last?.offset ?? -1) + 1 };
     records.push(record);
-    for (const { topics, target, run } of this.#queries.values()) {
+    for (const { topics, sink, run } of this.#queries.values()) {
       if (!topics.has(topic)) continue;
-      for (const result of run.push(topic, record)) this.write(target, result);
+      for (const result of run.push(topic, record)) {
+        this.write(sink.topic, result, sink.window);
+      }
     }
   }
 }

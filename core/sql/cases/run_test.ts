@@ -1,13 +1,9 @@
 // Runs one test of an SQL test file: no broker, every record at once through all
 // queries that the test has made.
 
-import {
-  apply,
-  scopeOf,
-  type Surroundings,
-  writable,
-} from "../engine/apply.ts";
+import { apply, scopeOf, type Surroundings } from "../engine/apply.ts";
 import { Catalog } from "../engine/catalog.ts";
+import { writable } from "../engine/insert_select.ts";
 import { insertValues } from "../engine/insert_values.ts";
 import { RecordReader, type TopicRecord } from "../engine/record_reader.ts";
 import { jsonWriter } from "../formats/json_text.ts";
@@ -15,9 +11,13 @@ import { compile } from "../plan/compile.ts";
 import { createSource } from "../plan/create_source.ts";
 import { inType } from "../plan/lists.ts";
 import { relationOf } from "../plan/relation.ts";
-import type { Source } from "../plan/source.ts";
+import { type Source, TOPIC_TRAITS } from "../plan/source.ts";
 import { SqlError } from "../sql_error.ts";
-import { fillVariables, splitStatements } from "../text/split_statements.ts";
+import {
+  changeVariable,
+  fillVariables,
+  splitStatements,
+} from "../text/split_statements.ts";
 import { parseStatements } from "../text/statements.ts";
 import type { Statement, StatementOf } from "../text/syntax.ts";
 import { type Field, typeText } from "../types/sql_type.ts";
@@ -82,8 +82,7 @@ class TestRun {
     const catalog = this.#catalog;
     switch (statement.kind) {
       case "define":
-        this.#variables.set(statement.name, statement.value ?? "");
-        return;
+        return changeVariable(this.#variables, statement);
       case "runScript":
         return this.run(readScript(statement.path));
       case "insertValues": {
@@ -189,16 +188,9 @@ class TestRun {
 
 const TRAITS: { readonly [name: string]: (source: Source) => string } = {
   "its kind": ({ what }) => what,
-  "its topic": ({ topic }) => topic,
   "its key": ({ keys }) => columnsText(keys),
   "what it holds": ({ values }) => columnsText(values),
-  "the format of keys": ({ key }) => key.format.name,
-  "the format of values": ({ value }) => value.format.name,
-  "the wrapping of values": ({ value }) => value.isBare ? "none" : "an object",
-  "the column of time": ({ time }) =>
-    time === null ? "none" : `${time.column} ${time.pattern ?? ""}`.trim(),
-  "the window of keys": ({ window }) =>
-    window === null ? "none" : `${window.kind} ${window.sizeMs ?? ""}`.trim(),
+  ...TOPIC_TRAITS,
 };
 
 function columnsText(columns: readonly Field[]): string {

@@ -1,18 +1,22 @@
 // Statements that change the catalog: each is checked whole before anything changes.
 
-import { SqlError } from "../sql_error.ts";
-import type { AggregateTable } from "../functions/aggregates/all.ts";
+import {
+  aggregateFunctions,
+  type AggregateTable,
+} from "../functions/aggregates/all.ts";
+import { scalarFunctions } from "../functions/all.ts";
 import type { CallContext, FunctionTable } from "../functions/table.ts";
 import { createSink } from "../plan/create_sink.ts";
 import { createSource } from "../plan/create_source.ts";
 import { planQuery } from "../plan/plan_query.ts";
 import { type Faults, resolveType, type Scope } from "../plan/scope.ts";
-import { settingName } from "../plan/settings.ts";
-import type { Source } from "../plan/source.ts";
+import { changeSetting, isOn } from "../plan/settings.ts";
+import { ownColumns, PSEUDO } from "../plan/source.ts";
+import { SqlError } from "../sql_error.ts";
 import type { Query, Statement, StatementOf } from "../text/syntax.ts";
-import { widenTo } from "../types/cast.ts";
-import { type Field, sameType, typeText } from "../types/sql_type.ts";
 import type { Catalog, PersistentQuery } from "./catalog.ts";
+import { insertSelect } from "./insert_select.ts";
+import { checkReplaced, checkReplacedQuery } from "./replace.ts";
 
 /** What statements may call, and where they say what failed. */
 export interface Surroundings {
@@ -21,6 +25,17 @@ export interface Surroundings {
   readonly world: CallContext;
   readonly faults: Faults;
   readonly misfits: Faults;
+}
+
+/** With all functions, and nothing failed so far. */
+export function newSurroundings(world: CallContext): Surroundings {
+  return {
+    functions: scalarFunctions,
+    aggregates: aggregateFunctions,
+    world,
+    faults: { count: 0, last: null },
+    misfits: { count: 0, last: null },
+  };
 }
 
 /** What became of a statement. */
@@ -38,6 +53,7 @@ export function scopeOf(
     world,
     faults,
     misfits,
+    isStrict: isOn(catalog.settingTexts, "ksql.fail.on.deserialization.error"),
     row: { current: [] },
   };
 }
@@ -89,8 +105,10 @@ export function apply(
     }
     case "createAs":
       return createAs(statement, catalog, surroundings);
-    case "insertSelect":
-      return insertSelect(statement, catalog, surroundings);
+    case "insertSelect": {
+      const plan = planFor(statement.query, catalog, surroundings, true);
+      return { kind: "query", query: insertSelect(statement, catalog, plan) };
+    }
     case "drop":
       return done(drop(statement, catalog));
     case "alter":
@@ -111,62 +129,26 @@ export function apply(
       }
       return done(`dropped type ${name}`);
     }
-    case "terminate": {
-      const { id, at } = statement;
-      if (id === "ALL") catalog.queries.clear();
-      else if (!catalog.queries.delete(id)) {
-        throw new SqlError(`there is no query ${id}`, at);
+    case "terminate":
+      for (const { id } of catalog.queriesNamed(statement)) {
+        catalog.queries.delete(id);
       }
-      return done(`ended ${id}`);
+      return done(`ended ${statement.id}`);
+    case "pause": {
+      const { id, isPaused } = statement;
+      for (const query of catalog.queriesNamed(statement)) {
+        if (query.isPaused !== isPaused) {
+          catalog.queries.set(query.id, { ...query, isPaused });
+        }
+      }
+      return done(`${isPaused ? "paused" : "resumed"} ${id}`);
     }
-    case "set": {
-      const name = settingName(statement.name, statement.at);
-      if (statement.value === null) catalog.settingTexts.delete(name);
-      else catalog.settingTexts.set(name, statement.value);
-      return done(`${name} is ${statement.value ?? "as it was"}`);
-    }
+    case "set":
+      changeSetting(catalog.settingTexts, statement);
+      return done(`${statement.name} is ${statement.value ?? "as it was"}`);
     default:
       return null;
   }
-}
-
-function checkReplaced(
-  { name, orReplace, what, at }: StatementOf<"create" | "createAs">,
-  source: Source,
-  catalog: Catalog,
-): void {
-  const before = catalog.sources.get(name);
-  if (before === undefined) return;
-  if (!orReplace) {
-    throw new SqlError(
-      `there is a ${before.what.toLowerCase()} ${name} already; ` +
-        `DROP ${before.what} ${name} removes it`,
-      at,
-    );
-  }
-  const misfit = (reason: string) =>
-    new SqlError(`${name} cannot be replaced: ${reason}`, at);
-  if (before.isReadOnly) throw misfit("it is a SOURCE");
-  if (before.what !== what) {
-    throw misfit(`it is a ${before.what.toLowerCase()}`);
-  }
-  if (before.topic !== source.topic) throw misfit("its topic stays the same");
-  const [old, now] = [columnsOf(before), columnsOf(source)];
-  const changed = old.find((column, index) =>
-    now[index] === undefined || now[index].name !== column.name ||
-    !sameType(now[index].type, column.type)
-  );
-  if (changed !== undefined || before.keys.length !== source.keys.length) {
-    throw misfit(
-      `columns can only be added at the end, and ${
-        changed?.name ?? "the key"
-      } has changed`,
-    );
-  }
-}
-
-function columnsOf(source: Source): readonly Field[] {
-  return [...source.keys, ...source.values];
 }
 
 function createAs(
@@ -186,95 +168,18 @@ function createAs(
     catalog.schemas,
   );
   checkReplaced(statement, sink, catalog);
-  const id = `C${what[0]}AS_${name}_${catalog.nextQuery++}`;
-  const made = { id, plan, sink };
-  for (const old of catalog.queries.values()) {
-    if (old.sink.name === name) catalog.queries.delete(old.id);
-  }
+  const before = catalog.queries.values().find((old) =>
+    old.sink.name === name && !old.isInsert
+  );
+  if (before !== undefined) checkReplacedQuery(before, plan, statement.at);
+  // With its id, a query has the offsets and the state of the one before.
+  const id = before?.id ??
+    `C${what[0]}AS_${name.toUpperCase().replaceAll(/\W/g, "_")}_${catalog
+      .nextQuery++}`;
+  const made = { id, plan, sink, isInsert: false, isPaused: false };
   catalog.sources.set(name, sink);
   catalog.queries.set(id, made);
   return { kind: "query", query: made };
-}
-
-function insertSelect(
-  { into, query, at, properties }: StatementOf<"insertSelect">,
-  catalog: Catalog,
-  surroundings: Surroundings,
-): Effect {
-  const sink = writable(catalog, into, at);
-  if (sink.what === "TABLE") {
-    throw new SqlError(`${into} is a table; INSERT … SELECT fills streams`, at);
-  }
-  const plan = planFor(query, catalog, surroundings, true);
-  if (plan.what === "TABLE") {
-    throw new SqlError("the query gives a table, which fills no stream", at);
-  }
-  const fitted = {
-    ...plan,
-    keys: inOrderOf(plan.keys, sink.keys, into, at),
-    values: inOrderOf(plan.values, sink.values, into, at),
-  };
-  const given = properties.get("QUERY_ID");
-  const number = catalog.nextQuery++;
-  const id = given === undefined
-    ? `INSERTQUERY_${number}`
-    : String(given).toUpperCase();
-  if (catalog.queries.has(id)) {
-    throw new SqlError(`there is a query ${id} already`, at);
-  }
-  const made = { id, plan: fitted, sink };
-  catalog.queries.set(id, made);
-  return { kind: "query", query: made };
-}
-
-/** The columns in the sink's order; their types may be narrower. */
-function inOrderOf(
-  columns: QueryColumns,
-  wanted: readonly Field[],
-  into: string,
-  at: number,
-): QueryColumns {
-  const show = (fields: readonly Field[]) =>
-    fields.map(({ name, type }) => `${name} ${typeText(type)}`).join(", ");
-  const isFit = columns.length === wanted.length &&
-    columns.every(({ name, type }, index) =>
-      name === wanted[index].name && widenTo(type, wanted[index].type) !== null
-    );
-  if (!isFit) {
-    throw new SqlError(
-      `${into} takes (${show(wanted)}), and the query gives (${show(columns)})`,
-      at,
-    );
-  }
-  return columns.map((column, index) => {
-    const { type } = wanted[index];
-    if (sameType(column.type, type)) return column;
-    const { expression } = column;
-    const to = { kind: "simple", type, at } as const;
-    return {
-      ...column,
-      type,
-      expression: { kind: "cast", of: expression, to, at },
-    };
-  });
-}
-
-type QueryColumns = PersistentQuery["plan"]["keys"];
-
-/** A source that statements may write to. */
-export function writable(catalog: Catalog, name: string, at: number): Source {
-  const source = catalog.source(name, at);
-  if (source.isReadOnly) {
-    throw new SqlError(`${name} is a SOURCE, which is only read`, at);
-  }
-  const header = source.headers[0];
-  if (header !== undefined) {
-    throw new SqlError(
-      `${name} shows headers in ${header.name} and is only read`,
-      at,
-    );
-  }
-  return source;
 }
 
 function drop(
@@ -295,10 +200,19 @@ function drop(
   if (deleteTopic && source.isReadOnly) {
     throw new SqlError(`${name} is a SOURCE, whose topic others write`, at);
   }
+  const twin = catalog.sources.values().find((other) =>
+    other !== source && other.topic === source.topic
+  );
+  if (deleteTopic && twin !== undefined) {
+    throw new SqlError(
+      `${twin.name} has the topic ${source.topic}, too; drop that first`,
+      at,
+    );
+  }
   // The query that made it ends with it; others stand in the way.
   const queries = catalog.queriesOf(name);
-  const isOwn = ({ id, sink }: PersistentQuery) =>
-    sink.name === name && !id.startsWith("INSERTQUERY_");
+  const isOwn = ({ isInsert, sink }: PersistentQuery) =>
+    sink.name === name && !isInsert;
   const others = queries.filter((query) => !isOwn(query));
   if (others.length > 0) {
     const ids = others.map(({ id }) => id).join(", ");
@@ -326,7 +240,11 @@ function alter(
   const values = [...source.values];
   for (const column of columns) {
     if (column.role !== "value") throw misfit("only values can be added");
-    if (columnsOf(source).some((own) => own.name === column.name)) {
+    if (
+      [...ownColumns(source), ...values, ...PSEUDO].some((own) =>
+        own.name === column.name
+      )
+    ) {
       throw misfit(`there is a column ${column.name} already`);
     }
     const type = resolveType(column.type, catalog.types);

@@ -1,11 +1,11 @@
 // What statements have made so far: streams, tables, types and settings.
 
 import { likelyName } from "../likely_name.ts";
-import { SqlError } from "../sql_error.ts";
 import type { QueryPlan } from "../plan/query_plan.ts";
 import { readSettings, type Settings } from "../plan/settings.ts";
 import type { Source } from "../plan/source.ts";
 import { SchemaStore } from "../schemas/store.ts";
+import { SqlError } from "../sql_error.ts";
 import type { SqlType } from "../types/sql_type.ts";
 
 /** A query whose results are written to a topic for as long as it is there. */
@@ -13,6 +13,9 @@ export interface PersistentQuery {
   readonly id: string;
   readonly plan: QueryPlan;
   readonly sink: Source;
+  /** Whether it fills a stream that another statement has made. */
+  readonly isInsert: boolean;
+  readonly isPaused: boolean;
 }
 
 export class Catalog {
@@ -51,6 +54,19 @@ export class Catalog {
       `there is no stream or table ${name}${
         likelyName(name, this.sources.keys())
       }`,
+      at,
+    );
+  }
+
+  /** The query of an id, or ALL. @throws {SqlError} Where there is none. */
+  queriesNamed(
+    { id, at }: { readonly id: string; readonly at: number },
+  ): PersistentQuery[] {
+    if (id === "ALL") return [...this.queries.values()];
+    const query = this.queries.get(id);
+    if (query !== undefined) return [query];
+    throw new SqlError(
+      `there is no query ${id}${likelyName(id, this.queries.keys())}`,
       at,
     );
   }

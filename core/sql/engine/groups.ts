@@ -1,11 +1,12 @@
-// GROUP BY over rows that end: each group's state in memory, windows included. A
-// window's result is what all its rows come to, however late they were.
+// GROUP BY for queries that print their rows: each group's state in memory. Where the
+// rows end, a window's result is what all its rows come to, however late they were; else
+// windows close after their grace, and are forgotten.
 
 import { jsonWriter } from "../formats/json_text.ts";
-import { compileTyped } from "../plan/compile.ts";
-import type { GroupPlan } from "../plan/group_plan.ts";
-import type { Scope } from "../plan/scope.ts";
 import type { State } from "../functions/aggregate.ts";
+import { compileTyped } from "../plan/compile.ts";
+import { graceOf, type GroupPlan } from "../plan/group_plan.ts";
+import type { Scope } from "../plan/scope.ts";
 import type { Row, SqlType, Value } from "../types/sql_type.ts";
 
 interface Group {
@@ -14,7 +15,20 @@ interface Group {
   endMs: number;
   states: State[];
   hasChanged: boolean;
+  /** A session that has become part of another. */
+  isGone: boolean;
+  isShown: boolean;
 }
+
+export interface GroupChange {
+  readonly row: Row;
+  readonly isGone: boolean;
+  /** Stays with the group: whether its last row was printed. */
+  readonly memo: { isShown: boolean };
+}
+
+/** When results come: where the rows end, as they change, or as windows close. */
+type Emitting = "end" | "changes" | "final";
 
 /** What tells groups apart: a single text or number is its own. */
 function keyMaker(types: readonly SqlType[]): (keys: Row) => unknown {
@@ -35,8 +49,20 @@ export class Groups {
   readonly #keyOf: (keys: Row) => unknown;
   /** By key, then by the window's start. */
   readonly #groups = new Map<unknown, Group[]>();
+  #changed: Group[] = [];
+  readonly #isFinal: boolean;
+  /** How long after its end a window closes. */
+  readonly #lateMs: number;
+  #streamMs = 0;
+  #nextCloseMs = Infinity;
 
-  constructor(plan: GroupPlan, scope: Scope) {
+  constructor(plan: GroupPlan, scope: Scope, emitting: Emitting) {
+    const { window } = plan;
+    this.#isFinal = emitting === "final" && window !== null;
+    this.#lateMs = window === null || emitting === "end"
+      ? Infinity
+      : graceOf(window, this.#isFinal) +
+        (window.kind === "SESSION" ? window.sizeMs + 1 : 0);
     this.#plan = plan;
     this.#by = plan.by.map((key) => compileTyped(key, scope).f);
     this.#args = plan.aggregates.map(({ args }) =>
@@ -44,7 +70,11 @@ export class Groups {
     );
     this.#keyOf = keyMaker(plan.keys.map(({ type }) => type));
     // Without GROUP BY there is one group, also of no rows.
-    if (plan.by.length === 0) this.#groups.set("", [this.#start([], 0, 0)]);
+    if (plan.by.length === 0) {
+      const all = this.#start([], 0, 0);
+      this.#groups.set("", [all]);
+      this.#touch(all);
+    }
   }
 
   add(row: Row, timestampMs: number): void {
@@ -69,9 +99,10 @@ export class Groups {
       windows = [];
       this.#groups.set(key, windows);
     }
+    if (timestampMs > this.#streamMs) this.#streamMs = timestampMs;
     const { aggregates } = this.#plan;
     for (const group of this.#windowsAt(windows, keys, timestampMs)) {
-      group.hasChanged = true;
+      this.#touch(group);
       for (let index = 0; index < aggregates.length; index++) {
         const args: Row = [];
         for (const arg of this.#args[index]) args.push(arg(row));
@@ -87,7 +118,26 @@ export class Groups {
     const states = this.#plan.aggregates.map(({ aggregator }) =>
       aggregator.start()
     );
-    return { keys, startMs, endMs, states, hasChanged: true };
+    this.#nextCloseMs = Math.min(this.#nextCloseMs, endMs + this.#lateMs);
+    return {
+      keys,
+      startMs,
+      endMs,
+      states,
+      hasChanged: false,
+      isGone: false,
+      isShown: false,
+    };
+  }
+
+  #touch(group: Group): void {
+    if (group.hasChanged || this.#isFinal) return;
+    group.hasChanged = true;
+    this.#changed.push(group);
+  }
+
+  #isClosed(endMs: number): boolean {
+    return endMs + this.#lateMs <= this.#streamMs;
   }
 
   /** The windows that a time is in, made where they are new. */
@@ -102,19 +152,19 @@ export class Groups {
       return groups;
     }
     if (window.kind === "SESSION") {
-      return [this.#session(groups, keys, timestampMs, window.sizeMs)];
+      return this.#session(groups, keys, timestampMs, window.sizeMs);
     }
     const { sizeMs, advanceMs } = window;
     const found: Group[] = [];
     const last = Math.floor(timestampMs / advanceMs) * advanceMs;
     for (let start = last; start > timestampMs - sizeMs; start -= advanceMs) {
-      if (start < 0) break;
+      if (start < 0 || this.#isClosed(start + sizeMs)) break;
       let group = groups.findLast(({ startMs }) => startMs === start);
       if (group === undefined) {
         group = this.#start(keys, start, start + sizeMs);
         groups.push(group);
       }
-      found.push(group);
+      found.unshift(group);
     }
     return found;
   }
@@ -125,46 +175,78 @@ export class Groups {
     keys: Row,
     timestampMs: number,
     gapMs: number,
-  ): Group {
+  ): Group[] {
     const near = groups.filter(({ startMs, endMs }) =>
-      timestampMs >= startMs - gapMs && timestampMs <= endMs + gapMs
+      timestampMs >= startMs - gapMs && timestampMs <= endMs + gapMs &&
+      !this.#isClosed(endMs)
     ).sort((a, b) => a.startMs - b.startMs);
-    const [first, ...others] = near;
-    if (first === undefined) {
-      const made = this.#start(keys, timestampMs, timestampMs);
-      groups.push(made);
-      return made;
+    const startMs = Math.min(timestampMs, near[0]?.startMs ?? Infinity);
+    const endMs = Math.max(timestampMs, near.at(-1)?.endMs ?? 0);
+    if (this.#isClosed(endMs)) return [];
+    const [first] = near;
+    // One that nobody has seen may grow; others are taken back.
+    if (
+      near.length === 1 &&
+      (!first.isShown || first.startMs === startMs && first.endMs === endMs)
+    ) {
+      return [Object.assign(first, { startMs, endMs })];
     }
-    for (const other of others) {
-      first.states = first.states.map((state, index) =>
-        this.#plan.aggregates[index].aggregator.merge(
-          state,
-          other.states[index],
-        )
-      );
-      first.endMs = Math.max(first.endMs, other.endMs);
+    const made = this.#start(keys, startMs, endMs);
+    for (const other of near) {
+      made.states = other === first
+        ? first.states
+        : made.states.map((state, index) =>
+          this.#plan.aggregates[index].aggregator.merge(
+            state,
+            other.states[index],
+          )
+        );
+      other.isGone = true;
+      this.#touch(other);
       groups.splice(groups.indexOf(other), 1);
     }
-    first.startMs = Math.min(first.startMs, timestampMs);
-    first.endMs = Math.max(first.endMs, timestampMs);
-    return first;
+    groups.push(made);
+    return [made];
   }
 
-  /** The rows of the groups that have changed since the last call. */
-  *changed(): Iterable<Row> {
-    const { aggregates, window } = this.#plan;
-    for (const groups of this.#groups.values()) {
+  /** Forgets the windows that have closed, and gives them. */
+  #close(): Group[] {
+    if (this.#streamMs < this.#nextCloseMs) return [];
+    this.#nextCloseMs = Infinity;
+    const closed: Group[] = [];
+    for (const [key, groups] of this.#groups) {
+      const open: Group[] = [];
       for (const group of groups) {
-        if (!group.hasChanged) continue;
-        group.hasChanged = false;
-        const bounds = window === null
-          ? [null, null]
-          : [BigInt(group.startMs), BigInt(group.endMs)];
-        const results = aggregates.map(({ aggregator }, index) =>
-          aggregator.result(group.states[index])
-        );
-        yield [...group.keys, ...bounds, ...results];
+        (this.#isClosed(group.endMs) ? closed : open).push(group);
       }
+      for (const { endMs } of open) {
+        this.#nextCloseMs = Math.min(this.#nextCloseMs, endMs + this.#lateMs);
+      }
+      if (open.length === 0) this.#groups.delete(key);
+      else this.#groups.set(key, open);
+    }
+    return closed.sort((a, b) => a.endMs - b.endMs);
+  }
+
+  /** The groups that have changed, or closed, since the last call. */
+  *changed(): Iterable<GroupChange> {
+    const { aggregates, window } = this.#plan;
+    const closed = this.#close();
+    const groups = this.#isFinal ? closed : this.#changed;
+    this.#changed = [];
+    for (const group of groups) {
+      group.hasChanged = false;
+      const bounds = window === null
+        ? [null, null]
+        : [BigInt(group.startMs), BigInt(group.endMs)];
+      const results = aggregates.map(({ aggregator }, index) =>
+        aggregator.result(group.states[index])
+      );
+      yield {
+        row: [...group.keys, ...bounds, ...results],
+        isGone: group.isGone,
+        memo: group,
+      };
     }
   }
 }

@@ -1,11 +1,11 @@
 // SHOW and DESCRIBE: what there is, as rows of texts.
 
-import { SqlError } from "../sql_error.ts";
+import type { ListedTopic } from "../cluster/cluster.ts";
 import { likelyName } from "../likely_name.ts";
 import { PROPERTIES } from "../plan/properties.ts";
-import { settingNames } from "../plan/settings.ts";
-import type { Source } from "../plan/source.ts";
-import { ownColumns } from "../plan/source.ts";
+import { settingNames, settingText } from "../plan/settings.ts";
+import { ownColumns, type Source } from "../plan/source.ts";
+import { SqlError } from "../sql_error.ts";
 import type { StatementOf } from "../text/syntax.ts";
 import { typeText } from "../types/sql_type.ts";
 import type { Surroundings } from "./apply.ts";
@@ -14,12 +14,6 @@ import type { Catalog } from "./catalog.ts";
 export interface Listing {
   readonly columns: readonly string[];
   readonly rows: readonly (readonly string[])[];
-}
-
-export interface ListedTopic {
-  readonly name: string;
-  readonly partitionCount: number;
-  readonly replicationFactor: number;
 }
 
 interface FunctionText {
@@ -42,17 +36,25 @@ export function functionsByName(
 
 /** @param topics Those of the cluster, for SHOW TOPICS. */
 export function showListing(
-  { what }: StatementOf<"show">,
+  { what, extended }: StatementOf<"show">,
   catalog: Catalog,
   surroundings: Surroundings,
-  { topics, variables }: {
-    readonly topics: readonly ListedTopic[];
-    readonly variables: ReadonlyMap<string, string>;
-  },
+  topics: readonly ListedTopic[],
 ): Listing {
   switch (what) {
     case "STREAMS":
     case "TABLES":
+      if (extended) {
+        return {
+          columns: ["SOURCE", "NAME", "TYPE", "KEY"],
+          rows: [...catalog.sources.values()].filter((source) =>
+            `${source.what}S` === what
+          )
+            .flatMap((source) =>
+              describeSource(source).rows.map((row) => [source.name, ...row])
+            ),
+        };
+      }
       return {
         columns: ["NAME", "TOPIC", "KEY_FORMAT", "VALUE_FORMAT", "WINDOWED"],
         rows: [...catalog.sources.values()]
@@ -76,11 +78,12 @@ export function showListing(
       };
     case "QUERIES":
       return {
-        columns: ["ID", "WRITES", "TOPIC"],
-        rows: [...catalog.queries.values()].map(({ id, sink }) => [
+        columns: ["ID", "WRITES", "TOPIC", "PAUSED"],
+        rows: [...catalog.queries.values()].map(({ id, sink, isPaused }) => [
           id,
           sink.name,
           sink.topic,
+          String(isPaused),
         ]),
       };
     case "FUNCTIONS":
@@ -95,15 +98,13 @@ export function showListing(
         columns: ["NAME", "VALUE"],
         rows: settingNames.map((
           name,
-        ) => [name, catalog.settingTexts.get(name) ?? ""]),
+        ) => [name, settingText(catalog.settingTexts, name) ?? ""]),
       };
-    case "TYPES":
+    default:
       return {
         columns: ["NAME", "TYPE"],
         rows: [...catalog.types].map(([name, type]) => [name, typeText(type)]),
       };
-    default:
-      return { columns: ["NAME", "VALUE"], rows: [...variables] };
   }
 }
 

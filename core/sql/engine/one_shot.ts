@@ -4,8 +4,9 @@
 import { compileTyped, condition } from "../plan/compile.ts";
 import type { QueryPlan } from "../plan/query_plan.ts";
 import type { Scope } from "../plan/scope.ts";
+import { WINDOW_BOUNDS } from "../plan/source.ts";
 import type { Row, Value } from "../types/sql_type.ts";
-import { Groups } from "./groups.ts";
+import { type GroupChange, Groups } from "./groups.ts";
 import { filteredRows, rowsOf } from "./record_query.ts";
 import type { TopicRecord } from "./record_reader.ts";
 
@@ -21,13 +22,13 @@ export class OneShot {
   readonly #filter: (row: Row) => readonly Row[];
   readonly #emitRow: (row: Row) => void;
   readonly #groups: Groups | null;
-  readonly #finishGroup: (row: Row) => void;
+  readonly #finishGroup: (change: GroupChange) => void;
   readonly #sortKeys: readonly ((row: Row) => Value)[];
   #rows: Row[] = [];
   #sorted: { readonly keys: Row; readonly row: Row }[] = [];
   #leftCount: number;
 
-  constructor(plan: QueryPlan, scope: Scope) {
+  constructor(plan: QueryPlan, scope: Scope, hasEnd = true) {
     this.#plan = plan;
     this.#leftCount = plan.limit ?? Infinity;
     const columns = plan.columns.map(({ expression }) =>
@@ -50,11 +51,22 @@ export class OneShot {
       });
       return;
     }
-    const groups = new Groups(group, scope);
+    const groups = new Groups(
+      group,
+      scope,
+      hasEnd ? "end" : plan.emitsFinal ? "final" : "changes",
+    );
     const having = group.having && condition(group.having, scope).f;
     this.#groups = groups;
-    this.#finishGroup = (row) => {
-      if (having === null || having(row) === true) emit(row);
+    this.#finishGroup = ({ row, isGone, memo }) => {
+      const isShown = !isGone && (having === null || having(row) === true);
+      if (isShown) emit(row);
+      else if (memo.isShown) {
+        this.#emitTombstone(
+          row.fill(null, group.by.length + WINDOW_BOUNDS.length),
+        );
+      }
+      memo.isShown = isShown;
     };
     const inputs = [
       ...group.by,
@@ -81,11 +93,6 @@ export class OneShot {
       keys: this.#sortKeys.map((f) => f(row)),
       row: columns.map((f) => f(row)),
     });
-  }
-
-  /** Whether rows come only once the records end. */
-  get isLate(): boolean {
-    return this.#groups !== null || this.#sortKeys.length > 0;
   }
 
   /** Whether there is nothing more to come. */
@@ -116,7 +123,16 @@ export class OneShot {
 
   /** Says that a table has lost a row, of which the key is left. */
   tell(row: Row): void {
-    if (this.#groups !== null || this.#leftCount <= 0) return;
+    if (this.#groups === null) this.#emitTombstone(row);
+  }
+
+  /** Whether WHERE lets a row through. */
+  takes(row: Row): boolean {
+    return this.#filter(row).length > 0;
+  }
+
+  #emitTombstone(row: Row): void {
+    if (this.#leftCount <= 0) return;
     this.#emitRow(row);
     const told = this.#rows.pop();
     if (told !== undefined) this.#rows.push(Tombstone.from(told));
@@ -145,7 +161,8 @@ export class OneShot {
     this.#sorted.sort((a, b) => {
       for (const [index, direction] of directions.entries()) {
         const order = compare(a.keys[index], b.keys[index]);
-        if (order !== 0) return order * direction;
+        const hasNull = a.keys[index] === null || b.keys[index] === null;
+        if (order !== 0) return hasNull ? order : order * direction;
       }
       return 0;
     });

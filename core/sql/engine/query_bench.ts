@@ -1,4 +1,5 @@
 import { encodeUtf8 } from "../../base/bytes.ts";
+import { orderText } from "../../testing/sql_orders.ts";
 import { SqlSession } from "../../testing/sql_session.ts";
 import { parseStatements } from "../text/statements.ts";
 import type { StatementOf } from "../text/syntax.ts";
@@ -8,23 +9,15 @@ import { recordQuery } from "./record_query.ts";
 import { recordWriter } from "./record_writer.ts";
 
 const RECORD_COUNT = 100_000;
-const REGIONS = ["eu", "us", "asia"];
 
-/** JSON of 150 bytes each. */
-const records = Array.from({ length: RECORD_COUNT }, (_, offset) => {
-  const text = JSON.stringify({
-    id: 1_000_000 + offset,
-    region: REGIONS[offset % 3],
-    amount: (offset * 37 % 9000 + 1000) / 100,
-    customer: `customer-${String(offset % 5000).padStart(5, "0")}`,
-    status: offset % 2 === 0 ? "paid" : "open",
-    note: "",
-  });
-  const note = "n".repeat(150 - text.length);
-  const value = encodeUtf8(text.replace(/""}$/, `"${note}"}`));
-  const place = { partition: 0, offset };
-  return { key: null, value, timestampMs: 0, headers: [], ...place };
-});
+const records = Array.from({ length: RECORD_COUNT }, (_, offset) => ({
+  key: null,
+  value: encodeUtf8(orderText(offset)),
+  timestampMs: 0,
+  headers: [],
+  partition: 0,
+  offset,
+}));
 
 const session = new SqlSession().run(
   `CREATE STREAM orders (id BIGINT, region STRING, amount DOUBLE,

@@ -40,7 +40,9 @@ export function rowsOf(
   const row: Row = new Array(width + explodes.length).fill(null);
   return (record) => {
     // A record without a value is nothing to compare with.
-    if (!reader.open(record) && where !== null) return false;
+    if (!reader.open(record) && (where !== null || explodes.length > 0)) {
+      return false;
+    }
     fillEarly(row, record);
     if (where !== null && where(row) !== true) return false;
     fillLate(row, record);

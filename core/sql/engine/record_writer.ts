@@ -48,7 +48,7 @@ export function recordWriter(sink: Source): (row: ResultRow) => ResultRecord {
       keys.length === 1 && keys[0] === null;
     let key = isKeyless ? null : writeKey(keys);
     if (key !== null && window !== null && row.window !== null) {
-      key = joinWindowedKey({ key, ...row.window }, window.kind);
+      key = joinWindowedKey({ ...row.window, key }, window.kind);
     }
     const timestampMs = timeAt < 0 || values === null
       ? row.timestampMs

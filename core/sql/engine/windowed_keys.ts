@@ -2,6 +2,7 @@
 // or the end and the start of a session, each as int64.
 
 import { concatBytes } from "../../base/bytes.ts";
+import { partitionForKey } from "../../base/murmur2.ts";
 import { RecordError } from "../formats/format.ts";
 import type { KeyWindow } from "../plan/source.ts";
 
@@ -37,4 +38,16 @@ export function joinWindowedKey(
   const view = new DataView(suffix.buffer);
   times.forEach((ms, index) => view.setBigInt64(index * 8, BigInt(ms)));
   return concatBytes([key, suffix]);
+}
+
+/** All windows of a key lie where the key alone would. */
+export function partitionOfKey(
+  key: Uint8Array,
+  window: KeyWindow | null,
+  count: number,
+): number {
+  return partitionForKey(
+    window === null ? key : splitWindowedKey(key, window).key,
+    count,
+  );
 }

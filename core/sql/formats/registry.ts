@@ -4,14 +4,19 @@
 // Source: Confluent's documentation, "Wire format".
 
 import { encodeUtf8 } from "../../base/bytes.ts";
+import type { SideFormat } from "../plan/source.ts";
 import { avro } from "../schemas/avro.ts";
 import type { Codec, SchemaLanguage, SchemaOptions } from "../schemas/codec.ts";
 import { jsonSchema } from "../schemas/json_schema.ts";
 import { protobuf } from "../schemas/protobuf.ts";
-import { NO_REFERENCES } from "../schemas/store.ts";
-import type { SideFormat } from "../plan/source.ts";
-import type { Field } from "../types/sql_type.ts";
-import { type Format, type FormatOptions, RecordError } from "./format.ts";
+import { NO_REFERENCES, type SchemaKind } from "../schemas/store.ts";
+import { type Field, typeText } from "../types/sql_type.ts";
+import {
+  type Format,
+  type FormatOptions,
+  RecordError,
+  type SideSchemas,
+} from "./format.ts";
 import { json } from "./json.ts";
 
 const FRAME_BYTES = 5;
@@ -96,6 +101,15 @@ function messageOf(codec: Codec, json: Uint8Array, name: string): Uint8Array {
   }
 }
 
+/** Columns as a schema spells them: JSON has the names in each record. */
+function spelt(columns: readonly Field[], fields: readonly Field[]): Field[] {
+  const text = ({ name, type }: Field) =>
+    `${name} ${typeText(type)}`.toUpperCase();
+  return columns.map((column) =>
+    fields.find((field) => text(field) === text(column)) ?? column
+  );
+}
+
 function make(
   name: string,
   language: SchemaLanguage,
@@ -141,7 +155,12 @@ function make(
       const text = chosen?.text ?? language.schemaOf(columns, own);
       const references = chosen?.references ?? NO_REFERENCES;
       const codec = language.codecOf({ text, references }, own);
-      const write = json.writer(columns, given);
+      const write = json.writer(
+        chosen?.kind === "JSON"
+          ? spelt(columns, language.columnsOf(chosen, own))
+          : columns,
+        given,
+      );
       let frame: Uint8Array | null = null;
       /** Made with the first row: a form that is never written is no schema. */
       const newFrame = () => {
@@ -180,3 +199,17 @@ export const registryFormats: readonly SchemaFormat[] = [
   make("PROTOBUF", protobuf, { isFramed: true, wraps: "always" }),
   make("PROTOBUF_NOSR", protobuf, { isFramed: false, wraps: "always" }),
 ];
+
+/** Whether a side's bytes begin with the id of a schema. */
+export function isFramed(
+  side: SideFormat,
+): side is SideFormat & {
+  readonly format: SchemaFormat;
+  readonly schemas: SideSchemas;
+} {
+  return isSchemaFormat(side.format) && side.format.isFramed;
+}
+
+export function formatOfKind(kind: SchemaKind): SchemaFormat {
+  return registryFormats.find(({ language }) => language.kind === kind)!;
+}

@@ -8,6 +8,7 @@ import { maskFunctions } from "./mask.ts";
 import { mathFunctions } from "./math.ts";
 import { regexpFunctions } from "./regexp.ts";
 import { type FunctionRow, type FunctionTable, nameOf } from "./table.ts";
+import { tableFunctions } from "./table_functions.ts";
 import { textFunctions } from "./text.ts";
 import { timeFunctions } from "./time.ts";
 import { urlFunctions } from "./url.ts";
@@ -24,6 +25,7 @@ export const functionGroups: {
   "Times": timeFunctions,
   "URLs": urlFunctions,
   "NULL, any type": generalFunctions,
+  "Several rows of one": tableFunctions,
 };
 
 /** Brings rows together by their names. */

@@ -1,7 +1,7 @@
 // Functions of numbers.
 
-import { powerOfTen, readDecimal } from "../types/decimal.ts";
 import { castTo } from "../types/cast.ts";
+import { powerOfTen, readDecimal } from "../types/decimal.ts";
 import { doubleText } from "../types/java_text.ts";
 import {
   BIGINT,
@@ -72,6 +72,16 @@ function cutting(name: string, does: string, cut: Cut): FunctionRow[] {
     {
       signature: `${name}(DOUBLE, INT) DOUBLE`,
       f: (x: number, digits: number) => cutDouble(cut, x, digits),
+    },
+    {
+      signature: `${name}(INT, INT) INT`,
+      f: (x: number, digits: number) =>
+        Number(BigInt.asIntN(32, cutDecimal(cut, BigInt(x), 0, digits))),
+    },
+    {
+      signature: `${name}(BIGINT, INT) BIGINT`,
+      f: (x: bigint, digits: number) =>
+        BigInt.asIntN(64, cutDecimal(cut, x, 0, digits)),
     },
     {
       signature: `${name}(DECIMAL, INT) DECIMAL`,

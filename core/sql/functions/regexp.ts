@@ -16,21 +16,45 @@ const CLASSES: { readonly [name: string]: string } = {
   XDigit: "0-9a-fA-F",
 };
 
+const ESCAPES: Readonly<Record<string, string>> = {
+  "\\A": "(?<![^])",
+  "\\z": "(?![^])",
+  "\\Z": "(?=\\n?(?![^]))",
+  "\\h": "[^\\S\\n\\r]",
+  "\\R": "(?:\\r\\n|[\\n\\r])",
+};
+
+/** Possessive quantifiers become greedy ones, which differ only where those would fail. */
+function fromJava(pattern: string): string {
+  let isInClass = false;
+  const literal = (text: string) =>
+    text.replaceAll(
+      /[ -/:-@[-`{-~]/g,
+      (sign) => `\\x${sign.charCodeAt(0).toString(16)}`,
+    );
+  return pattern.replaceAll(
+    /\\Q(.*?)(?:\\E|$)|\\[pP]\{(\w+)\}|\\.|[[\]]|[*+?}]\+/gs,
+    (part, quoted?: string, name = "") => {
+      if (quoted !== undefined) return literal(quoted);
+      if (Object.hasOwn(CLASSES, name)) {
+        if (part[1] === "P") return `[^${CLASSES[name]}]`;
+        return isInClass ? CLASSES[name] : `[${CLASSES[name]}]`;
+      }
+      if (part[0] === "\\") {
+        return /\W/.test(part[1]) ? literal(part[1]) : ESCAPES[part] ?? part;
+      }
+      if (part.length === 1) isInClass = part === "[";
+      return isInClass ? part : part[0];
+    },
+  );
+}
+
 function regexp(pattern: string): RegExp {
   let made = cached.get(pattern);
   if (made === undefined) {
     const flags = /^\(\?([ims]+)\)/.exec(pattern);
-    const source = pattern.slice(flags?.[0].length ?? 0)
-      .replaceAll(
-        /\[?\\p\{(\w+)\}\]?/g,
-        (all, name: string) =>
-          Object.hasOwn(CLASSES, name)
-            ? all.startsWith("[") === all.endsWith("]")
-              ? `[${CLASSES[name]}]`
-              : CLASSES[name]
-            : all,
-      );
-    const isUnicode = /\\p\{/.test(source);
+    const source = fromJava(pattern.slice(flags?.[0].length ?? 0));
+    const isUnicode = /\\p\{/i.test(source);
     made = new RegExp(source, `g${flags?.[1] ?? ""}${isUnicode ? "u" : ""}`);
     // Patterns may come from records.
     if (cached.size > 1000) cached.clear();

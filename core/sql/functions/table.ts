@@ -15,6 +15,8 @@ export interface FunctionRow {
   readonly does?: string;
   /** True where it is called with NULLs; else one makes the result NULL. */
   readonly takesNull?: true;
+  /** True where each item of its result becomes a row. */
+  readonly makesRows?: true;
   /** Says no to types that the signature would take. */
   readonly isFor?: (types: readonly (SqlType | null)[]) => boolean;
   /** The result's type where the signature cannot say it. */

@@ -1,12 +1,12 @@
 // Files as streams: CSV, NDJSON, and the log of a partition whose broker stands still.
 
 import { decodeUtf8Lossy } from "../../base/bytes.ts";
-import { likelyName } from "../likely_name.ts";
 import { type Disk, type File, HostError } from "../../host/host.ts";
 import { batchIsControl } from "../../record/batch_header.ts";
 import { batchAt, recordsOfBatch } from "../../record/record_stream.ts";
 import type { TopicRecord } from "../engine/record_reader.ts";
 import { cellsOf } from "../formats/delimited.ts";
+import { likelyName } from "../likely_name.ts";
 import type { Source } from "../plan/source.ts";
 import { SqlError } from "../sql_error.ts";
 import { inferSource } from "./infer_columns.ts";
@@ -88,7 +88,7 @@ function add(
   if (last > start) lines.push(bytes.subarray(start, last));
 }
 
-function record(value: Uint8Array, offset: number): TopicRecord {
+export function fileRecord(value: Uint8Array, offset: number): TopicRecord {
   return {
     key: null,
     value,
@@ -103,7 +103,9 @@ function* asRecords(
   chunks: Iterable<readonly Uint8Array[]>,
 ): Iterable<readonly TopicRecord[]> {
   let offset = 0;
-  for (const lines of chunks) yield lines.map((line) => record(line, offset++));
+  for (const lines of chunks) {
+    yield lines.map((line) => fileRecord(line, offset++));
+  }
 }
 
 function ndjsonStream(disk: Disk, path: string): FileStream {

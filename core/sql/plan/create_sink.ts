@@ -1,16 +1,16 @@
 // CREATE … AS SELECT: the stream or table that a query's results make.
 
-import { SqlError } from "../sql_error.ts";
 import { kafka } from "../formats/kafka.ts";
 import { none } from "../formats/none.ts";
+import type { SchemaStore } from "../schemas/store.ts";
+import { SqlError } from "../sql_error.ts";
 import type { StatementOf } from "../text/syntax.ts";
 import type { Field } from "../types/sql_type.ts";
 import { timeColumn } from "./create_source.ts";
 import { checkProperties, newTopicOf } from "./properties.ts";
 import type { QueryPlan } from "./query_plan.ts";
-import type { Settings } from "./settings.ts";
-import type { SchemaStore } from "../schemas/store.ts";
 import { checkRegistered } from "./registered_columns.ts";
+import type { Settings } from "./settings.ts";
 import { formatNamed, sideFormat } from "./side_formats.ts";
 import type { SideFormat, Source } from "./source.ts";
 
@@ -82,7 +82,7 @@ export function createSink(
     window,
     isReadOnly: false,
     isQueried: true,
-    newTopic: newTopicOf(properties),
+    newTopic: newTopicOf(properties, what === "TABLE" && window === null, at),
   };
 }
 
@@ -117,6 +117,11 @@ function checkPersistent(
       at,
     );
   }
+  checkEndless(plan, at);
+}
+
+/** @throws {SqlError} For what a query that never ends cannot do. */
+export function checkEndless(plan: QueryPlan, at: number): void {
   if (plan.limit !== null) {
     throw new SqlError("a query that is kept has no LIMIT; it never ends", at);
   }

@@ -1,8 +1,9 @@
 // CREATE STREAM and CREATE TABLE over a topic: the statement, checked, as a source.
 
-import { SqlError } from "../sql_error.ts";
 import { kafka } from "../formats/kafka.ts";
 import { none } from "../formats/none.ts";
+import type { SchemaStore } from "../schemas/store.ts";
+import { shown, SqlError } from "../sql_error.ts";
 import type { ColumnDefinition, StatementOf } from "../text/syntax.ts";
 import { type Field, type SqlType, typeText } from "../types/sql_type.ts";
 import {
@@ -10,9 +11,8 @@ import {
   checkProperties,
   newTopicOf,
 } from "./properties.ts";
-import { resolveType } from "./scope.ts";
-import type { SchemaStore } from "../schemas/store.ts";
 import { registeredColumns } from "./registered_columns.ts";
+import { resolveType } from "./scope.ts";
 import type { Settings } from "./settings.ts";
 import { formatNamed, sideFormat } from "./side_formats.ts";
 import {
@@ -101,7 +101,7 @@ export function createSource(
     window,
     isReadOnly: statement.isReadOnly,
     isQueried: false,
-    newTopic: newTopicOf(properties),
+    newTopic: newTopicOf(properties, what === "TABLE" && window === null, at),
   };
 }
 
@@ -175,6 +175,13 @@ function checkColumns(
       "one column holds all HEADERS, or several a HEADER each",
       at,
     );
+  }
+  const headers = columns.flatMap(({ header }) => header ?? []);
+  const twice = headers.find((header, index) =>
+    headers.indexOf(header) < index
+  );
+  if (twice !== undefined) {
+    throw new SqlError(`two columns hold the header ${shown(twice)}`, at);
   }
   if (what === "TABLE" && keys.length === 0) {
     throw new SqlError("a table needs a PRIMARY KEY column", at);

@@ -20,3 +20,13 @@ export interface GroupPlan {
   readonly window: WindowClause | null;
   readonly having: Expression | null;
 }
+
+/** How long late records are waited for, where a statement says nothing. */
+export const DEFAULT_GRACE_MS = 86_400_000;
+
+export function graceOf(
+  { graceMs }: WindowClause,
+  emitsFinal: boolean,
+): number {
+  return graceMs ?? (emitsFinal ? 0 : DEFAULT_GRACE_MS);
+}

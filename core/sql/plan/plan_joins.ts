@@ -1,21 +1,19 @@
 // JOIN … ON: which values of the two sides have to be the same, and what the rows
 // are keyed by afterwards.
 
+import { isFramed } from "../formats/registry.ts";
 import { SqlError } from "../sql_error.ts";
 import { expressionText } from "../text/format.ts";
 import type { Expression, Join, Query } from "../text/syntax.ts";
-import { childrenOf, columnsRead, withChildren } from "../text/walk.ts";
-import { commonType } from "../types/cast.ts";
-import { type SqlType, typeText } from "../types/sql_type.ts";
-import { compileTyped } from "./compile.ts";
+import type { SqlType } from "../types/sql_type.ts";
 import type { PlanContext } from "./context.ts";
 import type { JoinPlan } from "./join_plan.ts";
+import { joinSides, moved } from "./join_sides.ts";
 import {
   columnAt,
   joinedRelation,
   type Relation,
   relationOf,
-  resolveNames,
 } from "./relation.ts";
 import type { Source } from "./source.ts";
 
@@ -52,7 +50,13 @@ export function planJoins(
     }
   }
   for (const join of query.joins) {
-    rows = joined(rows, join, first.source, context);
+    rows = joined(
+      rows,
+      join,
+      first.source,
+      context,
+      query,
+    );
   }
   return rows;
 }
@@ -68,6 +72,7 @@ function joined(
   join: Join,
   firstSource: Source,
   context: PlanContext,
+  query: Query,
 ): JoinedRows {
   const source = context.source(join.source.name, join.source.at);
   const own = relationOf(source, join.source.alias);
@@ -81,7 +86,13 @@ function joined(
       join.at,
     );
   }
-  const { left, right, keyType } = sidesOf(join, rows.relation, both, context);
+  const { left, right, keyType } = joinSides(
+    join,
+    rows.relation,
+    both,
+    context,
+    !context.isPersistent && query.emit === null,
+  );
   const isKeyed = rows.keys.length === 1 &&
     rows.keys[0].some((key) => indexOf(key) === indexOf(left));
   const ownKeys = keysOf(own);
@@ -105,7 +116,8 @@ function joined(
     : [...isKeyed ? rows.keys[0] : [left], moved(right, width)].filter((
       { kind },
     ) => kind === "column");
-  const addsKey = candidates.length === 0 && !isForeign;
+  const addsKey = candidates.length === 0 && !isForeign &&
+    join === query.joins.at(-1);
   const relation = addsKey ? withRowKey(both, keyType) : both;
   const rowKey = columnAt(relation, relation.columns.length - 1, join.at);
   return {
@@ -205,11 +217,15 @@ function checkWindows(
   isByKeys: boolean,
 ): void {
   if (left.window === null && right.window === null) return;
+  // Keys that are written anew meet by their starts alone.
+  const isRekeyed = isFramed(left.key);
   const [a, b] = [left, right].map(({ window }) =>
     window === null
       ? "no windows"
       : window.kind === "SESSION"
       ? "sessions"
+      : isRekeyed
+      ? "windows of time"
       : `windows of ${window.sizeMs} ms`
   );
   if (a !== b) {
@@ -224,65 +240,4 @@ function checkWindows(
       at,
     );
   }
-}
-
-/** The equality of ON, its sides where they belong. */
-function sidesOf(
-  { on, at }: Join,
-  relation: Relation,
-  both: Relation,
-  { scope }: PlanContext,
-): {
-  readonly left: Expression;
-  readonly right: Expression;
-  readonly keyType: SqlType;
-} {
-  if (on.kind !== "binary" || on.operator !== "=") {
-    throw new SqlError(
-      `ON takes one equality, such as a.id = b.id, not ${expressionText(on)}`,
-      on.at,
-    );
-  }
-  const width = relation.columns.length;
-  const sides = [on.left, on.right].map((side) => resolveNames(side, both));
-  const isLeft = sides.map((side) => {
-    const read = [...columnsRead([side])];
-    const isOfLeft = read.some((index) => index < width);
-    if (isOfLeft === read.some((index) => index >= width)) {
-      throw new SqlError(
-        `${expressionText(side)} has to be of one side of the join`,
-        side.at,
-      );
-    }
-    return isOfLeft;
-  });
-  if (isLeft[0] === isLeft[1]) {
-    throw new SqlError("ON compares a value of each side", at);
-  }
-  const [left, right] = isLeft[0] ? sides : sides.toReversed();
-  const leftType = compileTyped(left, scope).type;
-  const rightType = compileTyped(right, scope).type;
-  const keyType = commonType(leftType, rightType);
-  if (
-    keyType === null || keyType.kind !== leftType.kind &&
-      keyType.kind !== rightType.kind
-  ) {
-    throw new SqlError(
-      `${expressionText(left)} is ${typeText(leftType)} and ${
-        expressionText(right)
-      } is ${typeText(rightType)}; CAST makes them alike`,
-      at,
-    );
-  }
-  return { left, right: moved(right, -width), keyType };
-}
-
-/** The same expression over rows that have other columns before its own. */
-function moved(expression: Expression, by: number): Expression {
-  return expression.kind === "column"
-    ? { ...expression, index: expression.index + by }
-    : withChildren(
-      expression,
-      childrenOf(expression).map((child) => moved(child, by)),
-    );
 }

@@ -3,13 +3,13 @@
 import { SqlError } from "../sql_error.ts";
 import { expressionText } from "../text/format.ts";
 import type { Expression, Query, SourceKind } from "../text/syntax.ts";
-import { childrenOf, withChildren } from "../text/walk.ts";
-import type { SqlType } from "../types/sql_type.ts";
 import { compileTyped, condition } from "./compile.ts";
 import type { PlanContext } from "./context.ts";
-import { Grouping, hasAggregate } from "./grouping.ts";
+import { refuseExplodes, takeExplodes } from "./explodes.ts";
+import { hasAggregate } from "./grouping.ts";
+import { planGroups } from "./plan_groups.ts";
 import { planJoins } from "./plan_joins.ts";
-import { allColumns, type Item, projection } from "./projection.ts";
+import { allColumns, type Item, projection, sortedItem } from "./projection.ts";
 import type { OutputColumn, QueryPlan } from "./query_plan.ts";
 import {
   columnAt,
@@ -19,6 +19,7 @@ import {
 } from "./relation.ts";
 import type { Scope } from "./scope.ts";
 import { WINDOW_BOUNDS } from "./source.ts";
+import { splitKeys } from "./split_keys.ts";
 
 /** @throws {SqlError} That says what does not fit. */
 export function planQuery(query: Query, context: PlanContext): QueryPlan {
@@ -36,8 +37,7 @@ export function planQuery(query: Query, context: PlanContext): QueryPlan {
   const where = query.where && resolveNames(query.where, joined);
   if (where !== null) condition(where, scope);
   const partitionBy = partitionKeys(query, joined, scope, isTable);
-  const groupBy = query.groupBy?.map((key) => resolveNames(key, joined)) ??
-    null;
+  const groupBy = groupKeys(query, joined, context);
   const items = projection(query.items, {
     relation,
     // A kept query over one source gives the windows in its keys alone.
@@ -50,6 +50,21 @@ export function planQuery(query: Query, context: PlanContext): QueryPlan {
   const isGrouped = groupBy !== null || query.window !== null ||
     query.having !== null ||
     items.some(({ expression }) => hasAggregate(expression, aggregates));
+  const clauses = [
+    where,
+    query.having,
+    ...groupBy ?? [],
+    ...partitionBy ?? [],
+    ...query.joins.map(({ on }) => on),
+  ];
+  refuseExplodes(clauses, "anywhere but after SELECT", scope);
+  if (isGrouped) {
+    refuseExplodes(
+      items.map(({ expression }) => expression),
+      "beside aggregates",
+      scope,
+    );
+  }
   const common = {
     source,
     joins,
@@ -70,7 +85,7 @@ export function planQuery(query: Query, context: PlanContext): QueryPlan {
   const { expressions, explodes } = takeExplodes(items, joined, scope, isTable);
   const columns = items.map(({ name }, index): OutputColumn => ({
     name,
-    type: typeOfColumn(expressions[index], scope),
+    type: compileTyped(expressions[index], scope).type,
     expression: expressions[index],
   }));
   const what: SourceKind = isTable ? "TABLE" : "STREAM";
@@ -90,6 +105,33 @@ export function planQuery(query: Query, context: PlanContext): QueryPlan {
     values,
     orderBy: orderOf(query, items, joined),
   };
+}
+
+/** A query that ends may name them as ORDER BY does, by a column's alias or number. */
+function groupKeys(
+  { groupBy, items, emit }: Query,
+  relation: Relation,
+  { isPersistent }: PlanContext,
+): Expression[] | null {
+  if (groupBy === null) return null;
+  const named = items.flatMap((item) =>
+    item.kind === "all" ? [] : [{ ...item, name: item.alias ?? "" }]
+  );
+  const keys = groupBy.map((key) => {
+    const isOwn = isPersistent || emit !== null ||
+      key.kind === "name" &&
+        relation.columns.some(({ name }) => name === key.name);
+    return resolveNames(
+      isOwn ? key : sortedItem(key, named)?.expression ?? key,
+      relation,
+    );
+  });
+  const texts = keys.map(expressionText);
+  const twice = texts.findIndex((text, index) => texts.indexOf(text) < index);
+  if (twice >= 0) {
+    throw new SqlError(`GROUP BY has ${texts[twice]} twice`, keys[twice].at);
+  }
+  return keys;
 }
 
 function withBounds(relation: Relation, source: string): Relation {
@@ -168,8 +210,10 @@ function withWindows(all: Expression[], relation: Relation): Expression[] {
         ? [columnAt(relation, index, 0)]
         : []
     );
+    if (bounds.length === 0) continue;
     const lastKey = all.findLastIndex((column) =>
-      columnOf(column).source === source && columnOf(column).role === "key"
+      column.kind === "column" && columnOf(column).source === source &&
+      columnOf(column).role === "key"
     );
     all = [...all.slice(0, lastKey + 1), ...bounds, ...all.slice(lastKey + 1)];
   }
@@ -192,203 +236,9 @@ function fieldNames(of: Expression, scope: Scope): string[] {
   return type.fields.map(({ name }) => name);
 }
 
-function typeOfColumn(expression: Expression, scope: Scope): SqlType {
-  return compileTyped(expression, scope).type;
-}
-
-/** Takes the keys out of the columns, by what they are: one of several for each. */
-function splitKeys(
-  columns: readonly OutputColumn[],
-  wanted: readonly (readonly Expression[])[],
-  { isPersistent, settings }: PlanContext,
-  at: number,
-): { readonly keys: OutputColumn[]; readonly values: OutputColumn[] } {
-  const keys: OutputColumn[] = [];
-  for (const choices of wanted) {
-    const texts = choices.map(expressionText);
-    const text = texts.join(" or ");
-    const selected = (own: string) =>
-      columns.filter(({ expression }) => expressionText(expression) === own);
-    const found = texts.map(selected).find(({ length }) => length > 0) ?? [];
-    if (found.length > 1 && isPersistent) {
-      const names = found.map(({ name }) => name).join(" and ");
-      throw new SqlError(
-        `the key ${text} is selected twice, as ${names}; AS_VALUE(${text}) makes a copy`,
-        at,
-      );
-    }
-    if (found.length === 0) {
-      if (!isPersistent || settings.keysMayBeLeftOut) continue;
-      throw new SqlError(
-        `the key ${text} is missing after SELECT`,
-        at,
-      );
-    }
-    keys.push(found[0]);
-  }
-  if (settings.keysMayBeLeftOut) {
-    keys.sort((a, b) => columns.indexOf(a) - columns.indexOf(b));
-  }
-  const values = columns.filter((column) => !keys.includes(column));
-  if (isPersistent && values.length === 0) {
-    throw new SqlError(
-      "there are only keys after SELECT; a result needs another column, " +
-        "such as AS_VALUE(…) of a key",
-      at,
-    );
-  }
-  return { keys, values };
-}
-
 function orderOf(query: Query, items: readonly Item[], relation: Relation) {
   return (query.orderBy ?? []).map(({ of, descending }) => {
-    const item = of.kind === "name" && of.source === null
-      ? items.find(({ name }) => name === of.name)
-      : undefined;
+    const item = sortedItem(of, items);
     return { of: item?.expression ?? resolveNames(of, relation), descending };
   });
-}
-
-const EXPLODES = new Set(["EXPLODE", "CUBE_EXPLODE"]);
-
-/** Replaces EXPLODE(…) by columns that stand after the rows' own. */
-function takeExplodes(
-  items: readonly Item[],
-  relation: Relation,
-  scope: Scope,
-  isTable: boolean,
-): { readonly expressions: Expression[]; readonly explodes: Expression[] } {
-  const explodes: Expression[] = [];
-  const take = (expression: Expression): Expression => {
-    if (expression.kind !== "call" || !EXPLODES.has(expression.name)) {
-      return withChildren(expression, childrenOf(expression).map(take));
-    }
-    const { at, name, args } = expression;
-    if (isTable) {
-      throw new SqlError(`${name} is for streams, not for tables`, at);
-    }
-    const array = name === "CUBE_EXPLODE" ? expression : args[0];
-    const type = array && compileTyped(array, scope).type;
-    if (type?.kind !== "ARRAY" || args.length !== 1) {
-      throw new SqlError(
-        `${name} takes one ARRAY, not ${expressionText(expression)}`,
-        at,
-      );
-    }
-    const index = relation.columns.length + explodes.length;
-    explodes.push(array);
-    const shown = expressionText(expression);
-    return { kind: "column", index, name: shown, type: type.item, at };
-  };
-  const expressions = items.map(({ expression }) => take(expression));
-  return { expressions, explodes };
-}
-
-function planGroups(
-  query: Query,
-  { groupBy, relation, joined, items, isTable }: {
-    readonly groupBy: readonly Expression[] | null;
-    readonly relation: Relation;
-    /** Without the bounds of windows, which only columns have. */
-    readonly joined: Relation;
-    readonly items: readonly Item[];
-    readonly isTable: boolean;
-  },
-  context: PlanContext,
-) {
-  const { scope, aggregates, isPersistent } = context;
-  const { at } = query;
-  if (groupBy === null && (isPersistent || query.window !== null)) {
-    throw new SqlError("aggregates need a GROUP BY", at);
-  }
-  const by = groupBy ?? [];
-  const nested = by.find((key) => hasAggregate(key, aggregates));
-  if (nested !== undefined) {
-    throw new SqlError(
-      `${expressionText(nested)} is computed over groups and cannot make them`,
-      nested.at,
-    );
-  }
-  if (query.window !== null && isTable) {
-    throw new SqlError(
-      "WINDOW is for streams; a table has no times to cut",
-      at,
-    );
-  }
-  if (query.where !== null && hasAggregate(query.where, aggregates)) {
-    throw new SqlError(
-      "WHERE comes before the groups; use HAVING",
-      query.where.at,
-    );
-  }
-  const keyNames = by.map((key, index) => {
-    const text = expressionText(key);
-    const item = items.find(({ expression }) =>
-      expressionText(expression) === text
-    );
-    return item?.name ??
-      (key.kind === "column"
-        ? relation.columns[key.index].name
-        : `KSQL_COL_${index}`);
-  });
-  const grouping = new Grouping(by, keyNames, {
-    scope,
-    table: aggregates,
-    window: query.window,
-    isTable,
-    limitOf: (name) => context.settings.functionLimit(name),
-  });
-  const columns = items.map(({ name, expression }): OutputColumn => {
-    const rewritten = grouping.rewrite(expression);
-    return {
-      name,
-      type: typeOfColumn(rewritten, scope),
-      expression: rewritten,
-    };
-  });
-  const having = query.having &&
-    grouping.rewrite(resolveNames(query.having, joined));
-  if (having !== null) condition(having, scope);
-  if (isPersistent && grouping.aggregates.length === 0) {
-    throw new SqlError(
-      "GROUP BY needs an aggregate, such as COUNT(*), after SELECT",
-      at,
-    );
-  }
-  const keyColumns = grouping.keys.map((key, index): Expression => ({
-    kind: "column",
-    index,
-    name: expressionText(by[index]),
-    type: key.type,
-    at,
-  }));
-  const { keys, values } = splitKeys(
-    columns,
-    keyColumns.map((key) => [key]),
-    context,
-    at,
-  );
-  const orderBy = (query.orderBy ?? []).map(({ of, descending }) => {
-    const item = of.kind === "name" && of.source === null
-      ? columns.find(({ name }) => name === of.name)
-      : undefined;
-    return {
-      of: item?.expression ?? grouping.rewrite(resolveNames(of, relation)),
-      descending,
-    };
-  });
-  return {
-    what: "TABLE" as const,
-    group: {
-      keys: grouping.keys,
-      by,
-      aggregates: grouping.aggregates,
-      window: query.window,
-      having,
-    },
-    columns,
-    keys,
-    values,
-    orderBy,
-  };
 }

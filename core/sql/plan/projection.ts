@@ -143,3 +143,20 @@ export function allColumns(
     role === "pseudo" && !withPseudo ? [] : [columnAt(relation, index, at)]
   );
 }
+
+/** The column that ORDER BY means by its name or its number, if it does. */
+export function sortedItem<T extends { readonly name: string }>(
+  of: Expression,
+  items: readonly T[],
+): T | undefined {
+  if (of.kind === "name" && of.source === null) {
+    return items.find(({ name }) => name === of.name);
+  }
+  if (of.kind !== "literal" || of.type.kind !== "INT") return undefined;
+  const item = items[Number(of.value) - 1];
+  if (item !== undefined) return item;
+  throw new SqlError(
+    `BY ${of.value}: the columns count from 1 to ${items.length}`,
+    of.at,
+  );
+}

@@ -2,9 +2,9 @@
 
 import { likelyName } from "../likely_name.ts";
 import { shown, SqlError } from "../sql_error.ts";
-import { TokenReader } from "../text/token_reader.ts";
 import { span } from "../text/query.ts";
 import type { Properties } from "../text/syntax.ts";
+import { TokenReader } from "../text/token_reader.ts";
 import type { NewTopic } from "./source.ts";
 
 type Kind = "text" | "whole" | "switch" | "delimiter" | "window" | "span";
@@ -128,7 +128,17 @@ export function checkProperties(
   };
 }
 
-export function newTopicOf(properties: CheckedProperties): NewTopic {
+export function newTopicOf(
+  properties: CheckedProperties,
+  isForEver: boolean,
+  at: number,
+): NewTopic {
+  if (isForEver && properties.has("RETENTION_MS")) {
+    throw new SqlError(
+      "a table without windows keeps each key for ever; leave out RETENTION_MS",
+      at,
+    );
+  }
   return {
     partitions: properties.number("PARTITIONS"),
     replicas: properties.number("REPLICAS"),

@@ -2,6 +2,7 @@
 // comes out. Expressions refer to columns by their places.
 
 import type { Expression, SourceKind } from "../text/syntax.ts";
+import { columnsRead } from "../text/walk.ts";
 import type { Field } from "../types/sql_type.ts";
 import type { GroupPlan } from "./group_plan.ts";
 import type { JoinPlan } from "./join_plan.ts";
@@ -38,4 +39,24 @@ export interface QueryPlan {
     readonly descending: boolean;
   }[];
   readonly emitsFinal: boolean;
+}
+
+/** All that a query reads. */
+export function sourcesOf({ source, joins }: QueryPlan): readonly Source[] {
+  return [source, ...joins.map((join) => join.source)];
+}
+
+/** The places of all that a query takes of the rows after its joins. */
+export function columnsNeeded(
+  { where, group, columns, explodes, relation }: QueryPlan,
+): number[] {
+  const used = group === null
+    ? columns.map(({ expression }) => expression)
+    : [...group.by, ...group.aggregates.flatMap(({ args }) => args)];
+  const read = columnsRead([
+    ...used,
+    ...explodes,
+    ...where === null ? [] : [where],
+  ]);
+  return [...read].filter((index) => index < relation.columns.length);
 }

@@ -1,13 +1,13 @@
 // Columns that a statement leaves out, from the schema of the topic.
 
 import { isSchemaFormat, schemaOptions } from "../formats/registry.ts";
-import { SqlError } from "../sql_error.ts";
 import type { SchemaStore } from "../schemas/store.ts";
+import { SqlError } from "../sql_error.ts";
 import { type Field, type SqlType, typeText } from "../types/sql_type.ts";
 import type { CheckedProperties } from "./properties.ts";
 import type { Settings } from "./settings.ts";
-import type { SideFormat } from "./source.ts";
 import { formatNamed, sideSchemas } from "./side_formats.ts";
+import type { SideFormat } from "./source.ts";
 
 export interface RegisteredOptions {
   readonly properties: CheckedProperties;
@@ -61,6 +61,12 @@ export function registeredColumns(
       at,
     );
   }
+  if (schema.kind !== format.language.kind) {
+    throw new SqlError(
+      `schema ${schema.id} is ${schema.kind}, which ${format.name} does not read`,
+      at,
+    );
+  }
   const isUnwrapped = format.wraps !== "always" &&
     (side === "KEY" || isFalse(properties));
   const options = {
@@ -74,7 +80,13 @@ export function registeredColumns(
   try {
     columns = format.language.columnsOf(schema, options);
   } catch (error) {
-    throw new SqlError(`schema ${schema.id}: ${(error as Error).message}`, at);
+    const reason = error instanceof RangeError
+      ? "it holds itself"
+      : (error as Error).message;
+    throw new SqlError(
+      `schema ${schema.id}: ${reason}; declare the columns`,
+      at,
+    );
   }
   const isSingle = columns.length === 1 && columns[0].name === "ROWVAL";
   const named = isSingle
@@ -97,7 +109,7 @@ export function checkRegistered(
   }
   const wanted = format.language.columnsOf(schema, schemaOptions(format, side));
   const wrong = columns.find(({ name, type }, index) =>
-    !isBare && name !== wanted[index]?.name ||
+    index >= wanted.length || !isBare && name !== wanted[index].name ||
     typeText(type) !== typeText(wanted[index].type)
   );
   if (wrong === undefined) return;

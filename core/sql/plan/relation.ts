@@ -74,6 +74,12 @@ export function resolveNames(
     return columnAt(relation, findColumn(relation, source, name, at), at);
   }
   if (expression.kind === "lambda") {
+    const twice = expression.names.find((name, index, names) =>
+      names.indexOf(name) < index
+    );
+    if (twice !== undefined) {
+      throw new SqlError(`two parameters are called ${twice}`, expression.at);
+    }
     const inner = new Set([...parameters, ...expression.names]);
     const body = resolveNames(expression.body, relation, inner);
     return { ...expression, body };

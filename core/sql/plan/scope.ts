@@ -34,6 +34,8 @@ export interface Scope {
   readonly faults: Faults;
   /** Records that do not fit their columns, and are left out. */
   readonly misfits: Faults;
+  /** Whether the first of them ends the query. */
+  readonly isStrict: boolean;
   readonly world: CallContext;
   /** The row that is being worked on, for lambdas that read its columns. */
   readonly row: { current: Row };

@@ -1,7 +1,7 @@
 // `SET 'name'='value'`: the settings that change what queries do.
 
 import { likelyName } from "../likely_name.ts";
-import { SqlError } from "../sql_error.ts";
+import { shown, SqlError } from "../sql_error.ts";
 
 export interface Settings {
   /** `null` where each statement says it. */
@@ -17,62 +17,117 @@ export interface Settings {
   readonly keysMayBeLeftOut: boolean;
 }
 
-const isTrue = (text: string | undefined) => text?.toLowerCase() === "true";
+const SWITCH = /^(true|false)$/i;
+const WHOLE = /^-?\d{1,15}$/;
+const ANY = /^/;
 
-const TEXTS = {
-  keyFormat: "ksql.persistence.default.format.key",
-  valueFormat: "ksql.persistence.default.format.value",
-  wraps: "ksql.persistence.wrap.single.values",
-  prefix: "ksql.output.topic.name.prefix",
-  throws: "ksql.timestamp.throw.on.invalid",
-  planner: "ksql.new.query.planner.enabled",
-} as const;
+/** What each takes, and what holds without it. */
+const SETTINGS: Readonly<Record<string, readonly [RegExp, string | null]>> = {
+  "auto.offset.reset": [/^(earliest|latest)$/i, null],
+  "cache.max.bytes.buffering": [WHOLE, "10000000"],
+  "commit.interval.ms": [WHOLE, "2000"],
+  "kq.sql.extensions": [SWITCH, "false"],
+  "ksql.create.or.replace.enabled": [SWITCH, "true"],
+  "ksql.fail.on.deserialization.error": [SWITCH, "false"],
+  "ksql.functions.collect_list.limit": [WHOLE, null],
+  "ksql.functions.collect_set.limit": [WHOLE, null],
+  "ksql.new.query.planner.enabled": [SWITCH, "false"],
+  "ksql.output.topic.name.prefix": [ANY, ""],
+  "ksql.persistence.default.format.key": [ANY, null],
+  "ksql.persistence.default.format.value": [ANY, null],
+  "ksql.persistence.wrap.single.values": [SWITCH, "true"],
+  "ksql.query.pull.limit.clause.enabled": [SWITCH, "true"],
+  "ksql.query.pull.range.scan.enabled": [SWITCH, "true"],
+  "ksql.query.pull.stream.enabled": [SWITCH, "true"],
+  "ksql.query.pull.table.scan.enabled": [SWITCH, "true"],
+  "ksql.query.push.v2.enabled": [SWITCH, "false"],
+  "ksql.timestamp.throw.on.invalid": [SWITCH, "false"],
+  "max.task.idle.ms": [WHOLE, "0"],
+  "num.standby.replicas": [WHOLE, "0"],
+  "num.stream.threads": [WHOLE, "1"],
+  "processing.guarantee": [
+    /^(at_least_once|exactly_once|exactly_once_v2)$/i,
+    "at_least_once",
+  ],
+  "replication.factor": [WHOLE, "-1"],
+};
 
-/** Known and without effect on what a query answers. */
-const OTHERS = [
-  "auto.offset.reset",
-  "processing.guarantee",
-  "commit.interval.ms",
-  "cache.max.bytes.buffering",
-  "max.task.idle.ms",
-  "ksql.query.pull.table.scan.enabled",
-  "ksql.query.pull.range.scan.enabled",
-  "ksql.query.pull.stream.enabled",
-  "ksql.functions.collect_list.limit",
-  "ksql.functions.collect_set.limit",
-  "ksql.fail.on.deserialization.error",
-  "ksql.create.or.replace.enabled",
-];
+export type SettingTexts = ReadonlyMap<string, string>;
 
 /** All that SET takes. */
-export const settingNames: readonly string[] = [
-  ...Object.values(TEXTS),
-  ...OTHERS,
-].sort();
+export const settingNames: readonly string[] = Object.keys(SETTINGS);
 
 /** A setting's name without the prefix that ksqlDB's users may write. */
-export function settingName(name: string, at: number | null): string {
-  const bare = name.replace(/^ksql\.streams\./, "");
-  if (settingNames.includes(bare)) return bare;
-  throw new SqlError(
-    `there is no setting ${JSON.stringify(name)}${
-      likelyName(bare, settingNames)
-    }`,
-    at,
-  );
+export function bareName(name: string): string {
+  return name.replace(/^ksql\.streams\./, "");
 }
 
-export function readSettings(texts: ReadonlyMap<string, string>): Settings {
+/**
+ * Sets one, or with `null` takes it back.
+ *
+ * @throws {SqlError} Where there is none of this name, or the value does not fit.
+ */
+export function changeSetting(
+  texts: Map<string, string>,
+  { name, value, at = null }: {
+    readonly name: string;
+    readonly value: string | null;
+    readonly at?: number | null;
+  },
+): void {
+  const bare = bareName(name);
+  if (!Object.hasOwn(SETTINGS, bare)) {
+    throw new SqlError(
+      `there is no setting ${shown(name)}${likelyName(bare, settingNames)}`,
+      at,
+    );
+  }
+  if (value === null) return void texts.delete(bare);
+  const [takes] = SETTINGS[bare];
+  if (!takes.test(value)) {
+    const wanted = takes === WHOLE
+      ? "a whole number"
+      : takes.source.slice(2, -2).replaceAll("|", " or ");
+    throw new SqlError(`${bare} takes ${wanted}, not ${shown(value)}`, at);
+  }
+  texts.set(bare, takes === ANY ? value : value.toLowerCase());
+}
+
+export function settingText(texts: SettingTexts, name: string): string | null {
+  return texts.get(name) ?? SETTINGS[name]?.[1] ?? null;
+}
+
+export function isOn(texts: SettingTexts, name: string): boolean {
+  return settingText(texts, name) === "true";
+}
+
+export function readSettings(texts: SettingTexts): Settings {
+  const text = (name: string) => settingText(texts, name);
   return {
-    keyFormat: texts.get(TEXTS.keyFormat) ?? null,
-    valueFormat: texts.get(TEXTS.valueFormat) ?? null,
-    wrapsSingleValues: texts.get(TEXTS.wraps)?.toLowerCase() !== "false",
-    topicPrefix: texts.get(TEXTS.prefix) ?? "",
+    keyFormat: text("ksql.persistence.default.format.key"),
+    valueFormat: text("ksql.persistence.default.format.value"),
+    wrapsSingleValues: isOn(texts, "ksql.persistence.wrap.single.values"),
+    topicPrefix: text("ksql.output.topic.name.prefix")!,
     functionLimit: (name) =>
-      Number(
-        texts.get(`ksql.functions.${name.toLowerCase()}.limit`) ?? Infinity,
-      ),
-    failsWithoutTime: isTrue(texts.get(TEXTS.throws)),
-    keysMayBeLeftOut: isTrue(texts.get(TEXTS.planner)),
+      Number(text(`ksql.functions.${name.toLowerCase()}.limit`) ?? Infinity),
+    failsWithoutTime: isOn(texts, "ksql.timestamp.throw.on.invalid"),
+    keysMayBeLeftOut: isOn(texts, "ksql.new.query.planner.enabled"),
   };
+}
+
+/** The configuration of the stream application that runs a query. */
+export function applicationConfig(texts: SettingTexts): Map<string, string> {
+  const text = (name: string) => settingText(texts, name)!;
+  const isOnce = text("processing.guarantee") !== "at_least_once";
+  const same = [
+    "commit.interval.ms",
+    "max.task.idle.ms",
+    "num.standby.replicas",
+    "replication.factor",
+  ];
+  return new Map([
+    ...same.map((name) => [name, text(name)] as const),
+    ["statestore.cache.max.bytes", text("cache.max.bytes.buffering")],
+    ["processing.guarantee", isOnce ? "exactly_once_v2" : "at_least_once"],
+  ]);
 }

@@ -1,9 +1,8 @@
 // A stream or table: a topic with columns, and how its records are read and written.
 
-import type { FormatOptions } from "../formats/format.ts";
-import type { Format } from "../formats/format.ts";
-import type { Field, SqlType } from "../types/sql_type.ts";
+import type { Format, FormatOptions } from "../formats/format.ts";
 import type { SourceKind, WindowClause } from "../text/syntax.ts";
+import type { Field, SqlType } from "../types/sql_type.ts";
 
 /** A format with the settings of one side of one topic. */
 export interface SideFormat extends FormatOptions {
@@ -93,3 +92,17 @@ export const HEADERS_TYPE: SqlType = {
 export function ownColumns(source: Source): readonly Field[] {
   return [...source.keys, ...source.values, ...source.headers];
 }
+
+/** How records lie in a source's topic, its columns aside, as people read it. */
+export const TOPIC_TRAITS: Readonly<
+  Record<string, (source: Source) => string>
+> = {
+  "its topic": ({ topic }) => topic,
+  "the format of keys": ({ key }) => key.format.name,
+  "the format of values": ({ value }) => value.format.name,
+  "the wrapping of values": ({ value }) => value.isBare ? "none" : "an object",
+  "the column of time": ({ time }) =>
+    time === null ? "none" : `${time.column} ${time.pattern ?? ""}`.trim(),
+  "the window of keys": ({ window }) =>
+    window === null ? "none" : `${window.kind} ${window.sizeMs ?? ""}`.trim(),
+};

@@ -56,6 +56,11 @@ export class ByteSink {
     new DataView(this.#bytes.buffer).setFloat64(at, value, true);
   }
 
+  /** Forgets what a write that failed has left. */
+  clear(): void {
+    this.#size = 0;
+  }
+
   /** All that was written; the next begins anew. */
   take(): Uint8Array {
     const taken = this.#bytes.slice(0, this.#size);
@@ -117,4 +122,24 @@ export class ByteSource {
     this.take(8);
     return this.#view.getFloat64(at, true);
   }
+}
+
+/** A whole number of any size from its two's complement, the highest byte first. */
+export function signedOf(bytes: Uint8Array): bigint {
+  let value = bytes.length > 0 && bytes[0] > 0x7f ? -1n : 0n;
+  for (const byte of bytes) value = (value << 8n) | BigInt(byte);
+  return value;
+}
+
+/** The fewest bytes that `signedOf` reads as this number. */
+export function signedBytes(value: bigint): Uint8Array {
+  const bytes: number[] = [];
+  let rest = value;
+  do {
+    bytes.unshift(Number(rest & 0xffn));
+    rest >>= 8n;
+  } while (
+    !(rest === 0n && bytes[0] < 0x80 || rest === -1n && bytes[0] > 0x7f)
+  );
+  return Uint8Array.from(bytes);
 }

@@ -23,6 +23,13 @@ export interface SchemaOptions {
   readonly nullable: "NONE" | "OPTIONAL" | "WRAPPER";
 }
 
+export const PLAIN_SCHEMA: SchemaOptions = {
+  isBare: false,
+  isFramed: false,
+  fullName: null,
+  nullable: "NONE",
+};
+
 export interface SchemaLanguage {
   readonly kind: SchemaKind;
   /** The schema of columns, as text. */

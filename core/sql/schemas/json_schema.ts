@@ -152,12 +152,48 @@ function objectOf(fields: readonly Field[]): JsonSchema {
   };
 }
 
+/** A schema with what each `$ref` points to in its place. */
+function inlined(
+  root: unknown,
+  references: ReadonlyMap<string, string>,
+): JsonSchema {
+  type Part = Record<string, unknown>;
+  const visit = (
+    part: unknown,
+    file: unknown,
+    open: readonly string[],
+  ): unknown => {
+    if (typeof part !== "object" || part === null) return part;
+    if (Array.isArray(part)) return part.map((item) => visit(item, file, open));
+    const { $ref, ...rest } = part as Part;
+    if (typeof $ref !== "string") {
+      return Object.fromEntries(
+        Object.entries(rest).map((
+          [name, inner],
+        ) => [name, visit(inner, file, open)]),
+      );
+    }
+    if (open.includes($ref)) throw new Error(`${$ref} holds itself`);
+    const [name, pointer = ""] = $ref.split("#");
+    const other = name === ""
+      ? file
+      : JSON.parse(references.get(name) ?? "null");
+    const target = pointer.split("/").slice(1).reduce(
+      (inner, step) => inner?.[step],
+      other,
+    );
+    if (!target) throw new Error(`there is no ${$ref}`);
+    return visit({ ...target, ...rest }, other, [...open, $ref]);
+  };
+  return visit(root, root, []) as JsonSchema;
+}
+
 export const jsonSchema: SchemaLanguage = {
   kind: "JSON",
   schemaOf: (columns, { isBare }) =>
     JSON.stringify(isBare ? nullable(columns[0].type) : objectOf(columns)),
-  columnsOf({ text }, { isBare }) {
-    const type = typeOfSchema(JSON.parse(text));
+  columnsOf({ text, references }, { isBare }) {
+    const type = typeOfSchema(inlined(JSON.parse(text), references));
     return type.kind === "STRUCT" && !isBare
       ? [...type.fields]
       : [{ name: "ROWVAL", type }];

@@ -65,7 +65,32 @@ export function parseProto(
   for (const part of [text, ...references, WELL_KNOWN, ...OTHER_KNOWN]) {
     new Parser(part, messages, enums).file();
   }
-  return { messages, enums };
+  const file = { messages, enums };
+  for (const [fullName, { fields }] of messages) {
+    messages.set(fullName, {
+      fullName,
+      fields: fields.map((field) => asMap(field, fullName, file)),
+    });
+  }
+  return file;
+}
+
+/** A list of `…Entry { key, value }` is a map, written out. */
+function asMap(field: ProtoField, from: string, file: ProtoFile): ProtoField {
+  if (!field.isRepeated || !field.type.endsWith("Entry")) return field;
+  const name = findType(field.type, from, file) ?? "";
+  const [key, value, more] = file.messages.get(name)?.fields ?? [];
+  if (
+    key?.name !== "key" || value?.name !== "value" || more || value.isRepeated
+  ) return field;
+  const type = findType(value.type, name, file) ?? value.type;
+  return {
+    ...field,
+    isRepeated: false,
+    mapKey: key.type,
+    type,
+    options: value.options,
+  };
 }
 
 class Parser {
@@ -144,10 +169,13 @@ class Parser {
         this.#enum(`${fullName}.`);
       } else if (word === "oneof" && isDefinition) {
         this.#at += 3;
-        this.#body(fullName, fields);
+        const choices: ProtoField[] = [];
+        this.#body(fullName, choices);
+        fields.push(
+          ...choices.map((field) => ({ ...field, isOptional: true })),
+        );
       } else if (
-        ["option", "reserved", "extensions"].includes(word) &&
-        this.#tokens[this.#at + 2] !== "="
+        ["option", "reserved", "extensions"].includes(word)
       ) {
         this.#skipStatement();
       } else fields.push(this.#field());

@@ -98,9 +98,14 @@ function typeOfField(
       return { kind: "TIMESTAMP" };
   }
   const inner = file.messages.get(name);
-  return inner === undefined
-    ? STRING
-    : { kind: "STRUCT", fields: columnsOfMessage(inner, file, depth + 1) };
+  if (inner === undefined) return STRING;
+  const fields = columnsOfMessage(inner, file, depth + 1);
+  return isHolder(name) ? fields[0].type : { kind: "STRUCT", fields };
+}
+
+/** Whether a message only stands for a list or map inside another. */
+export function isHolder(name: string): boolean {
+  return /\bConnectDefault\d+Holder$/.test(name);
 }
 
 /** `{ value: "4", key: "precision" }`, in either order. */
@@ -181,8 +186,20 @@ class ProtoWriter {
       return { label: "repeated ", ...item };
     }
     if (type.kind === "MAP") {
-      const value = this.#inner(type.value, indent, messages);
-      return { label: "", type: `map<string, ${value.type}>`, options: "" };
+      const name = `ConnectDefault${++this.#count}Entry`;
+      const inside: string[] = [];
+      const value = this.#inner(type.value, `${indent}  `, inside);
+      const lines = [
+        `message ${name} {`,
+        "  string key = 1;",
+        `  ${value.type} value = 2${value.options};`,
+      ];
+      messages.push(
+        `${lines.map((line) => `${indent}${line}\n`).join("")}${
+          inside.map((text) => `\n${text}`).join("")
+        }${indent}}\n`,
+      );
+      return { label: "repeated ", type: name, options: "" };
     }
     if (Object.hasOwn(SCALAR_NAMES, type.kind)) {
       const [name, wrapper] = SCALAR_NAMES[type.kind];
@@ -216,11 +233,13 @@ class ProtoWriter {
           `{ value: "${scale}", key: "scale" }] }]`,
       };
     }
-    const name = `ConnectDefault${++this.#count}`;
+    const name = `ConnectDefault${++this.#count}${
+      type.kind === "STRUCT" ? "" : "Holder"
+    }`;
     const columns = type.kind === "STRUCT"
       ? type.fields
       // A list or map inside another has no form of its own.
-      : [{ name: "VALUE", type }];
+      : [{ name: "value", type }];
     messages.push(this.message(name, columns, indent));
     return { type: name, options: "" };
   }

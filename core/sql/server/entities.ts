@@ -3,14 +3,11 @@
 //
 // Source: ksqlDB's reference, "REST API".
 
-import type { Catalog, PersistentQuery } from "../engine/catalog.ts";
-import { functionsByName, type ListedTopic } from "../engine/listings.ts";
+import type { ListedTopic } from "../cluster/cluster.ts";
 import type { Surroundings } from "../engine/apply.ts";
-import { explainPlan } from "../plan/explain.ts";
-import type { QueryPlan } from "../plan/query_plan.ts";
-import { settingNames } from "../plan/settings.ts";
-import type { Source } from "../plan/source.ts";
-import { ownColumns } from "../plan/source.ts";
+import type { Catalog } from "../engine/catalog.ts";
+import { functionsByName } from "../engine/listings.ts";
+import { settingNames, settingText } from "../plan/settings.ts";
 import { type Field, type SqlType, typeText } from "../types/sql_type.ts";
 
 export type Json =
@@ -87,22 +84,6 @@ export function sourcesEntity(what: string, catalog: Catalog): Entity {
   };
 }
 
-export function queryEntity(
-  { id, sink }: PersistentQuery,
-  text: string,
-  state: string,
-): Entity {
-  return {
-    id,
-    queryString: text,
-    queryType: "PERSISTENT",
-    sinks: [sink.name],
-    sinkKafkaTopics: [sink.topic],
-    statusCount: { [state]: 1 },
-    state,
-  };
-}
-
 export function topicsEntity(topics: readonly ListedTopic[]): Entity {
   return {
     "@type": "kafka_topics",
@@ -119,7 +100,7 @@ export function propertiesEntity(texts: ReadonlyMap<string, string>): Entity {
     properties: settingNames.map((name) => ({
       name,
       scope: "KSQL",
-      value: texts.get(name) ?? null,
+      value: settingText(texts, name),
       editable: true,
       level: "QUERY",
     })),
@@ -133,7 +114,7 @@ export function functionsEntity(surroundings: Surroundings): Entity {
     "@type": "function_names",
     functions: [...functionsByName(surroundings).keys()].map((name) => ({
       name,
-      type: surroundings.aggregates.has(name) ? "AGGREGATE" : "SCALAR",
+      type: functionKind(name, surroundings),
       category: "OTHER",
     })),
   };
@@ -145,48 +126,6 @@ export function typesEntity(types: ReadonlyMap<string, SqlType>): Entity {
     types: Object.fromEntries(
       [...types].map(([name, type]) => [name, schemaOf(type)]),
     ),
-  };
-}
-
-/** @param topic What the cluster says of the source's topic. */
-export function sourceEntity(
-  source: Source,
-  catalog: Catalog,
-  { topic, statement, query }: {
-    readonly topic: ListedTopic | undefined;
-    readonly statement: string;
-    readonly query: (id: string) => Entity;
-  },
-): Entity {
-  const { name, what, window, time, keys, key, value } = source;
-  const users = [...catalog.queries.values()];
-  const reads = users.filter(({ plan }) =>
-    plan.source.name === name ||
-    plan.joins.some((join) => join.source.name === name)
-  );
-  return {
-    "@type": "sourceDescription",
-    sourceDescription: {
-      name,
-      type: what,
-      windowType: window?.kind ?? null,
-      readQueries: reads.map(({ id }) => query(id)),
-      writeQueries: users.filter(({ sink }) => sink.name === name)
-        .map(({ id }) => query(id)),
-      fields: fieldsOf(ownColumns(source), keys.length),
-      timestamp: time?.column ?? "",
-      statistics: "",
-      errorStats: "",
-      extended: false,
-      keyFormat: key.format.name,
-      valueFormat: value.format.name,
-      topic: source.topic,
-      partitions: topic?.partitionCount ?? 0,
-      replication: topic?.replicationFactor ?? 0,
-      statement,
-      queryOffsetSummaries: [],
-      sourceConstraints: [],
-    },
   };
 }
 
@@ -203,15 +142,16 @@ export function functionEntity(
     author: "",
     version: "",
     path: "internal",
-    type: surroundings.aggregates.has(name) ? "AGGREGATE" : "SCALAR",
+    type: functionKind(name, surroundings),
     functions: rows.map(({ signature }) => {
       const end = signature.lastIndexOf(")");
       return {
-        arguments: [{
+        arguments: argumentsOf(signature).map((type) => ({
           name: "",
-          type: argumentsOf(signature),
+          type,
           description: "",
-        }],
+          isVariadic: type.endsWith("..."),
+        })),
         returnType: signature.slice(end + 1).trim(),
         description: "",
       };
@@ -219,33 +159,26 @@ export function functionEntity(
   };
 }
 
-function argumentsOf(signature: string): string {
-  return signature.slice(
-    signature.indexOf("(") + 1,
-    signature.lastIndexOf(")"),
-  );
+function functionKind(
+  name: string,
+  { functions, aggregates }: Surroundings,
+): string {
+  if (aggregates.has(name)) return "AGGREGATE";
+  return functions.get(name)![0].makesRows ? "TABLE" : "SCALAR";
 }
 
-export function planEntity(plan: QueryPlan, text: string): Entity {
-  const steps = explainPlan(plan).join("\n");
-  return {
-    "@type": "queryDescription",
-    queryDescription: {
-      id: "",
-      statementText: text,
-      windowType: plan.group?.window?.kind ?? null,
-      fields: fieldsOf(plan.columns, 0),
-      sources: [plan.source, ...plan.joins.map(({ source }) => source)]
-        .map(({ name }) => name),
-      sinks: [],
-      topology: steps,
-      executionPlan: steps,
-      overriddenProperties: {},
-      ksqlHostQueryStatus: {},
-      queryType: "PUSH",
-      queryErrors: [],
-      tasksMetadata: [],
-      state: null,
-    },
-  };
+function argumentsOf(signature: string): string[] {
+  const list = [""];
+  let depth = 0;
+  for (
+    const sign
+      of signature.slice(signature.indexOf("(") + 1, signature.lastIndexOf(")"))
+        .match(/=>|./g) ?? []
+  ) {
+    depth += Number(sign === "(" || sign === "<") -
+      Number(sign === ")" || sign === ">");
+    if (sign === "," && depth === 0) list.push("");
+    else list[list.length - 1] += sign;
+  }
+  return list.map((type) => type.trim()).filter((type) => type !== "");
 }

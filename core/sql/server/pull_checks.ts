@@ -3,9 +3,10 @@
 
 import type { Catalog } from "../engine/catalog.ts";
 import type { QueryPlan } from "../plan/query_plan.ts";
+import { isOn } from "../plan/settings.ts";
 import { SqlError } from "../sql_error.ts";
 import type { Expression, Query } from "../text/syntax.ts";
-import { columnsRead } from "../text/walk.ts";
+import { columnsRead, partsOf } from "../text/walk.ts";
 
 interface Check {
   readonly what: string;
@@ -50,6 +51,19 @@ export function checkPull(
     throw new SqlError(
       `${found.what} need EMIT CHANGES: without it, a server reads one source as it is`,
       query.from.at,
+    );
+  }
+  const off = [
+    ...plan.limit === null ? [] : ["limit.clause"],
+    ...plan.source.what === "STREAM" ? ["stream"] : [],
+  ]
+    .map((part) => `ksql.query.pull.${part}.enabled`).find((name) =>
+      !isOn(catalog.settingTexts, name)
+    );
+  if (off !== undefined) {
+    throw new SqlError(
+      `${off} is false; SET it, or add EMIT CHANGES`,
+      query.at,
     );
   }
   const { name, what, isQueried, isReadOnly } = plan.source;
@@ -103,15 +117,24 @@ function checkScan(
   );
 }
 
-function partsOf(of: Expression, operator: "AND" | "OR"): Expression[] {
-  return of.kind === "binary" && of.operator === operator
-    ? [...partsOf(of.left, operator), ...partsOf(of.right, operator)]
-    : [of];
-}
-
-/** What goes with bounded reading alone, and so not with a server. */
-export function checkServed(query: Query): void {
-  if (query.orderBy !== null) {
-    throw new SqlError("a server has no ORDER BY; kq sql --until-end has", 0);
+/** @throws {SqlError} For what `kq sql` alone does. */
+export function checkServed(
+  { orderBy, from, joins, at }: Query,
+  isExtended: boolean,
+): void {
+  if (orderBy !== null && !isExtended) {
+    throw new SqlError(
+      "a server has no ORDER BY, but with SET 'kq.sql.extensions'='true' and without EMIT",
+      at,
+    );
+  }
+  const local = [from, ...joins.map(({ source }) => source)].find((
+    { isFile, query, asOf },
+  ) => isFile || query !== null || asOf !== null);
+  if (local !== undefined) {
+    throw new SqlError(
+      "files, subqueries and AS OF are for kq sql without a server",
+      local.at,
+    );
   }
 }

@@ -1,15 +1,18 @@
-// Rows of a query as the three forms that clients ask for: ksqlDB's lines, the same in
-// one array, and the older objects of /query.
+// Rows of a query in the forms that clients ask for.
 //
 // Source: ksqlDB's reference, "REST API".
 
+import { encodeBase64 } from "../../base/bytes.ts";
 import { Tombstone } from "../engine/one_shot.ts";
 import { jsonWriter } from "../formats/json_text.ts";
-import type { Field, Row } from "../types/sql_type.ts";
-import { typeText } from "../types/sql_type.ts";
-import { schemaText } from "./entities.ts";
+import { findFormat } from "../formats/table.ts";
+import { PLAIN_SCHEMA } from "../schemas/codec.ts";
+import { protoTextOf } from "../schemas/proto_schema.ts";
+import { type Field, type Row, typeText } from "../types/sql_type.ts";
+import { type Entity, fieldsOf, schemaText } from "./entities.ts";
+import { JSON_TYPE } from "./requests.ts";
 
-export type RowForm = "lines" | "array" | "objects";
+export type RowForm = "lines" | "array" | "objects" | "protobuf" | "messages";
 
 export interface RowWriter {
   readonly contentType: string;
@@ -18,72 +21,109 @@ export interface RowWriter {
   row(row: Row): string;
   /** What stands after the last one, with why it was the last. */
   end(reason: string | null): string;
-  /** Where it fails after rows have been written. */
-  failed(message: string): string;
+  /** Where it fails after the head has been written. */
+  failed(error: Entity): string;
 }
 
-const DELIMITED = "application/vnd.ksqlapi.delimited.v1";
-export const JSON_TYPE = "application/vnd.ksql.v1+json";
+export const DELIMITED_TYPE = "application/vnd.ksqlapi.delimited.v1";
+export const PROTOBUF_TYPE = "application/vnd.ksql.v1+protobuf";
 
 export function formOf(path: string, accept: string | null): RowForm {
-  if (path === "/query" || accept?.includes(JSON_TYPE)) return "objects";
+  if (accept?.includes(PROTOBUF_TYPE)) return "protobuf";
+  if (path === "query" || accept?.includes(JSON_TYPE)) return "objects";
   return accept?.includes("application/json") ? "array" : "lines";
 }
 
-/** @param isKey Whether a column is shown as one of the key. */
+interface Head {
+  readonly queryId: string;
+  readonly isPull: boolean;
+  /** Columns that are shown as those of the key. */
+  readonly keys: readonly string[];
+}
+
+const text = JSON.stringify;
+
 export function rowWriter(
   form: RowForm,
   columns: readonly Field[],
-  { queryId, isKey }: {
-    readonly queryId: string;
-    readonly isKey: (column: Field) => boolean;
-  },
+  { queryId, isPull, keys }: Head,
 ): RowWriter {
   const writers = columns.map(({ type }) =>
     jsonWriter(type, { timesAsText: true })
   );
   const cells = (row: Row) =>
     `[${writers.map((write, index) => write(row[index])).join(",")}]`;
-  if (form === "objects") {
-    const schema = schemaText(columns, isKey);
-    const error = (message: string) =>
-      JSON.stringify({
-        errorMessage: { "@type": "generic_error", error_code: 50000, message },
-      });
-    return {
-      contentType: JSON_TYPE,
-      head: `[${JSON.stringify({ header: { queryId, schema } })}`,
-      row: (row) =>
-        `,\n{"row":{"columns":${cells(row)}${
-          row instanceof Tombstone ? ',"tombstone":true' : ""
-        }}}`,
-      end: (reason) =>
-        reason === null
-          ? "]\n"
-          : `,\n${JSON.stringify({ finalMessage: reason })}]\n`,
-      failed: (message) => `,\n${error(message)}]\n`,
-    };
-  }
-  const head = JSON.stringify({
+  const object = (row: Row) =>
+    `{"row":{"columns":${cells(row)}${
+      row instanceof Tombstone ? ',"tombstone":true' : ""
+    }}}`;
+  const header = {
     queryId,
+    schema: schemaText(columns, ({ name }) => keys.includes(name)),
+  };
+  const head = text({
+    // Clients close what has an id.
+    queryId: isPull ? null : queryId,
     columnNames: columns.map(({ name }) => name),
     columnTypes: columns.map(({ type }) => typeText(type)),
   });
-  const error = (message: string) =>
-    JSON.stringify({ "@type": "generic_error", error_code: 50000, message });
-  return form === "lines"
-    ? {
-      contentType: DELIMITED,
-      head: `${head}\n`,
-      row: (row) => `${cells(row)}\n`,
-      end: () => "",
-      failed: (message) => `${error(message)}\n`,
+  switch (form) {
+    case "objects":
+      return objects(JSON_TYPE, header, object, isPull);
+    case "protobuf": {
+      const write = findFormat("PROTOBUF_NOSR")!.writer(columns, {
+        isBare: false,
+        delimiter: ",",
+      });
+      const protoSchema = protoTextOf(columns, PLAIN_SCHEMA);
+      return objects(
+        PROTOBUF_TYPE,
+        { ...header, protoSchema },
+        (row) => text({ row: { protobufBytes: encodeBase64(write(row)!) } }),
+        isPull,
+      );
     }
-    : {
-      contentType: "application/json",
-      head: `[${head}`,
-      row: (row) => `,\n${cells(row)}`,
-      end: () => "]\n",
-      failed: (message) => `,\n${error(message)}]\n`,
-    };
+    case "messages":
+      return {
+        contentType: JSON_TYPE,
+        head: text(fieldsOf(columns, 0)),
+        row: object,
+        end: () => "",
+        failed: ({ message }) => text({ error: message }),
+      };
+    case "lines":
+      return {
+        contentType: DELIMITED_TYPE,
+        head: `${head}\n`,
+        row: (row) => `${cells(row)}\n`,
+        end: () => "",
+        failed: (error) => `${text(error)}\n`,
+      };
+    case "array":
+      return {
+        contentType: "application/json",
+        head: `[${head}`,
+        row: (row) => `,\n${cells(row)}`,
+        end: () => "]\n",
+        failed: (error) => `,\n${text(error)}]\n`,
+      };
+  }
+}
+
+function objects(
+  contentType: string,
+  header: Entity,
+  object: (row: Row) => string,
+  isPull: boolean,
+): RowWriter {
+  // A pushed row ends its line at once: the next may be long in coming.
+  const [before, after] = isPull ? [",\n", ""] : ["", ",\n"];
+  return {
+    contentType,
+    head: `[${text({ header })}${after}`,
+    row: (row) => before + object(row) + after,
+    end: (finalMessage) =>
+      finalMessage === null ? "]\n" : `${before}${text({ finalMessage })}]\n`,
+    failed: (errorMessage) => `${before}${text({ errorMessage })}]\n`,
+  };
 }

@@ -1,55 +1,69 @@
-// What a server needs of the cluster: its topics, and queries that run on them.
+// What a server needs of the world around it.
 
+import type { Databases } from "../../host/database.ts";
+import type { Clock } from "../../host/host.ts";
+import type { SqlCluster } from "../cluster/cluster.ts";
 import type { PersistentQuery } from "../engine/catalog.ts";
-import type { ListedTopic } from "../engine/listings.ts";
-import type { ResultRecord } from "../engine/record_writer.ts";
-import type { QueryPlan } from "../plan/query_plan.ts";
+import type { TopicRecord } from "../engine/record_reader.ts";
 import type { Scope } from "../plan/scope.ts";
-import type { Source } from "../plan/source.ts";
-import type { SchemaStore } from "../schemas/store.ts";
-import type { Row } from "../types/sql_type.ts";
+import type { SettingTexts } from "../plan/settings.ts";
+import type { Registry } from "../registry/registry.ts";
 
-export interface RowOptions {
-  /** Up to the end as it stands now. */
-  readonly hasEnd: boolean;
-  readonly from: "earliest" | "latest";
-  readonly end: AbortSignal;
+/** A kept query, to be run. */
+export interface Job {
+  readonly id: string;
+  readonly scope: Scope;
+  readonly settings: SettingTexts;
+  /** Where it begins the first time, by topic and partition; others begin at their start. */
+  readonly starts: Readonly<Record<string, readonly number[]>>;
+  /** The query, its schemas registered. */
+  prepare(): Promise<PersistentQuery>;
+  beforeRecords(
+    topic: string,
+    records: readonly Pick<TopicRecord, "key" | "value">[],
+  ): Promise<void>;
 }
 
-/** A statement that is kept, as ksqlDB's command topic has it. */
-export interface Command {
-  readonly key: string;
-  readonly statement: string;
-  readonly properties: Readonly<Record<string, string>>;
+export interface QueryFailure {
+  readonly message: string;
+  readonly atMs: number;
+}
+
+export interface Runner {
+  start(job: Job): Promise<void>;
+  /** Its offsets and its state stay. */
+  stop(id: string): Promise<void>;
+  /** Removes what a stopped query has kept. */
+  clean(id: string): Promise<void>;
+  /** Why it does not run at present; `null` where it does. */
+  failureOf(id: string): QueryFailure | null;
+  /** How far it has come in a topic, by partition. */
+  committed(id: string, topic: string): Promise<readonly number[]>;
 }
 
 export interface ServerWorld {
-  topics(): Promise<readonly ListedTopic[]>;
-  /** Makes a source's topic where it is missing, by default with the partitions of another one. */
-  makeTopic(source: Source, like?: string): Promise<void>;
-  removeTopic(topic: string): Promise<void>;
-  /** Resolves when the records are acknowledged. */
-  write(topic: string, records: readonly ResultRecord[]): Promise<void>;
-  /** The rows of a query as they come. */
-  rows(
-    plan: QueryPlan,
-    scope: Scope,
-    options: RowOptions,
-  ): AsyncIterable<readonly Row[]>;
-  start(
-    query: PersistentQuery,
-    scope: Scope,
-    properties: ReadonlyMap<string, string>,
-  ): void;
-  stop(id: string): Promise<void>;
-  /** RUNNING, REBALANCING, ERROR … */
-  stateOf(id: string): string;
-  /** Reads the schemas that the registry has. */
-  loadSchemas(store: SchemaStore): Promise<void>;
-  /** Writes those that are new. */
-  saveSchemas(store: SchemaStore): Promise<void>;
-  /** All commands so far. */
-  commands(): Promise<readonly Command[]>;
-  /** @returns The command's place among all. */
-  addCommand(command: Command): Promise<number>;
+  /** What the names of groups and topics begin with. */
+  readonly serviceId: string;
+  /** With the server's own rights. */
+  readonly cluster: SqlCluster;
+  readonly registry: Registry;
+  readonly runner: Runner;
+  readonly clock: Clock;
+  readonly databases: Databases;
+  /** Of this service alone. */
+  readonly directory: string;
+  note(line: string): void;
+  /** Keeps all statements so far outside of the cluster. */
+  keepScript(text: string): void;
+}
+
+/** What ksqlDB calls the group of a query, and begins the names of its topics with. */
+export function groupOfQuery(serviceId: string, id: string): string {
+  return `_confluent-ksql-${serviceId}query_${id}`;
+}
+
+export function removeDatabases(databases: Databases, directory: string): void {
+  for (const name of databases.list(directory)) {
+    databases.remove(`${directory}/${name}`);
+  }
 }

@@ -101,12 +101,35 @@ function aliasOf(reader: TokenReader): string | null {
 
 function sourceName(reader: TokenReader): SourceName {
   const { kind, text, at } = reader.token;
+  if (reader.take("(")) {
+    const query = reader.nested(() => parseQuery(reader));
+    const name = reader.text.slice(at, reader.token.end);
+    reader.expect(")");
+    return {
+      name,
+      isFile: false,
+      query,
+      asOf: null,
+      alias: aliasOf(reader) ?? name,
+      at,
+    };
+  }
   // A file, in one-shot queries.
   const isFile = kind === "string";
   const name = isFile
     ? (reader.next(), text)
     : reader.name("a stream or table");
-  return { name, isFile, alias: aliasOf(reader) ?? name, at };
+  const asOf = reader.peek(2).kind === "string" && reader.take("AS", "OF")
+    ? reader.next().text
+    : null;
+  return {
+    name,
+    isFile,
+    query: null,
+    asOf,
+    alias: aliasOf(reader) ?? name,
+    at,
+  };
 }
 
 /** One expression, or several in brackets, or both alike without. */

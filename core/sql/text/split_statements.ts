@@ -2,6 +2,7 @@
 // set their variables: `${name}` stands for a value, `$${name}` for itself.
 
 import { SqlError } from "../sql_error.ts";
+import type { StatementOf } from "./syntax.ts";
 
 const PIECE =
   /'(?:[^']|'')*'|"(?:[^"]|"")*"|`(?:[^`]|``)*`|--[^\n]*|\/\*[\s\S]*?\*\/|;|[^;'"`\/-]+|[\s\S]/g;
@@ -78,4 +79,13 @@ function quoteFinder(text: string): (at: number) => string | null {
     );
     return span === undefined ? null : span[0][0];
   };
+}
+
+/** DEFINE and UNDEFINE. */
+export function changeVariable(
+  variables: Map<string, string>,
+  { name, value }: StatementOf<"define">,
+): void {
+  if (value === null) variables.delete(name);
+  else variables.set(name, value);
 }

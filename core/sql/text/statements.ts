@@ -1,16 +1,18 @@
 // Statements: a table from their first words to what reads the rest.
 
 import { SqlError } from "../sql_error.ts";
-import { parseExpression } from "./expressions.ts";
+import { assertion, testAssertion } from "./assertions.ts";
+import {
+  alter,
+  create,
+  createType,
+  drop,
+  dropType,
+  insert,
+} from "./definitions.ts";
 import { parseQuery } from "./query.ts";
-import type {
-  ColumnDefinition,
-  Properties,
-  SourceKind,
-  Statement,
-} from "./syntax.ts";
+import type { Statement } from "./syntax.ts";
 import { TokenReader } from "./token_reader.ts";
-import { parseType } from "./type_names.ts";
 
 type Read = (reader: TokenReader, at: number) => Statement;
 
@@ -19,8 +21,18 @@ interface Form {
   readonly read: Read;
 }
 
+const OF_CONNECT = [
+  "CREATE SOURCE CONNECTOR",
+  "CREATE SINK CONNECTOR",
+  "CREATE CONNECTOR",
+  "DROP CONNECTOR",
+  "DESCRIBE CONNECTOR",
+];
+
 const FORMS: readonly Form[] = [
   { words: ["SELECT"], read: select },
+  ...OF_CONNECT.map((text) => ({ words: text.split(" "), read: connector })),
+  { words: ["ALTER", "SYSTEM"], read: alterSystem },
   { words: ["CREATE", "TYPE"], read: createType },
   { words: ["CREATE"], read: create },
   { words: ["INSERT", "INTO"], read: insert },
@@ -34,6 +46,10 @@ const FORMS: readonly Form[] = [
   { words: ["EXPLAIN"], read: explain },
   { words: ["DESCRIBE"], read: describe },
   { words: ["TERMINATE"], read: terminate },
+  { words: ["PAUSE"], read: pause(true) },
+  { words: ["RESUME"], read: pause(false) },
+  { words: ["PRINT"], read: print },
+  { words: ["ASSERT"], read: assertion },
   { words: ["SHOW"], read: show },
   { words: ["LIST"], read: show },
 ];
@@ -41,10 +57,11 @@ const FORMS: readonly Form[] = [
 /** Those of files that are run where they lie. */
 const SCRIPT_FORMS: readonly Form[] = [
   { words: ["RUN", "SCRIPT"], read: runScript },
+  { words: ["SPOOL"], read: spool },
 ];
 const TEST_FORMS: readonly Form[] = [
   ...SCRIPT_FORMS,
-  { words: ["ASSERT"], read: assertion },
+  { words: ["ASSERT"], read: testAssertion },
 ];
 
 const MORE_FORMS = { query: [], script: SCRIPT_FORMS, test: TEST_FORMS };
@@ -66,13 +83,12 @@ export function parseStatements(
   place: keyof typeof MORE_FORMS = "query",
 ): ParsedStatement[] {
   const reader = new TokenReader(text);
-  const forms = [...FORMS, ...MORE_FORMS[place]];
   const statements: ParsedStatement[] = [];
   while (true) {
     while (reader.take(";"));
     if (reader.isAtEnd) return statements;
     const { at } = reader.token;
-    const statement = parseStatement(reader, forms);
+    const statement = parseStatement(reader, MORE_FORMS[place]);
     const { at: endAt } = reader.token;
     if (!reader.isAtEnd && !reader.take(";")) {
       throw reader.unexpected("the end of the statement, or ;");
@@ -83,12 +99,13 @@ export function parseStatements(
 
 function parseStatement(
   reader: TokenReader,
-  forms: readonly Form[] = FORMS,
+  more: readonly Form[] = [],
 ): Statement {
   const { at } = reader.token;
-  const form = forms.find(({ words }) => reader.is(...words));
+  const form = [...more, ...FORMS].find(({ words }) => reader.is(...words));
   if (form === undefined) {
-    const known = [...new Set(forms.map(({ words }) => words[0]))].join(", ");
+    const known = [...new Set([...FORMS, ...more].map(({ words }) => words[0]))]
+      .join(", ");
     throw reader.unexpected(`a statement, which begins with one of ${known}`);
   }
   if (form.words[0] !== "SELECT") reader.expect(...form.words);
@@ -97,149 +114,6 @@ function parseStatement(
 
 function select(reader: TokenReader, at: number): Statement {
   return { kind: "select", query: parseQuery(reader), at };
-}
-
-function sourceKind(reader: TokenReader): SourceKind {
-  if (reader.take("STREAM")) return "STREAM";
-  if (reader.take("TABLE")) return "TABLE";
-  if (["CONNECTOR", "SINK"].includes(reader.token.upper)) {
-    throw new SqlError(
-      "connectors are Kafka Connect's: ask its REST interface",
-      reader.token.at,
-    );
-  }
-  throw reader.unexpected("STREAM or TABLE");
-}
-
-function create(reader: TokenReader, at: number): Statement {
-  const orReplace = reader.take("OR", "REPLACE");
-  const isReadOnly = reader.take("SOURCE");
-  const what = sourceKind(reader);
-  const ifNotExists = reader.take("IF", "NOT", "EXISTS");
-  const name = reader.name();
-  const columns = reader.is("(") ? columnList(reader) : [];
-  const properties = parseProperties(reader);
-  const start = { what, name, orReplace, ifNotExists, properties, at };
-  if (reader.take("AS")) {
-    if (columns.length > 0 || isReadOnly) {
-      throw new SqlError(
-        isReadOnly
-          ? "a SOURCE reads a topic that others write; AS SELECT would write it"
-          : "AS SELECT takes its columns from the query; leave out the list",
-        at,
-      );
-    }
-    return { kind: "createAs", ...start, query: parseQuery(reader) };
-  }
-  return { kind: "create", ...start, isReadOnly, columns };
-}
-
-function columnList(reader: TokenReader): ColumnDefinition[] {
-  reader.expect("(");
-  const columns = reader.list(() => column(reader));
-  reader.expect(")");
-  return columns;
-}
-
-function column(reader: TokenReader): ColumnDefinition {
-  const { at } = reader.token;
-  const name = reader.name("a column");
-  const type = parseType(reader);
-  const base = { name, type, header: null, at };
-  if (reader.take("PRIMARY", "KEY")) return { ...base, role: "primary key" };
-  if (reader.take("KEY")) return { ...base, role: "key" };
-  if (reader.take("HEADERS")) return { ...base, role: "headers" };
-  if (reader.take("HEADER", "(")) {
-    const header = reader.string("a header's name in quotes");
-    reader.expect(")");
-    return { ...base, role: "header", header };
-  }
-  return { ...base, role: "value" };
-}
-
-function parseProperties(reader: TokenReader): Properties {
-  const properties = new Map<string, string | number | boolean>();
-  if (!reader.take("WITH")) return properties;
-  reader.expect("(");
-  if (reader.take(")")) return properties;
-  reader.list(() => {
-    const { at, kind, text } = reader.token;
-    const name = kind === "string"
-      ? (reader.next(), text.toUpperCase())
-      : reader.name("a property");
-    reader.expect("=");
-    const value = parseExpression(reader);
-    if (value.kind !== "literal") {
-      throw new SqlError(`${name} takes a text, a number, TRUE or FALSE`, at);
-    }
-    if (properties.has(name)) throw new SqlError(`${name} is given twice`, at);
-    properties.set(
-      name,
-      typeof value.value === "bigint"
-        ? Number(value.value)
-        : value.value as string | number | boolean,
-    );
-  });
-  reader.expect(")");
-  return properties;
-}
-
-function insert(reader: TokenReader, at: number): Statement {
-  const into = reader.name("a stream or table");
-  if (reader.is("WITH") || reader.is("SELECT")) {
-    const properties = parseProperties(reader);
-    return {
-      kind: "insertSelect",
-      into,
-      properties,
-      query: parseQuery(reader),
-      at,
-    };
-  }
-  return { kind: "insertValues", into, ...valuesOf(reader), at };
-}
-
-function valuesOf(reader: TokenReader, word: "VALUES" | "KEY" = "VALUES") {
-  let columns: string[] | null = null;
-  if (reader.take("(")) {
-    columns = reader.list(() => reader.name("a column"));
-    reader.expect(")");
-  }
-  reader.expect(word, "(");
-  const values = reader.list(() => parseExpression(reader));
-  reader.expect(")");
-  return { columns, values };
-}
-
-function drop(reader: TokenReader, at: number): Statement {
-  const what = sourceKind(reader);
-  const ifExists = reader.take("IF", "EXISTS");
-  const name = reader.name();
-  const deleteTopic = reader.take("DELETE", "TOPIC");
-  return { kind: "drop", what, name, ifExists, deleteTopic, at };
-}
-
-function createType(reader: TokenReader, at: number): Statement {
-  const ifNotExists = reader.take("IF", "NOT", "EXISTS");
-  const name = reader.name();
-  reader.expect("AS");
-  return { kind: "createType", name, ifNotExists, type: parseType(reader), at };
-}
-
-function dropType(reader: TokenReader, at: number): Statement {
-  const ifExists = reader.take("IF", "EXISTS");
-  return { kind: "dropType", name: reader.name(), ifExists, at };
-}
-
-function alter(reader: TokenReader, at: number): Statement {
-  const what = sourceKind(reader);
-  const name = reader.name();
-  const columns = reader.list(() => {
-    reader.expect("ADD");
-    reader.take("COLUMN");
-    return column(reader);
-  });
-  return { kind: "alter", what, name, columns, at };
 }
 
 function set(reader: TokenReader, at: number): Statement {
@@ -267,16 +141,26 @@ function undefine(reader: TokenReader, at: number): Statement {
 function explain(reader: TokenReader, at: number): Statement {
   return {
     kind: "explain",
-    statement: reader.isName ? reader.name() : parseStatement(reader),
+    statement: reader.isName
+      ? reader.name()
+      : reader.nested(() => parseStatement(reader)),
     at,
   };
 }
 
 function describe(reader: TokenReader, at: number): Statement {
+  const all = ["STREAMS", "TABLES"].find((word) => reader.take(word));
+  if (all !== undefined) {
+    reader.take("EXTENDED");
+    return { kind: "show", what: all, extended: true, all: false, at };
+  }
+  // Older clients say it before the name.
+  const isEarly = ["word", "quoted"].includes(reader.peek(1).kind) &&
+    reader.take("EXTENDED");
   const what = reader.take("FUNCTION") ? "function" : "source";
   const name = reader.name();
-  reader.take("EXTENDED");
-  return { kind: "describe", what, name, at };
+  const extended = isEarly || reader.take("EXTENDED");
+  return { kind: "describe", what, name, extended, at };
 }
 
 const LISTS =
@@ -284,10 +168,13 @@ const LISTS =
     .split(" ");
 
 function show(reader: TokenReader, at: number): Statement {
-  reader.take("ALL");
+  if (
+    [0, 1].some((ahead) => reader.peek(ahead).upper.startsWith("CONNECTOR"))
+  ) connector(reader, at);
+  const all = reader.take("ALL");
   const what = LISTS.find((word) => reader.take(word));
   if (what === undefined) throw reader.unexpected(`one of ${LISTS.join(", ")}`);
-  return { kind: "show", what, extended: reader.take("EXTENDED"), at };
+  return { kind: "show", what, extended: reader.take("EXTENDED"), all, at };
 }
 
 function terminate(reader: TokenReader, at: number): Statement {
@@ -299,22 +186,45 @@ function runScript(reader: TokenReader, at: number): Statement {
   return { kind: "runScript", path: reader.string("a file in quotes"), at };
 }
 
-function assertion(reader: TokenReader, at: number): Statement {
-  const isTombstone = reader.take("NULL");
-  if (reader.take("VALUES")) {
-    const source = reader.name();
-    return {
-      kind: "assertValues",
-      source,
-      // A tombstone has a key alone: `ASSERT NULL VALUES t (id) KEY (1)`.
-      ...valuesOf(reader, isTombstone ? "KEY" : "VALUES"),
-      isTombstone,
-      at,
-    };
-  }
-  const what = sourceKind(reader);
-  const name = reader.name();
-  const columns = reader.is("(") ? columnList(reader) : [];
-  const properties = parseProperties(reader);
-  return { kind: "assertSource", what, name, columns, properties, at };
+function pause(isPaused: boolean): Read {
+  return (reader, at) => ({
+    kind: "pause",
+    id: reader.name("a query's id"),
+    isPaused,
+    at,
+  });
+}
+
+function spool(reader: TokenReader, at: number): Statement {
+  const path = reader.take("OFF")
+    ? null
+    : reader.string("a file in quotes, or OFF");
+  return { kind: "spool", path, at };
+}
+
+function print(reader: TokenReader, at: number): Statement {
+  const topic = reader.spelt("a topic");
+  const fromBeginning = reader.take("FROM", "BEGINNING");
+  const interval = reader.take("INTERVAL") || reader.take("SAMPLE")
+    ? reader.whole("a number of records")
+    : 1;
+  if (interval === 0) throw new SqlError("INTERVAL is 1 or more", at);
+  const limit = reader.take("LIMIT")
+    ? reader.whole("a number of records")
+    : null;
+  return { kind: "print", topic, fromBeginning, interval, limit, at };
+}
+
+function connector(_reader: TokenReader, at: number): never {
+  throw new SqlError(
+    "connectors are Kafka Connect's: ask its REST interface",
+    at,
+  );
+}
+
+function alterSystem(_reader: TokenReader, at: number): never {
+  throw new SqlError(
+    "there is no ALTER SYSTEM: kq sql server --set gives all queries a setting",
+    at,
+  );
 }

@@ -150,6 +150,10 @@ export interface SourceName extends At {
   readonly name: string;
   /** A path in quotes, in one-shot queries. */
   readonly isFile: boolean;
+  /** A query in brackets, whose text is the name. */
+  readonly query: Query | null;
+  /** `AS OF`: the time before which records count. */
+  readonly asOf: string | null;
   readonly alias: string;
 }
 
@@ -281,15 +285,46 @@ export type Statement =
       readonly kind: "describe";
       readonly what: "source" | "function";
       readonly name: string;
+      readonly extended: boolean;
     }
     | {
       readonly kind: "show";
       readonly what: string;
       readonly extended: boolean;
+      /** With the topics that servers keep for themselves. */
+      readonly all: boolean;
     }
     | { readonly kind: "runScript"; readonly path: string }
     /** Of one query, or of ALL. */
     | { readonly kind: "terminate"; readonly id: string }
+    | {
+      readonly kind: "pause";
+      readonly id: string;
+      readonly isPaused: boolean;
+    }
+    /** `null` is OFF. */
+    | { readonly kind: "spool"; readonly path: string | null }
+    | {
+      readonly kind: "print";
+      readonly topic: string;
+      readonly fromBeginning: boolean;
+      readonly interval: number;
+      readonly limit: number | null;
+    }
+    | {
+      readonly kind: "assertTopic";
+      readonly topic: string;
+      readonly properties: Properties;
+      readonly exists: boolean;
+      readonly timeoutMs: number | null;
+    }
+    | {
+      readonly kind: "assertSchema";
+      readonly subject: string | null;
+      readonly id: number | null;
+      readonly exists: boolean;
+      readonly timeoutMs: number | null;
+    }
     | {
       readonly kind: "assertValues";
       readonly source: string;

@@ -1,7 +1,7 @@
 // Walks over tokens; what every part of the parser needs.
 
-import { RESERVED } from "./reserved.ts";
 import { shown, SqlError } from "../sql_error.ts";
+import { RESERVED } from "./reserved.ts";
 import { type Token, tokenize } from "./tokens.ts";
 
 /** How deep brackets, functions and operators may stand in each other or in a row. */
@@ -86,6 +86,18 @@ export class TokenReader {
     }
     this.#index++;
     return token.upper;
+  }
+
+  /** A name outside of SQL, such as a topic's: as it is typed, in any quotes or none. */
+  spelt(what: string): string {
+    const { kind, at } = this.token;
+    if (kind === "string" || kind === "quoted") return this.next().text;
+    if (kind !== "word" && kind !== "number") throw this.unexpected(what);
+    let { end } = this.next();
+    while (this.token.at === end && /^[\w.-]+$/.test(this.token.text)) {
+      end = this.next().end;
+    }
+    return this.text.slice(at, end);
   }
 
   string(what: string): string {

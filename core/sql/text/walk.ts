@@ -119,3 +119,10 @@ export function columnsRead(
   }
   return indexes;
 }
+
+/** What stands between the ANDs, or the ORs. */
+export function partsOf(of: Expression, operator: "AND" | "OR"): Expression[] {
+  return of.kind === "binary" && of.operator === operator
+    ? [...partsOf(of.left, operator), ...partsOf(of.right, operator)]
+    : [of];
+}

@@ -1,6 +1,6 @@
 // A kept query as a topology of the streams library.
 
-import type { KStream, KTable } from "../../streams/api.ts";
+import type { KStream, KTable, Produced } from "../../streams/api.ts";
 import { streamsBuilder } from "../../streams/builder/streams_builder.ts";
 import type { Message } from "../../streams/message.ts";
 import type { Context, Processor } from "../../streams/processor.ts";
@@ -8,11 +8,17 @@ import type { Serde, Windowed } from "../../streams/serde.ts";
 import { serdes } from "../../streams/serdes.ts";
 import type { Topology } from "../../streams/topology/topology.ts";
 import type { PersistentQuery } from "../engine/catalog.ts";
+import { leaveOut } from "../engine/misfits.ts";
 import { explodedRows, isRecordQuery } from "../engine/record_query.ts";
 import { recordWriter, type ResultRow } from "../engine/record_writer.ts";
-import { RecordError } from "../formats/format.ts";
+import { partitionOfKey } from "../engine/windowed_keys.ts";
+import { isFramed } from "../formats/registry.ts";
 import { compileTyped, condition } from "../plan/compile.ts";
-import type { OutputColumn, QueryPlan } from "../plan/query_plan.ts";
+import {
+  columnsNeeded,
+  type OutputColumn,
+  type QueryPlan,
+} from "../plan/query_plan.ts";
 import type { Scope } from "../plan/scope.ts";
 import type { Source } from "../plan/source.ts";
 import { expressionText } from "../text/format.ts";
@@ -22,45 +28,60 @@ import { joinedStage } from "./joined_stage.ts";
 import { NEUTRAL, type Stage } from "./joins.ts";
 import type { Key, KeyForm } from "./keys.ts";
 import { RecordStep } from "./record_step.ts";
-import { timeOption } from "./source_rows.ts";
+import { type RowsOptions, timeOption } from "./source_rows.ts";
 
 const BYTES = {
   key: serdes.bytes as Serde<Key | null>,
   value: serdes.bytes as Serde<Key | null>,
 };
 
+const WHERE = { name: "WhereFilter" };
+
 type AnyKey = Key | Windowed<Key> | null;
 
 export function buildTopology(
-  { plan, sink }: PersistentQuery,
+  { plan, sink }: Pick<PersistentQuery, "plan" | "sink">,
   scope: Scope,
+  place?: RowsOptions["place"],
 ): Topology {
   const builder = streamsBuilder();
   if (isRecordQuery(plan) && plan.what === "STREAM") {
     const records = builder.stream(plan.source.topic, {
       ...BYTES,
-      ...timeOption(plan.source),
+      ...timeOption(plan.source, scope),
     });
-    records.process(() => new RecordStep(plan, sink, scope))
-      .to(sink.topic, BYTES);
+    records.process(() => new RecordStep(plan, sink, scope), {
+      name: "Project",
+    })
+      .to(sink.topic, sinkOptions(sink));
     return builder.build();
   }
   let stage = joinedStage(
     builder,
     plan,
-    scope,
-    plan.partitionBy === null && plan.group === null ? sink.key : NEUTRAL,
+    {
+      scope,
+      place,
+      needed: plan.joins.length === 0 && plan.source.what === "STREAM"
+        ? columnsNeeded(plan)
+        : undefined,
+    },
+    plan.partitionBy === null && plan.group === null && !isFramed(sink.key)
+      ? sink.key
+      : NEUTRAL,
   );
   if (plan.where !== null) {
     const { f } = condition(plan.where, scope);
     const test = (row: Row | null) => row !== null && f(row) === true;
     stage = stage.kind === "stream"
-      ? { ...stage, rows: stage.rows.filter(test) }
-      : { ...stage, rows: stage.rows.filter(test) };
+      ? { ...stage, rows: stage.rows.filter(test, WHERE) }
+      : { ...stage, rows: stage.rows.filter(test, WHERE) };
   }
   if (plan.explodes.length > 0 && stage.kind === "stream") {
     const exploded = explodedRows(plan, scope);
-    const rows = stage.rows.flatMapValues((row) => row && exploded(row) || []);
+    const rows = stage.rows.flatMapValues((row) => row && exploded(row) || [], {
+      name: "FlatMap",
+    });
     stage = { ...stage, rows };
   }
   const { group } = plan;
@@ -95,20 +116,36 @@ export function buildTopology(
       states && groupRow(group, states, key)
     ) as KStream<AnyKey, Row | null>;
   }
-  rows.process(() => new ResultWriter(plan, sink, keys, scope)).to(
+  rows.process(() => new ResultWriter(plan, sink, keys, scope), {
+    name: "Project",
+  }).to(
     sink.topic,
-    BYTES,
+    sinkOptions(sink),
   );
   return builder.build();
 }
 
+function sinkOptions({ window }: Source): Produced<Key | null, Key | null> {
+  if (window === null) return BYTES;
+  return {
+    ...BYTES,
+    partition: (key, _value, count) =>
+      key && partitionOfKey(key, window, count),
+  };
+}
+
 /** Whether rows lie by the groups' keys already, in the same form. */
-function isKeyedBy({ group }: QueryPlan, { keys }: Stage, sink: Source) {
+function isKeyedBy(
+  { group, relation, joins }: QueryPlan,
+  { keys }: Stage,
+  sink: Source,
+) {
   return keys.window === null &&
     keys.format.format === sink.key.format &&
     keys.columns.length === group!.by.length &&
     group!.by.every((key, index) =>
-      key.kind === "column" &&
+      key.kind === "column" && relation.columns[key.index].role === "key" &&
+      joins.every(({ isKeyed, isRightKeyed }) => isKeyed && isRightKeyed) &&
       expressionText(key).replace(/^.*\./, "") === keys.columns[index].name
     );
 }
@@ -154,9 +191,7 @@ class ResultWriter
         window,
       }));
     } catch (error) {
-      if (!(error instanceof RecordError)) throw error;
-      this.#scope.misfits.count++;
-      this.#scope.misfits.last = error.message;
+      leaveOut(error, null, this.#scope);
     }
   }
 

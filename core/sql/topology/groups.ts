@@ -5,11 +5,15 @@ import type { KStream, KTable } from "../../streams/api.ts";
 import type { Windowed } from "../../streams/serde.ts";
 import type { State } from "../functions/aggregate.ts";
 import { compileTyped } from "../plan/compile.ts";
-import type { GroupPlan } from "../plan/group_plan.ts";
+import {
+  DEFAULT_GRACE_MS,
+  graceOf,
+  type GroupPlan,
+} from "../plan/group_plan.ts";
 import type { Scope } from "../plan/scope.ts";
 import type { SideFormat } from "../plan/source.ts";
 import type { Row, SqlType } from "../types/sql_type.ts";
-import { DEFAULT_GRACE_MS, type Stage } from "./joins.ts";
+import type { Stage } from "./joins.ts";
 import { type Key, KeyForm, keySerde } from "./keys.ts";
 import { rowSerde } from "./row_serde.ts";
 
@@ -31,7 +35,9 @@ export interface GroupOptions {
 
 export function addGroups(stage: Stage, options: GroupOptions): Grouped {
   const { group, scope, emitsFinal } = options;
-  const keys = new KeyForm(group.keys, options.format);
+  const keys = options.isKeyed
+    ? stage.keys
+    : new KeyForm(group.keys, options.format);
   const by = group.by.map((key) => compileTyped(key, scope).f);
   const args = group.aggregates.map(({ args }) =>
     args.map((arg) => compileTyped(arg, scope).f)
@@ -41,20 +47,23 @@ export function addGroups(stage: Stage, options: GroupOptions): Grouped {
   const step = (
     name: "add" | "undo",
   ) =>
-  (group: Row, row: Row): Row => [
-    ...by.map((f) => f(row)),
-    ...steps.map((aggregator, index) =>
-      aggregator[name]!(
-        group[keyCount + index] as State,
-        args[index].map((f) => f(row)),
-      )
-    ),
-  ];
+  (group: Row, row: Row): Row => {
+    const next = by.map((f) => f(row));
+    for (let index = 0; index < steps.length; index++) {
+      const state = group[keyCount + index] as State;
+      next.push(steps[index][name]!(state, args[index].map((f) => f(row))));
+    }
+    return next;
+  };
   const types: SqlType[] = [
     ...group.keys.map(({ type }) => type),
     ...steps.map(({ stateType }) => stateType),
   ];
-  const stored = { key: keySerde, value: rowSerde(types) };
+  const stored = {
+    store: "Aggregate-Aggregate-Materialize",
+    key: keySerde,
+    value: rowSerde(types),
+  };
   const from = (): Row => [
     ...by.map(() => null),
     ...steps.map((aggregator) => aggregator.start()),
@@ -63,7 +72,11 @@ export function addGroups(stage: Stage, options: GroupOptions): Grouped {
     const columns = by.map((f) => f(row));
     return columns.includes(null) ? null : keys.encode(columns);
   };
-  const serdes = { key: keySerde, value: rowSerde(stage.types) };
+  const serdes = {
+    name: "Aggregate-GroupBy",
+    key: keySerde,
+    value: rowSerde(stage.types, stage.tailCount),
+  };
   if (stage.kind === "table") {
     const rows = stage.rows.groupBy<Key, Row>(
       (row) => [keyOf(row) as Key, row],
@@ -77,7 +90,7 @@ export function addGroups(stage: Stage, options: GroupOptions): Grouped {
     return { rows, keys };
   }
   const present = stage.rows.filter((row) =>
-    row !== null && keyOf(row) !== null
+    row !== null && by.every((f) => f(row) !== null)
   ) as KStream<Key, Row>;
   const grouped = options.isKeyed
     ? present.groupByKey(serdes)
@@ -85,7 +98,7 @@ export function addGroups(stage: Stage, options: GroupOptions): Grouped {
   const { window } = group;
   const aggregation = { ...stored, from, add: step("add") };
   if (window === null) return { rows: grouped.aggregate(aggregation), keys };
-  const graceMs = window.graceMs ?? (emitsFinal ? 0 : DEFAULT_GRACE_MS);
+  const graceMs = graceOf(window, emitsFinal);
   const emit = { emit: emitsFinal ? "close" : "update" } as const;
   // Time may have jumped far beyond a session that closes now.
   const jumpMs = emitsFinal && window.kind === "SESSION" ? DEFAULT_GRACE_MS : 0;
@@ -99,7 +112,7 @@ export function addGroups(stage: Stage, options: GroupOptions): Grouped {
     kind: window.kind,
     sizeMs: window.kind === "SESSION" ? null : window.sizeMs,
   };
-  const windowedKeys = new KeyForm(group.keys, options.format, keyWindow);
+  const windowedKeys = new KeyForm(keys.columns, keys.format, keyWindow);
   if (window.kind !== "SESSION") {
     const { sizeMs, advanceMs } = window;
     const windows = grouped.windowedBy({ sizeMs, advanceMs, graceMs }, emit);

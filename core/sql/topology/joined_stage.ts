@@ -1,44 +1,58 @@
 // The first steps of a query: its sources as rows, joined one after another.
 
-import type { StreamsBuilder } from "../../streams/api.ts";
+import type { KStream, StreamsBuilder } from "../../streams/api.ts";
 import type { QueryPlan } from "../plan/query_plan.ts";
 import { relationOf } from "../plan/relation.ts";
-import type { Scope } from "../plan/scope.ts";
 import type { SideFormat, Source } from "../plan/source.ts";
+import type { Row } from "../types/sql_type.ts";
 import { addJoin, type Stage } from "./joins.ts";
-import { keyFormOf } from "./keys.ts";
-import { sourceStream, sourceTable } from "./source_rows.ts";
+import { type Key, keyFormOf, keySerde } from "./keys.ts";
+import { rowSerde } from "./row_serde.ts";
+import { type RowsOptions, sourceStream } from "./source_rows.ts";
 
 /** @param keyFormat Of keys that neither side of a join has. */
 export function joinedStage(
   builder: StreamsBuilder<unknown, unknown>,
   plan: QueryPlan,
-  scope: Scope,
+  options: RowsOptions,
   keyFormat: SideFormat,
 ): Stage {
-  const stageOf = (source: Source, alias: string): Stage => {
+  const { joins } = plan;
+  const stageOf = (source: Source, alias: string, name: string): Stage => {
     const relation = relationOf(source, alias);
-    const common = {
-      keys: keyFormOf(source),
-      types: relation.columns.map(({ type }) => type),
-    };
-    return source.what === "TABLE"
-      ? {
-        ...common,
-        kind: "table",
-        rows: sourceTable(builder, source, relation, scope.misfits),
-      }
-      : {
-        ...common,
-        kind: "stream",
-        rows: sourceStream(builder, source, relation, scope.misfits),
-      };
+    const types = relation.columns.map(({ type }) => type);
+    const tailCount = types.length - source.keys.length - source.values.length;
+    const common = { keys: keyFormOf(source), types, tailCount };
+    const read = sourceStream(builder, source, relation, options);
+    // Stores of joins are named by the count of steps before them, and ksqlDB has this one.
+    const rows = joins.length === 0 ? read : read.peek(() => {});
+    if (source.what === "STREAM") return { ...common, kind: "stream", rows };
+    const table = (rows as KStream<Key, Row | null>).toTable({
+      key: keySerde,
+      value: rowSerde(types, tailCount),
+      store: `${name}-Reduce`,
+    });
+    return { ...common, kind: "table", rows: table };
   };
-  return plan.joins.reduce(
-    (left, join) => {
-      const right = stageOf(join.source, join.relation.sources[0]);
-      return addJoin(left, right, join, { scope, keyFormat });
+  /** The last join has none, the one before it `L_`, and so on. */
+  const prefixOf = (index: number) => "L_".repeat(joins.length - 1 - index);
+  const first = joins.length === 0
+    ? "KsqlTopic"
+    : `KafkaTopic_${prefixOf(0)}Left`;
+  return joins.reduce(
+    (left, join, index) => {
+      const prefix = prefixOf(index);
+      const right = stageOf(
+        join.source,
+        join.relation.sources[0],
+        `KafkaTopic_${prefix}Right`,
+      );
+      return addJoin(left, right, join, {
+        scope: options.scope,
+        keyFormat,
+        prefix,
+      });
     },
-    stageOf(plan.source, plan.relation.sources[0]),
+    stageOf(plan.source, plan.relation.sources[0], first),
   );
 }

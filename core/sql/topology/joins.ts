@@ -2,23 +2,27 @@
 
 import type { KStream } from "../../streams/api.ts";
 import { json } from "../formats/json.ts";
-import { widenTo } from "../types/cast.ts";
+import { isFramed } from "../formats/registry.ts";
 import { compileTyped } from "../plan/compile.ts";
+import { DEFAULT_GRACE_MS } from "../plan/group_plan.ts";
 import type { JoinPlan } from "../plan/join_plan.ts";
-import type { SideFormat } from "../plan/source.ts";
 import type { Scope } from "../plan/scope.ts";
+import type { SideFormat } from "../plan/source.ts";
 import type { Expression } from "../text/syntax.ts";
-import type { Row, SqlType } from "../types/sql_type.ts";
+import { widenTo } from "../types/cast.ts";
+import { type Row, sameType, type SqlType } from "../types/sql_type.ts";
 import { type Key, KeyForm, keySerde } from "./keys.ts";
 import { rowSerde } from "./row_serde.ts";
 import type { Rows, TableRows } from "./source_rows.ts";
 
-/** How long late records are waited for, where a statement says nothing. */
-export const DEFAULT_GRACE_MS = 86_400_000;
-
 /** Rows so far: of a stream or of a table, their keys and the types of their columns. */
 export type Stage =
-  & { readonly keys: KeyForm; readonly types: readonly SqlType[] }
+  & {
+    readonly keys: KeyForm;
+    readonly types: readonly SqlType[];
+    /** See `rowSerde`. */
+    readonly tailCount?: number;
+  }
   & (
     | { readonly kind: "stream"; readonly rows: Rows }
     | { readonly kind: "table"; readonly rows: TableRows }
@@ -35,7 +39,9 @@ export function addJoin(
   left: Stage,
   right: Stage,
   join: JoinPlan,
-  { scope, keyFormat }: {
+  { scope, keyFormat, prefix }: {
+    /** Of the names of its topics and stores. */
+    readonly prefix: string;
     readonly scope: Scope;
     /** Of keys that neither side has. */
     readonly keyFormat: SideFormat;
@@ -48,21 +54,24 @@ export function addJoin(
     ...side(a, left),
     ...side(b, right),
   ];
-  const hasSchemas = [left, right].some(({ keys }) => keys.schemaId !== null);
-  const isSameKey = join.isKeyed && join.isRightKeyed &&
-    left.keys.schemaId === right.keys.schemaId;
-  // Keys with the id of a schema are like each other only where that is the same.
-  const neutral = hasSchemas && !isSameKey && right.keys.window === null
-    ? new KeyForm([{ name: "ROWKEY", type: join.keyType }], NEUTRAL)
-    : null;
+  const formOf = (format: SideFormat) =>
+    new KeyForm(
+      [{ name: "ROWKEY", type: join.keyType }],
+      format,
+      left.keys.window,
+    );
+  // Keys with the id of a schema differ wherever their writers' schemas do.
+  const neutral = isFramed(right.keys.format) ? formOf(NEUTRAL) : null;
   if (join.isForeign && left.kind === "table" && right.kind === "table") {
     const other = neutral === null ? right : keyed(right, join.right, false, {
       join,
       keys: neutral,
+      name: `${prefix}Right`,
       scope,
     }) as typeof right;
     const keyOf = joinKey(join.left, join.keyType, other.keys, scope);
     const options = {
+      name: `${prefix}Join`,
       on: (row: Row) => keyOf(row),
       key: keySerde,
       value: rowSerde(types),
@@ -73,16 +82,36 @@ export function addJoin(
     return { kind: "table", rows, keys: left.keys, types };
   }
   // One side may have to come to the other's form of keys.
-  const keys = neutral !== null
-    ? neutral
-    : right.kind === "table" || join.isRightKeyed && !join.isKeyed
-    ? right.keys
-    : join.isKeyed
-    ? left.keys
-    : new KeyForm([{ name: "ROWKEY", type: join.keyType }], keyFormat);
-  const a = keyed(left, join.left, join.isKeyed, { join, keys, scope });
-  const b = keyed(right, join.right, join.isRightKeyed, { join, keys, scope });
-  const joined = joinedRows(a, b, join, rowOf);
+  const kept = [
+    ...join.isKeyed ? [left.keys] : [],
+    ...join.isRightKeyed ? [right.keys] : [],
+  ]
+    .find(({ columns }) => columns[0].type.kind === join.keyType.kind);
+  const keys = kept === undefined
+    ? formOf(
+      keyFormat.format.whyNot(
+          [{ name: "ROWKEY", type: join.keyType }],
+          true,
+        ) === null
+        ? keyFormat
+        : NEUTRAL,
+    )
+    : isFramed(kept.format)
+    ? formOf(NEUTRAL)
+    : kept;
+  const a = keyed(left, join.left, join.isKeyed, {
+    join,
+    keys,
+    scope,
+    name: `${prefix}Left`,
+  });
+  const b = keyed(right, join.right, join.isRightKeyed, {
+    join,
+    keys,
+    scope,
+    name: `${prefix}Right`,
+  });
+  const joined = joinedRows(a, b, join, rowOf, `${prefix}Join`);
   if (!join.addsKey) return { ...joined, keys, types } as Stage;
   const withKey = (row: Row, key: Key | null) => [
     ...row,
@@ -114,28 +143,34 @@ function keyed(
   stage: Stage,
   expression: Expression,
   isKeyed: boolean,
-  { join, keys, scope }: {
+  { join, keys, scope, name }: {
+    readonly name: string;
     readonly join: JoinPlan;
     readonly keys: KeyForm;
     readonly scope: Scope;
   },
 ): Stage {
-  const isSame = isKeyed && keys.format !== NEUTRAL &&
+  const isSame = isKeyed &&
+    (keys.format !== NEUTRAL || stage.keys.format === NEUTRAL) &&
     stage.keys.format.format === keys.format.format &&
-    stage.keys.columns[0]?.type.kind === keys.columns[0]?.type.kind;
+    sameType(stage.keys.columns[0].type, keys.columns[0].type);
   if (isSame) return stage;
   const keyOf = joinKey(expression, join.keyType, keys, scope);
+  const hasWindow = keys.window !== null;
   if (stage.kind === "stream") {
-    const rows = stage.rows.selectKey<Key | null>((row) =>
-      row === null ? null : keyOf(row)
+    const rows = stage.rows.selectKey<Key | null>((row, key) =>
+      hasWindow ? key && keys.recode(key, stage.keys) : row && keyOf(row)
     );
     return { ...stage, rows, keys };
   }
   const rows = stage.rows.toStream().selectKey((row, key) =>
-    row === null
-      ? keys.encode(stage.keys.decode(key).columns)
-      : keyOf(row) ?? key
-  ).toTable({ key: keySerde, value: rowSerde(stage.types) });
+    row === null || hasWindow ? keys.recode(key, stage.keys) : keyOf(row) ?? key
+  ).toTable({
+    name: `${name}SourceKeyed-SelectKey`,
+    store: `${name}SourceKeyed-Materialize`,
+    key: keySerde,
+    value: rowSerde(stage.types),
+  });
   return { ...stage, rows, keys };
 }
 
@@ -148,6 +183,7 @@ function joinedRows(
   right: Stage,
   { kind, within }: JoinPlan,
   rowOf: (left: Row | null, right: Row | null) => Row,
+  name: string,
 ): JoinedRows {
   const turned = (b: Row | null, a: Row | null) => rowOf(a, b);
   if (left.kind === "table" && right.kind === "table") {
@@ -166,7 +202,7 @@ function joinedRows(
   }
   const streamOf = (stage: Stage) => stage.rows as KeyedRows;
   if (right.kind === "table") {
-    const options = { key: keySerde, value: rowSerde(left.types) };
+    const options = { name, key: keySerde, value: rowSerde(left.types) };
     const rows = kind === "LEFT"
       ? streamOf(left).leftJoin(right.rows, rowOf, options)
       : streamOf(left).join(right.rows, rowOf, options);
@@ -175,6 +211,7 @@ function joinedRows(
   const { beforeMs, afterMs, graceMs } = within!;
   const values = [rowSerde(left.types), rowSerde(right.types)];
   const options = (isTurned: boolean) => ({
+    name,
     key: keySerde,
     value: values[isTurned ? 1 : 0],
     other: values[isTurned ? 0 : 1],

@@ -1,12 +1,11 @@
 // Keys between the steps of a query: the bytes that the topics have, with what is
 // needed to read their columns.
 
-import { serdes } from "../../streams/serdes.ts";
 import type { Serde } from "../../streams/serde.ts";
-import { splitWindowedKey } from "../engine/windowed_keys.ts";
+import { serdes } from "../../streams/serdes.ts";
 import type { WindowBounds } from "../engine/record_writer.ts";
+import { joinWindowedKey, splitWindowedKey } from "../engine/windowed_keys.ts";
 import type { ColumnReader } from "../formats/format.ts";
-import { isSchemaFormat } from "../formats/registry.ts";
 import type { KeyWindow, SideFormat, Source } from "../plan/source.ts";
 import type { Field, Row } from "../types/sql_type.ts";
 
@@ -33,17 +32,19 @@ export class KeyForm {
     this.#reader = format.format.reader(columns, format);
   }
 
-  /** Of the schema that the topic's keys have; `null` for formats without. */
-  get schemaId(): number | null {
-    const { format, schemas } = this.format;
-    if (!isSchemaFormat(format) || !format.isFramed || !schemas) return null;
-    return schemas.writeId ?? schemas.store.latest(schemas.subject)?.id ?? 0;
-  }
-
   encode(columns: Row): Key {
     const key = this.#write(columns);
     if (key === null) throw new Error("a key that stands for rows is not NULL");
     return key;
+  }
+
+  /** A key of another form in this one, with its window. */
+  recode(key: Key, from: KeyForm): Key {
+    const { columns, window } = from.decode(key);
+    const own = this.encode(columns);
+    return window === null
+      ? own
+      : joinWindowedKey({ ...window, key: own }, from.window!.kind);
   }
 
   /** Columns of a key that stands without its window. */

@@ -2,15 +2,12 @@
 // straight to it; tables and joins come through a topology in memory.
 
 import { streamsBuilder } from "../../streams/builder/streams_builder.ts";
-import {
-  type InputTopic,
-  type TestDriver,
-  testDriver,
-} from "../../streams/driver/test_driver.ts";
 import type { Processor } from "../../streams/processor.ts";
-import { serdes } from "../../streams/serdes.ts";
+import type { Topology } from "../../streams/topology/topology.ts";
+import { leaveOut } from "../engine/misfits.ts";
 import { OneShot } from "../engine/one_shot.ts";
 import type { TopicRecord } from "../engine/record_reader.ts";
+import type { Arrivals } from "../input/arrivals.ts";
 import type { QueryPlan } from "../plan/query_plan.ts";
 import type { Scope } from "../plan/scope.ts";
 import { WINDOW_BOUNDS } from "../plan/source.ts";
@@ -18,8 +15,8 @@ import type { Row } from "../types/sql_type.ts";
 import { joinedStage } from "./joined_stage.ts";
 import { NEUTRAL } from "./joins.ts";
 import type { Key } from "./keys.ts";
-
-const BYTES = { key: serdes.bytes, value: serdes.bytes };
+import { LocalRun } from "./local_run.ts";
+import type { RowsOptions } from "./source_rows.ts";
 
 interface Timed {
   readonly row: Row;
@@ -28,8 +25,8 @@ interface Timed {
 
 export class PrintedQuery {
   readonly #shot: OneShot;
-  readonly #inputs: Map<string, InputTopic<Uint8Array, Uint8Array>> | null;
-  #driver: TestDriver | null = null;
+  readonly #run: LocalRun | null;
+  readonly #scope: Scope;
   readonly #isBounded: boolean;
   readonly #columns: QueryPlan["relation"]["columns"];
   /** The rows of a table by their keys. */
@@ -37,15 +34,19 @@ export class PrintedQuery {
 
   /** @param isBounded Whether the records end, so that only a table's last rows count. */
   constructor(plan: QueryPlan, scope: Scope, isBounded: boolean) {
-    this.#shot = new OneShot(plan, scope);
+    this.#shot = new OneShot(plan, scope, isBounded);
     this.#isBounded = isBounded;
     this.#columns = plan.relation.columns;
-    if (plan.joins.length === 0 && plan.source.what === "STREAM") {
-      this.#inputs = null;
-      return;
-    }
+    this.#scope = scope;
+    const isStraight = plan.joins.length === 0 && plan.source.what === "STREAM";
+    this.#run = isStraight
+      ? null
+      : new LocalRun((place) => this.#topology(plan, { scope, place }));
+  }
+
+  #topology(plan: QueryPlan, options: RowsOptions): Topology {
     const builder = streamsBuilder();
-    const stage = joinedStage(builder, plan, scope, NEUTRAL);
+    const stage = joinedStage(builder, plan, options, NEUTRAL);
     const take = (key: Key | null, row: Row | null, timestampMs: number) => {
       if (stage.kind === "table") this.#replace(key!, row, timestampMs);
       else if (row !== null) this.#shot.add(row, timestampMs);
@@ -54,15 +55,7 @@ export class PrintedQuery {
     rows.process((): Processor<Key | null, Row | null> => ({
       process: ({ key, value, timestampMs }) => take(key, value, timestampMs),
     }));
-    const driver = testDriver(builder.build(), {
-      "statestore.cache.max.bytes": "0",
-    });
-    this.#driver = driver;
-    this.#inputs = new Map(
-      [plan.source, ...plan.joins.map(({ source }) => source)].map((
-        { topic },
-      ) => [topic, driver.input(topic, BYTES)]),
-    );
+    return builder.build();
   }
 
   /** A row takes the place of the one before, which groups have to forget. */
@@ -74,7 +67,9 @@ export class PrintedQuery {
     if (this.#isBounded) return;
     if (before !== undefined) {
       this.#shot.remove(before.row, before.timestampMs);
-      if (row === null) this.#shot.tell(this.#keyOf(before.row));
+      if (
+        this.#shot.takes(before.row) && (row === null || !this.#shot.takes(row))
+      ) this.#shot.tell(this.#keyOf(before.row));
     }
     if (row !== null) this.#shot.add(row, timestampMs);
   }
@@ -89,11 +84,13 @@ export class PrintedQuery {
     });
   }
 
-  /** @throws {RecordError} Where the record does not fit the source. */
   push(topic: string, record: TopicRecord): void {
-    if (this.#inputs === null) return this.#shot.push(record);
-    const { key, value, timestampMs, headers } = record;
-    this.#inputs.get(topic)!.send(key, value, timestampMs, headers);
+    try {
+      if (this.#run === null) this.#shot.push(record);
+      else this.#run.push(topic, record);
+    } catch (error) {
+      leaveOut(error, { ...record, topic }, this.#scope);
+    }
   }
 
   /** Whether there is nothing more to come. */
@@ -109,7 +106,7 @@ export class PrintedQuery {
   /** What comes at the end of the records. */
   finish(): Row[] {
     if (this.#isBounded) {
-      this.#driver?.finish();
+      this.#run?.finish();
       // By their keys, as a store has them.
       for (const key of [...this.#current.keys()].sort()) {
         const { row, timestampMs } = this.#current.get(key)!;
@@ -118,4 +115,34 @@ export class PrintedQuery {
     }
     return this.#shot.finish();
   }
+}
+
+/** Whether a printed query needs its records by their times. */
+export function needsOrder(
+  { joins, group }: QueryPlan,
+  hasEnd: boolean,
+): boolean {
+  return joins.length > 0 || !hasEnd && Boolean(group?.window);
+}
+
+/**
+ * The rows of a query as they come.
+ *
+ * @param isEager Whether a group is given after each record, not once for all that have come together.
+ */
+export async function* queryRows(
+  printed: PrintedQuery,
+  arrivals: AsyncIterable<Arrivals>,
+  isEager = false,
+): AsyncGenerator<readonly Row[]> {
+  for await (const { topic, records } of arrivals) {
+    for (const record of records) {
+      printed.push(topic, record);
+      if (isEager) yield printed.takeRows();
+      if (printed.isDone) break;
+    }
+    yield printed.takeRows();
+    if (printed.isDone) break;
+  }
+  yield printed.finish();
 }

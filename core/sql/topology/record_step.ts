@@ -2,9 +2,9 @@
 
 import type { Message } from "../../streams/message.ts";
 import type { Context, Processor } from "../../streams/processor.ts";
+import { leaveOut } from "../engine/misfits.ts";
 import { recordQuery } from "../engine/record_query.ts";
 import { recordWriter, type ResultRecord } from "../engine/record_writer.ts";
-import { RecordError } from "../formats/format.ts";
 import type { QueryPlan } from "../plan/query_plan.ts";
 import type { Scope } from "../plan/scope.ts";
 import type { Source } from "../plan/source.ts";
@@ -41,10 +41,7 @@ export class RecordStep implements Processor<Bytes, Bytes> {
       });
       for (const row of rows) this.#forward(this.#write(row));
     } catch (error) {
-      if (!(error instanceof RecordError)) throw error;
-      const { misfits } = this.#scope;
-      misfits.count++;
-      misfits.last = error.message;
+      leaveOut(error, source, this.#scope);
     }
   }
 

@@ -1,28 +1,37 @@
 // Rows between the steps of a query, and in its stores: a JSON array of the values.
 
-import { textBytes } from "../formats/text_bytes.ts";
 import type { Serde } from "../../streams/serde.ts";
 import { eachItem } from "../formats/json_scan.ts";
 import { jsonWriter } from "../formats/json_text.ts";
 import { jsonReader } from "../formats/json_values.ts";
+import { textBytes } from "../formats/text_bytes.ts";
 import type { Row, SqlType } from "../types/sql_type.ts";
 
-export function rowSerde(types: readonly SqlType[]): Serde<Row> {
-  const writers = types.map((type) => jsonWriter(type));
-  const readers = types.map((type) => jsonReader(type));
+/**
+ * @param tailCount So many of the last columns are written first: rows that were stored
+ * before ALTER added columns in front of those are still read right.
+ */
+export function rowSerde(types: readonly SqlType[], tailCount = 0): Serde<Row> {
+  const count = types.length;
+  const places = types.map((_, index) => (index + count - tailCount) % count);
+  const writers = places.map((place) => jsonWriter(types[place]));
+  const readers = places.map((place) => jsonReader(types[place]));
+  const empty: Row = types.map(() => null);
   return {
     encode(row) {
       let text = "[";
-      for (let index = 0; index < writers.length; index++) {
+      for (let index = 0; index < count; index++) {
         if (index > 0) text += ",";
-        text += writers[index](row[index]);
+        text += writers[index](row[places[index]]);
       }
       return textBytes(`${text}]`);
     },
     decode(bytes) {
-      const row: Row = [];
+      const row = empty.slice();
+      let index = 0;
       eachItem(bytes, 0, (at, end) => {
-        row.push(readers[row.length](bytes, at, end));
+        row[places[index]] = readers[index](bytes, at, end);
+        index++;
       });
       return row;
     },

@@ -9,34 +9,41 @@ import type {
 import type { Context, Processor } from "../../streams/processor.ts";
 import type { Serde } from "../../streams/serde.ts";
 import { serdes } from "../../streams/serdes.ts";
+import { leaveOut, type RecordPlace } from "../engine/misfits.ts";
 import { RecordReader } from "../engine/record_reader.ts";
-import { RecordError } from "../formats/format.ts";
 import type { Relation } from "../plan/relation.ts";
-import type { Faults } from "../plan/scope.ts";
+import type { Scope } from "../plan/scope.ts";
 import type { Source } from "../plan/source.ts";
 import type { Row } from "../types/sql_type.ts";
-import { type Key, keySerde } from "./keys.ts";
-import { rowSerde } from "./row_serde.ts";
+import type { Key } from "./keys.ts";
 
 export type Rows = KStream<Key | null, Row | null>;
 export type TableRows = KTable<Key, Row>;
 
 type Builder = StreamsBuilder<unknown, unknown>;
 
-/** Reads each record into a row of all its columns. */
+export interface RowsOptions {
+  readonly scope: Scope;
+  /** The columns that are read, where not all are; the others stay NULL. */
+  readonly needed?: readonly number[];
+  /** Of the present record, where the topology does not read the topic itself. */
+  readonly place?: () => RecordPlace | null;
+}
+
+/** Reads each record into a row. */
 class RowReader
   implements Processor<Key | null, Key | null, Key | null, Row | null> {
   readonly #reader: RecordReader;
   readonly #fill: ReturnType<RecordReader["filler"]>;
   readonly #width: number;
-  readonly #misfits: Faults;
+  readonly #options: RowsOptions;
   #context!: Context<Key | null, Row | null>;
 
-  constructor(source: Source, width: number, misfits: Faults) {
+  constructor(source: Source, width: number, options: RowsOptions) {
     this.#reader = new RecordReader(source);
-    this.#fill = this.#reader.filler(Array(width).keys());
+    this.#fill = this.#reader.filler(options.needed ?? Array(width).keys());
     this.#width = width;
-    this.#misfits = misfits;
+    this.#options = options;
   }
 
   init(context: Context<Key | null, Row | null>): void {
@@ -47,7 +54,7 @@ class RowReader
     message: Parameters<Processor<Key | null, Key | null>["process"]>[0],
   ) {
     const { key, value, timestampMs, headers = [] } = message;
-    const { source } = this.#context;
+    const source = this.#options.place?.() ?? this.#context.source;
     const record = {
       key,
       value,
@@ -64,9 +71,7 @@ class RowReader
       }
       this.#context.forward({ key, value: row, timestampMs, headers });
     } catch (error) {
-      if (!(error instanceof RecordError)) throw error;
-      this.#misfits.count++;
-      this.#misfits.last = error.message;
+      leaveOut(error, source, this.#options.scope);
     }
   }
 }
@@ -74,6 +79,7 @@ class RowReader
 /** Takes the time from a column where the source says so. */
 export function timeOption(
   source: Source,
+  scope: Scope,
 ): Consumed<Key | null, Key | null> {
   if (source.time === null) return {};
   const reader = new RecordReader(source);
@@ -86,7 +92,7 @@ export function timeOption(
         return reader.timestampMs;
       } catch (error) {
         if (isStrict) throw error;
-        // A record without a time is left out.
+        leaveOut(error, null, scope);
         return -1;
       }
     },
@@ -97,28 +103,11 @@ export function sourceStream(
   builder: Builder,
   source: Source,
   { columns }: Relation,
-  misfits: Faults,
+  options: RowsOptions,
 ): Rows {
   return builder.stream<Key | null, Key | null>(source.topic, {
     key: serdes.bytes as Serde<Key | null>,
     value: serdes.bytes as Serde<Key | null>,
-    ...timeOption(source),
-  }).processValues(() => new RowReader(source, columns.length, misfits));
-}
-
-export function sourceTable(
-  builder: Builder,
-  source: Source,
-  relation: Relation,
-  misfits: Faults,
-  store?: string,
-): TableRows {
-  return (sourceStream(builder, source, relation, misfits) as KStream<
-    Key,
-    Row | null
-  >).toTable({
-    key: keySerde,
-    value: rowSerde(relation.columns.map(({ type }) => type)),
-    ...store === undefined ? {} : { store },
-  });
+    ...timeOption(source, options.scope),
+  }).processValues(() => new RowReader(source, columns.length, options));
 }

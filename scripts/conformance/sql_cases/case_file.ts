@@ -32,6 +32,10 @@ export interface Case {
   readonly isRefused: boolean;
   readonly properties: ReadonlyMap<string, string>;
   readonly topics: readonly CaseTopic[];
+  /** Whether the inputs come once the query has begun. */
+  readonly isLive: boolean;
+  /** Whether each query is asked again, for rows in Protocol Buffers. */
+  readonly asksProtobuf: boolean;
   readonly post: Fields | null;
   /** Of a server, to the requests that the statements make; `null` for other cases. */
   readonly responses: readonly Fields[] | null;
@@ -82,7 +86,13 @@ function toCase(
         return [name, filled(text)];
       }),
     ),
-    topics: (test.topics ?? []) as unknown as readonly CaseTopic[],
+    topics: (test.topics as readonly Fields[] ?? []).map((topic) =>
+      Object.fromEntries(
+        Object.entries(topic).map(([name, value]) => [name, filled(value)]),
+      )
+    ) as unknown as readonly CaseTopic[],
+    isLive: (test.inputConditions as Fields)?.waitForActivePushQuery === true,
+    asksProtobuf: test.testPullWithProtoFormat === true,
     post: test.post as Fields ?? null,
     responses: isOfServer ? test.responses as readonly Fields[] ?? [] : null,
   };

@@ -1,6 +1,10 @@
 // The schemas that a case's topics have before its statements.
 
-import type { Catalog } from "../../../core/sql/engine/catalog.ts";
+import type { SqlCluster } from "../../../core/sql/cluster/cluster.ts";
+import { Catalog } from "../../../core/sql/engine/catalog.ts";
+import { jsonRecord } from "../../../core/sql/formats/json_documents.ts";
+import type { SchemaVersion } from "../../../core/sql/registry/registry.ts";
+import { SCHEMAS_TOPIC } from "../../../core/sql/registry/topic_registry.ts";
 import type { SchemaKind } from "../../../core/sql/schemas/store.ts";
 import { exactText, type Json, type NumberText } from "./numbers.ts";
 
@@ -11,6 +15,7 @@ interface Reference {
 
 export interface CaseTopic {
   readonly name: string;
+  readonly partitions?: NumberText;
   readonly keySchema?: Json;
   readonly keySchemaId?: NumberText;
   readonly keyFormat?: string;
@@ -60,5 +65,46 @@ export function registerSchemas(
         schemas.add(subject, { id: Number(id.text), kind, text, references });
       }
     }
+  }
+}
+
+/** The same in the topic of a server's registry. */
+export async function publishSchemas(
+  topics: readonly CaseTopic[],
+  cluster: SqlCluster,
+): Promise<void> {
+  const catalog = new Catalog();
+  registerSchemas(topics, catalog);
+  await cluster.make({ name: SCHEMAS_TOPIC, configs: {} });
+  const publish = (value: Omit<SchemaVersion, "version">) =>
+    cluster.write(
+      SCHEMAS_TOPIC,
+      jsonRecord({ keytype: "SCHEMA", subject: value.subject }, {
+        ...value,
+        version: 1,
+      }, 0),
+    );
+  for (
+    const subject of topics.flatMap((
+      { name },
+    ) => [`${name}-key`, `${name}-value`])
+  ) {
+    const found = catalog.schemas.latest(subject);
+    if (found === null) continue;
+    const { id, kind: schemaType, text } = found;
+    for (const [name, schema] of found.references) {
+      await publish({
+        subject: name,
+        id: catalog.schemas.register(name, schemaType, schema),
+        schemaType,
+        schema,
+      });
+    }
+    const references = [...found.references.keys()].map((name) => ({
+      name,
+      subject: name,
+      version: 1,
+    }));
+    await publish({ subject, id, schemaType, schema: text, references });
   }
 }

@@ -64,3 +64,19 @@ function columnsIn(schema: string, catalog: Catalog): string {
     ...texts.filter(({ isKey }) => !isKey).map(({ text }) => text),
   ].join(", ");
 }
+
+/** The same for topics that have to be there, and those that must not. */
+export function checkTopics(
+  { post }: Case,
+  names: readonly string[],
+): string | null {
+  const { topics = [], blacklist } = (post?.topics ?? {}) as {
+    topics?: { name: string }[];
+    blacklist?: string;
+  };
+  const missing = topics.find(({ name }) => !names.includes(name));
+  if (missing !== undefined) return `there is no topic ${missing.name}`;
+  const unwanted = blacklist &&
+    names.find((name) => new RegExp(`^(${blacklist})$`).test(name));
+  return unwanted ? `there is a topic ${unwanted}` : null;
+}

@@ -1,26 +1,26 @@
 // Runs one case: its statements, then its records through each query, as a cluster
 // would one after another.
 
-import { parseStatements } from "../../../core/sql/text/statements.ts";
 import {
   apply,
   scopeOf,
   type Surroundings,
-  writable,
 } from "../../../core/sql/engine/apply.ts";
-import { insertValues } from "../../../core/sql/engine/insert_values.ts";
-import type { ResultRecord } from "../../../core/sql/engine/record_writer.ts";
 import { Catalog } from "../../../core/sql/engine/catalog.ts";
+import { writable } from "../../../core/sql/engine/insert_select.ts";
+import { insertValues } from "../../../core/sql/engine/insert_values.ts";
 import type { TopicRecord } from "../../../core/sql/engine/record_reader.ts";
+import type { ResultRecord } from "../../../core/sql/engine/record_writer.ts";
+import { registerColumns } from "../../../core/sql/formats/registry.ts";
+import { SqlError } from "../../../core/sql/sql_error.ts";
+import { parseStatements } from "../../../core/sql/text/statements.ts";
 import { buildTopology } from "../../../core/sql/topology/build.ts";
 import { serdes, testDriver } from "../../../core/streams/mod.ts";
-import { SqlError } from "../../../core/sql/sql_error.ts";
-import { registerColumns } from "../../../core/sql/formats/registry.ts";
 import type { Case } from "./case_file.ts";
-import { registerSchemas } from "./case_schemas.ts";
-import { checkSources } from "./check_sources.ts";
 import { checkOutputs, toTopicRecord } from "./case_records.ts";
-import { caseAggregates, caseFunctions } from "./test_functions.ts";
+import { registerSchemas } from "./case_schemas.ts";
+import { checkSources, checkTopics } from "./check_sources.ts";
+import { caseSurroundings } from "./test_functions.ts";
 
 export type Outcome =
   | { readonly kind: "passed" }
@@ -55,13 +55,7 @@ function attempt(test: Case): Fault | null {
   for (const [name, text] of test.properties) {
     catalog.settingTexts.set(name, text);
   }
-  const surroundings: Surroundings = {
-    functions: caseFunctions,
-    aggregates: caseAggregates,
-    world: { nowMs: Date.now, random: Math.random },
-    faults: { count: 0, last: null },
-    misfits: { count: 0, last: null },
-  };
+  const surroundings = caseSurroundings();
   registerDeclared(test, catalog, surroundings);
   registerSchemas(test.topics, catalog);
   const inserted: Given[] = [];
@@ -145,6 +139,7 @@ function runQueries(
     const place = { partition: 0, offset: records.length };
     topics.set(topic, [...records, { ...record, ...place }]);
   }
+  const names = [...catalog.sources.values()].map(({ topic }) => topic);
   const written = new Set<string>();
   for (const query of catalog.queries.values()) {
     const sources = new Set(
@@ -188,8 +183,9 @@ function runQueries(
         offset: before.length + index,
       })),
     ]);
+    names.push(...driver.topics);
     driver.close();
   }
-  const wrong = checkOutputs(test, catalog, topics);
+  const wrong = checkOutputs(test, catalog, topics) ?? checkTopics(test, names);
   return wrong === null ? null : { difference: wrong };
 }

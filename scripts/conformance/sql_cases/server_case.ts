@@ -1,16 +1,24 @@
 // Runs one case of a server: statements and queries as requests, the records between
 // them, and each answer as far as the case says it.
 
+import { bareName } from "../../../core/sql/plan/settings.ts";
 import { Engine } from "../../../core/sql/server/engine.ts";
+import { JSON_TYPE } from "../../../core/sql/server/requests.ts";
 import { Routes } from "../../../core/sql/server/routes.ts";
-import { request, SqlWorld } from "../../../core/testing/sql_world.ts";
+import { PROTOBUF_TYPE } from "../../../core/sql/server/row_writer.ts";
+import {
+  MemoryCluster,
+  memoryWorld,
+  request,
+} from "../../../core/testing/sql_world.ts";
 import type { Case } from "./case_file.ts";
-import { registerSchemas } from "./case_schemas.ts";
 import { checkOutputs, toTopicRecord } from "./case_records.ts";
+import { publishSchemas } from "./case_schemas.ts";
 import { differs } from "./compare.ts";
 import { type Json, parseExact } from "./numbers.ts";
+import { expectedProtoRow, protoRows } from "./proto_rows.ts";
 import type { Outcome } from "./run_case.ts";
-import { caseAggregates, caseFunctions } from "./test_functions.ts";
+import { caseSurroundings } from "./test_functions.ts";
 
 type Fields = { readonly [name: string]: Json };
 
@@ -36,58 +44,75 @@ export async function runServerCase(test: Case): Promise<Outcome> {
 
 class Answers {
   readonly #test: Case;
-  readonly #world = new SqlWorld();
+  readonly #cluster = new MemoryCluster();
   readonly #engine: Engine;
   readonly #routes: Routes;
   /** Each as the cases have them: `admin` or `query`. */
   readonly #answers: Fields[] = [];
+  #isFed = false;
 
   constructor(test: Case) {
     this.#test = test;
-    this.#engine = new Engine(this.#world, {
-      functions: caseFunctions,
-      aggregates: caseAggregates,
-      world: { nowMs: Date.now, random: Math.random },
-      faults: { count: 0, last: null },
-      misfits: { count: 0, last: null },
-    });
-    this.#routes = new Routes(this.#engine, this.#world, {
+    this.#engine = new Engine(memoryWorld(this.#cluster), caseSurroundings());
+    this.#routes = new Routes(this.#engine, {
       version: "",
       clusterId: "",
-      serviceId: "",
       settings: new Map([
         ["auto.offset.reset", "earliest"],
-        ...test.properties,
+        ["ksql.query.push.v2.enabled", "true"],
+        ...[...test.properties].map(([name, text]) =>
+          [bareName(name), text] as const
+        ),
       ]),
     });
   }
 
   /** @returns Why a request was refused; `null` where none was. */
   async run(): Promise<string | null> {
-    const { statements, inputs, topics } = this.#test;
-    const catalog = this.#engine.catalogFor(new Map());
-    registerSchemas(topics, catalog);
-    const makes = statements.join(" ").matchAll(
-      /kafka_topic\s*=\s*'([^']*)'/gi,
+    const { statements, isLive, asksProtobuf } = this.#test;
+    await this.#provide();
+    const isQuery = (text: string) => /^\s*(SELECT|PRINT)/i.test(text);
+    const first = statements.findIndex(isQuery);
+    const later = first < 0 ? [] : statements.slice(first);
+    let refusal = await this.#admin(
+      statements.slice(0, statements.length - later.length),
     );
-    for (const [, topic] of makes) await this.#world.makeTopic({ topic });
-    const first = statements.findIndex((text) =>
-      /^\s*(SELECT|PRINT)/i.test(text)
-    );
-    const split = first < 0 ? statements.length : first;
-    const refusal = await this.#admin(statements.slice(0, split));
-    if (refusal !== null) return refusal;
-    const made = this.#engine.catalogFor(new Map());
-    for (const [offset, input] of inputs.entries()) {
-      this.#world.live.write(input.topic, toTopicRecord(input, offset, made));
-    }
-    for (const text of statements.slice(split)) {
-      const refused = /^\s*(SELECT|PRINT)/i.test(text)
-        ? await this.#query(text)
+    if (refusal === null && !isLive) this.#feed();
+    for (const text of later) {
+      refusal ??= isQuery(text)
+        ? await this.#query(text, JSON_TYPE)
         : await this.#admin([text]);
-      if (refused !== null) return refused;
     }
-    return null;
+    for (const text of asksProtobuf ? later.filter(isQuery) : []) {
+      refusal ??= await this.#query(text, PROTOBUF_TYPE);
+    }
+    return refusal;
+  }
+
+  /** Topics have 4 partitions, or 1 where the case lists them without a number. */
+  async #provide(): Promise<void> {
+    const { statements, topics } = this.#test;
+    const make = (name: string, count: string) =>
+      this.#cluster.make({ name, partitionCount: Number(count), configs: {} });
+    for (const { name, partitions } of topics) {
+      await make(name, partitions?.text ?? "1");
+    }
+    for (const text of statements.filter((own) => !/\bSELECT\b/i.test(own))) {
+      const [, name] = /kafka_topic\s*=\s*'([^']*)'/i.exec(text) ?? [];
+      if (name !== undefined) {
+        await make(name, /partitions\s*=\s*(\d+)/i.exec(text)?.[1] ?? "4");
+      }
+    }
+    await publishSchemas(topics, this.#cluster);
+  }
+
+  #feed(): void {
+    if (this.#isFed) return;
+    this.#isFed = true;
+    const catalog = this.#engine.catalogFor();
+    for (const input of this.#test.inputs) {
+      this.#cluster.live.write(input.topic, toTopicRecord(input, 0, catalog));
+    }
   }
 
   async #admin(statements: readonly string[]): Promise<string | null> {
@@ -102,14 +127,18 @@ class Answers {
     return null;
   }
 
-  async #query(statement: string): Promise<string | null> {
+  async #query(statement: string, accept: string): Promise<string | null> {
     const { status, text } = await request(
       this.#routes,
       "/query",
       JSON.stringify({ ksql: statement }),
+      { accept },
+      () => this.#feed(),
     );
     if (status !== 200 || text.includes('"errorMessage"')) return text;
-    this.#answers.push({ query: parseExact(text) });
+    this.#answers.push({
+      query: accept === PROTOBUF_TYPE ? protoRows(text) : parseExact(text),
+    });
     return null;
   }
 
@@ -118,18 +147,17 @@ class Answers {
     for (const [index, expected] of (responses ?? []).entries()) {
       const actual = this.#answers[index];
       if (actual === undefined) return `there is no answer ${index}`;
-      const reason = "query" in expected
-        ? differentRows(
-          actual.query as readonly Fields[] ?? [],
-          expected.query as readonly Fields[],
-        )
+      const rows = expected.query as readonly Fields[] ??
+        (expected.queryProto as readonly Fields[])?.map(expectedProtoRow);
+      const reason = rows !== undefined
+        ? differentRows(actual.query as readonly Fields[] ?? [], rows)
         : missing(actual.admin, expected.admin);
       if (reason !== null) return `answer ${index}: ${reason}`;
     }
     if (outputs.length === 0) return null;
     const names = new Set(outputs.map(({ topic }) => topic));
     const topics = new Map(
-      [...names].map((topic) => [topic, this.#world.live.read(topic)]),
+      [...names].map((topic) => [topic, this.#cluster.live.read(topic)]),
     );
     return checkOutputs(
       this.#test,

@@ -2,11 +2,15 @@
 // of them.
 
 import {
+  newSurroundings,
+  type Surroundings,
+} from "../../../core/sql/engine/apply.ts";
+import type { AggregateFunction } from "../../../core/sql/functions/aggregate.ts";
+import {
   aggregateFunctions,
   type AggregateTable,
   aggregateTable,
 } from "../../../core/sql/functions/aggregates/all.ts";
-import type { AggregateFunction } from "../../../core/sql/functions/aggregate.ts";
 import {
   functionTable,
   scalarFunctions,
@@ -141,12 +145,20 @@ const aggregates: readonly AggregateFunction[] = [
   },
 ];
 
-export const caseFunctions: FunctionTable = new Map([
+const caseFunctions: FunctionTable = new Map([
   ...scalarFunctions,
   ...functionTable(scalars),
 ]);
 
-export const caseAggregates: AggregateTable = new Map([
+const caseAggregates: AggregateTable = new Map([
   ...aggregateFunctions,
   ...aggregateTable(aggregates),
 ]);
+
+export function caseSurroundings(): Surroundings {
+  return {
+    ...newSurroundings({ nowMs: Date.now, random: Math.random }),
+    functions: caseFunctions,
+    aggregates: caseAggregates,
+  };
+}

@@ -1,0 +1,121 @@
+// A cluster as SQL works on it, with the rights of one user.
+
+import type { TopicRecord } from "../engine/record_reader.ts";
+import type { ResultRecord } from "../engine/record_writer.ts";
+
+export interface ListedTopic {
+  readonly name: string;
+  readonly partitionCount: number;
+  readonly replicationFactor: number;
+}
+
+/** Records as they come; `null` at the end. */
+export interface Input {
+  next(): Promise<readonly TopicRecord[] | null>;
+  /** Has those of all partitions come by their times. */
+  order(): void;
+  close(): void;
+}
+
+export interface ReadOptions {
+  /** Or an offset for each partition; the start for those without one. */
+  readonly from: "earliest" | "latest" | readonly number[];
+  /** Up to the end as it stands now. */
+  readonly hasEnd: boolean;
+  readonly end?: AbortSignal;
+}
+
+export interface TopicToMake {
+  readonly name: string;
+  readonly partitionCount?: number;
+  readonly replicationFactor?: number;
+  readonly configs: Readonly<Record<string, string>>;
+}
+
+/** `null` for what is not known. */
+export interface InputSize {
+  readonly recordCount: number | null;
+  readonly sizeBytes: number | null;
+}
+
+export interface SqlCluster {
+  list(): Promise<readonly ListedTopic[]>;
+  /** Leaves one that is there as it is. */
+  make(topic: TopicToMake): Promise<void>;
+  remove(topic: string): Promise<void>;
+  /** @returns Its offset, once it is acknowledged. */
+  write(topic: string, record: ResultRecord): Promise<number>;
+  /** Resolves when it is fixed where the records begin. */
+  read(topic: string, options: ReadOptions): Promise<Input>;
+  /** Of each partition. */
+  offsets(topic: string, which: "earliest" | "latest"): Promise<number[]>;
+  size(topic: string): Promise<InputSize>;
+  /** @throws {DeniedError} Where the user may not. */
+  require(right: "READ" | "WRITE", topic: string): Promise<void>;
+}
+
+export class DeniedError extends Error {
+  override readonly name = "DeniedError";
+  readonly errorName = "TOPIC_AUTHORIZATION_FAILED";
+}
+
+export async function may(
+  user: SqlCluster,
+  ...asked: Parameters<SqlCluster["require"]>
+): Promise<boolean> {
+  try {
+    await user.require(...asked);
+    return true;
+  } catch (error) {
+    if (error instanceof DeniedError) return false;
+    throw error;
+  }
+}
+
+/** All lists of an input, which is closed after them. */
+export async function* listsOf(
+  input: Input,
+): AsyncGenerator<readonly TopicRecord[]> {
+  try {
+    for (
+      let list = await input.next();
+      list !== null;
+      list = await input.next()
+    ) yield list;
+  } finally {
+    input.close();
+  }
+}
+
+/** Lists that are in their order already. */
+export function inputOf(
+  lists:
+    | Iterator<readonly TopicRecord[]>
+    | AsyncIterator<readonly TopicRecord[]>,
+): Input {
+  return {
+    next: async () => (await lists.next()).value ?? null,
+    order() {},
+    close: () => void lists.return?.(),
+  };
+}
+
+/** Reads, each time, what a topic has got since the time before. */
+export class TopicTail {
+  readonly #next: number[] = [];
+
+  constructor(readonly cluster: SqlCluster, readonly topic: string) {}
+
+  async *news(): AsyncGenerator<readonly TopicRecord[]> {
+    const input = await this.cluster.read(this.topic, {
+      from: this.#next,
+      hasEnd: true,
+    });
+    for await (const records of listsOf(input)) {
+      yield records;
+      for (const { partition, offset } of records) {
+        this.#next[partition] = offset + 1;
+      }
+    }
+  }
+}

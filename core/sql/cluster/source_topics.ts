@@ -1,0 +1,99 @@
+// The topics of streams and tables: made where they are missing, checked where they are not.
+
+import type { QueryPlan } from "../plan/query_plan.ts";
+import type { Source } from "../plan/source.ts";
+import { SqlError } from "../sql_error.ts";
+import type { ListedTopic, SqlCluster } from "./cluster.ts";
+
+/**
+ * @param plan Of the query that fills it: its first source is the model of a new topic.
+ * @throws {SqlError} Where it cannot be made, or is there in another shape.
+ */
+export async function provideTopic(
+  cluster: SqlCluster,
+  source: Source,
+  plan: QueryPlan | null,
+): Promise<void> {
+  const { topic, newTopic: { partitions, replicas } } = source;
+  const topics = await cluster.list();
+  const found = topics.find(({ name }) => name === topic);
+  if (found !== undefined) {
+    const misfit = shapeMisfit(found, partitions, replicas);
+    if (misfit === null) return;
+    throw new SqlError(`${misfit}; leave that out of WITH`);
+  }
+  if (plan === null && partitions === null) {
+    throw new SqlError(
+      `there is no topic ${topic}; WITH (PARTITIONS=1) makes it`,
+    );
+  }
+  const model = topics.find(({ name }) => name === plan?.source.topic);
+  await cluster.make({
+    name: topic,
+    partitionCount: partitions ?? model?.partitionCount,
+    replicationFactor: replicas ?? model?.replicationFactor,
+    configs: configsOf(source, plan),
+  });
+}
+
+function configsOf(
+  { what, window, newTopic }: Source,
+  plan: QueryPlan | null,
+): Record<string, string> {
+  const retentionMs = newTopic.retentionMs ??
+    plan?.group?.window?.retentionMs ?? null;
+  return {
+    "cleanup.policy": what === "STREAM"
+      ? "delete"
+      : window === null
+      ? "compact"
+      : "compact,delete",
+    ...retentionMs === null ? {} : { "retention.ms": String(retentionMs) },
+  };
+}
+
+/** How a topic differs from the numbers that are given; `null` where it does not. */
+export function shapeMisfit(
+  { name, partitionCount, replicationFactor }: ListedTopic,
+  partitions: number | null,
+  replicas: number | null,
+): string | null {
+  if (partitions !== null && partitions !== partitionCount) {
+    return `${name} has PARTITIONS=${partitionCount}, not ${partitions}`;
+  }
+  if (replicas !== null && replicas !== replicationFactor) {
+    return `${name} has REPLICAS=${replicationFactor}, not ${replicas}`;
+  }
+  return null;
+}
+
+/** @throws {SqlError} Where the keys of a join's sides would not meet. */
+export function checkPartitions(
+  { source, joins }: QueryPlan,
+  topics: readonly ListedTopic[],
+): void {
+  const countOf = ({ topic }: Source) =>
+    topics.find(({ name }) => name === topic)?.partitionCount;
+  const other = joins.find((join) =>
+    !join.isForeign && countOf(join.source) !== countOf(source)
+  )?.source;
+  if (other === undefined) return;
+  throw new SqlError(
+    `${source.name} has ${countOf(source)} partitions and ${other.name} has ${
+      countOf(other)
+    }; first ` +
+      `CREATE ${other.what} … WITH (PARTITIONS=${
+        countOf(source)
+      }) AS SELECT * FROM ${other.name}`,
+  );
+}
+
+/** Without those that servers keep for themselves, unless all are asked for. */
+export async function shownTopics(
+  cluster: SqlCluster,
+  all: boolean,
+): Promise<ListedTopic[]> {
+  return (await cluster.list()).filter(({ name }) =>
+    all || !/^(__|_confluent|_kq-sql-|_schemas$)/.test(name)
+  );
+}

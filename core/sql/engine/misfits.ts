@@ -1,0 +1,53 @@
+// Records that do not fit their columns: counted and left out, unless a setting says that
+// they end the query.
+
+import { RecordError } from "../formats/format.ts";
+import type { Faults, Scope } from "../plan/scope.ts";
+import { SqlError } from "../sql_error.ts";
+
+export interface RecordPlace {
+  readonly topic: string;
+  readonly partition: number;
+  readonly offset: number;
+}
+
+/** @throws All errors but those of a record, and those too where the scope is strict. */
+export function leaveOut(
+  error: unknown,
+  place: RecordPlace | null,
+  { misfits, isStrict }: Scope,
+): void {
+  if (!(error instanceof RecordError)) throw error;
+  const text = place === null
+    ? error.message
+    : `${place.topic}:${place.partition} offset ${place.offset}: ${error.message}`;
+  misfits.count++;
+  misfits.last = text;
+  if (isStrict) {
+    throw new SqlError(
+      `${text}; ksql.fail.on.deserialization.error ends the query`,
+    );
+  }
+}
+
+/** What was left out, and what came to NULL, for people. */
+export function faultLines(
+  { misfits, faults }: Pick<Scope, "misfits" | "faults">,
+): string[] {
+  const line = ({ count, last }: Faults, one: string, many: string) =>
+    count === 0 ? [] : [
+      count === 1 ? `1 ${one}: ${last}` : `${count} ${many}; the last: ${last}`,
+    ];
+  return [
+    ...line(
+      misfits,
+      "record did not fit the columns and was left out",
+      "records did not fit the columns and were left out",
+    ),
+    ...line(
+      faults,
+      "expression failed and is NULL",
+      "expressions failed and are NULL",
+    ),
+  ];
+}

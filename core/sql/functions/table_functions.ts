@@ -1,0 +1,36 @@
+// Functions that make several rows of one. Each gives the array of its results here, and
+// the plan makes the rows.
+
+import type { Value } from "../types/sql_type.ts";
+import type { FunctionRow } from "./table.ts";
+
+/** Each item doubles the rows. */
+const CUBE_ITEMS_MAX = 16;
+
+function cube(items: readonly Value[]): Value[][] {
+  if (items.length > CUBE_ITEMS_MAX) {
+    throw new Error(`more than ${CUBE_ITEMS_MAX} items`);
+  }
+  return items.reduce<Value[][]>(
+    (rows, item) =>
+      rows.flatMap((row) =>
+        item === null ? [[...row, null]] : [[...row, null], [...row, item]]
+      ),
+    [[]],
+  );
+}
+
+export const tableFunctions: readonly FunctionRow[] = [
+  {
+    signature: "EXPLODE(ARRAY<T>) ARRAY<T>",
+    does: "A row for each item; several in one SELECT go side by side",
+    makesRows: true,
+    f: (items: Value) => items,
+  },
+  {
+    signature: "CUBE_EXPLODE(ARRAY<T>) ARRAY<ARRAY<T>>",
+    does: "A row for each way to make some of the items NULL",
+    makesRows: true,
+    f: cube,
+  },
+];

@@ -1,0 +1,39 @@
+// The bodies of HTTP as text, whole or by lines, never without a bound.
+
+import { concatBytes, decodeUtf8Lossy } from "../../base/bytes.ts";
+
+const BYTES_MAX = 16 * 1024 * 1024;
+
+export class TooLongError extends Error {
+  constructor() {
+    super(`more than ${BYTES_MAX} bytes in one piece; send less at a time`);
+  }
+}
+
+export async function bodyText(
+  body: AsyncIterable<Uint8Array>,
+): Promise<string> {
+  const chunks: Uint8Array[] = [];
+  let sizeBytes = 0;
+  for await (const chunk of body) {
+    chunks.push(chunk);
+    sizeBytes += chunk.length;
+    if (sizeBytes > BYTES_MAX) throw new TooLongError();
+  }
+  return decodeUtf8Lossy(concatBytes(chunks));
+}
+
+/** The lines that have come together, without empty ones. */
+export async function* bodyLines(
+  body: AsyncIterable<Uint8Array>,
+): AsyncGenerator<string[]> {
+  const decoder = new TextDecoder();
+  let rest = "";
+  for await (const chunk of body) {
+    const lines = (rest + decoder.decode(chunk, { stream: true })).split("\n");
+    rest = lines.pop()!;
+    yield lines.filter((line) => line.trim() !== "");
+    if (rest.length > BYTES_MAX) throw new TooLongError();
+  }
+  if (rest.trim() !== "") yield [rest];
+}

@@ -1,0 +1,34 @@
+// Rows that lie in no topic, as the records of a stream of JSON: those of a subquery and
+// of a Parquet file.
+
+import type { TopicRecord } from "../engine/record_reader.ts";
+import { json } from "../formats/json.ts";
+import type { Source } from "../plan/source.ts";
+import type { Field, Row } from "../types/sql_type.ts";
+import { fileRecord } from "./file_records.ts";
+import { inferSource } from "./infer_columns.ts";
+
+export function streamOfColumns(
+  name: string,
+  columns: readonly Field[],
+): Source {
+  const values = columns.map(({ name, type }) => ({ name, type }));
+  return {
+    ...inferSource(name, name, []),
+    values,
+    value: { format: json, isBare: false, delimiter: "," },
+  };
+}
+
+export async function* recordsOfRows(
+  { values, value }: Source,
+  lists: AsyncIterable<readonly Row[]>,
+): AsyncGenerator<TopicRecord[]> {
+  const write = json.writer(values, value);
+  let offset = 0;
+  for await (const rows of lists) {
+    if (rows.length > 0) {
+      yield rows.map((row) => fileRecord(write(row)!, offset++));
+    }
+  }
+}

@@ -1,0 +1,71 @@
+// The columns of a topic whose records name their schemas.
+
+import { formatOfKind, schemaIdOf } from "../formats/registry.ts";
+import { checkProperties } from "../plan/properties.ts";
+import { registeredColumns } from "../plan/registered_columns.ts";
+import { readSettings } from "../plan/settings.ts";
+import { sideFormat } from "../plan/side_formats.ts";
+import type { Source } from "../plan/source.ts";
+import type { Schemas } from "../registry/schemas.ts";
+import { inferSource, type Sample } from "./infer_columns.ts";
+
+/** As `inferSource`, with the columns of the registry for each side that it knows. */
+export async function inferFramed(
+  name: string,
+  topic: string,
+  samples: readonly Sample[],
+  schemas: Schemas,
+): Promise<Source> {
+  const sideOf = async (side: "key" | "value") => {
+    const present = samples.flatMap((sample) => sample[side] ?? []);
+    if (present.length === 0 || !present.every(schemaIdOf)) return null;
+    const schema = await schemas.of(
+      present.reduce((a, b) => schemaIdOf(a)! > schemaIdOf(b)! ? a : b),
+    );
+    if (schema === null) return null;
+    const subject = `${topic}-${side}`;
+    // A BIGINT may begin like a frame.
+    if (
+      side === "key" &&
+      !(await (await schemas.registry()).ids(subject)).includes(schema.id)
+    ) return null;
+    schemas.store.add(subject, schema);
+    const format = formatOfKind(schema.kind);
+    const properties = checkProperties(
+      new Map([["FORMAT", format.name]]),
+      "create",
+      0,
+    );
+    const options = {
+      properties,
+      topic,
+      schemas: schemas.store,
+      settings: readSettings(new Map()),
+      at: 0,
+    };
+    const upper = side === "key" ? "KEY" : "VALUE";
+    const columns = registeredColumns(upper, [], options);
+    const wrapsByDefault = columns[0]?.name !== "ROWVAL";
+    return {
+      columns,
+      form: sideFormat(properties, {
+        ...options,
+        side: upper,
+        columns,
+        inherited: null,
+        wrapsByDefault,
+      }),
+    };
+  };
+  const [key, value] = [await sideOf("key"), await sideOf("value")];
+  const source = {
+    ...inferSource(name, topic, samples),
+    ...value && { values: value.columns, value: value.form },
+  };
+  const isFree = key?.columns.every((column) =>
+    !source.values.some((other) => other.name === column.name)
+  );
+  return key !== null && isFree
+    ? { ...source, keys: key.columns, key: key.form }
+    : source;
+}

@@ -1,0 +1,111 @@
+// What a statement needs of the cluster before it is kept: its user's rights, its topics
+// and its schemas.
+
+import { may, type SqlCluster } from "../cluster/cluster.ts";
+import { checkPartitions, provideTopic } from "../cluster/source_topics.ts";
+import type { Effect } from "../engine/apply.ts";
+import type { Catalog } from "../engine/catalog.ts";
+import { isFramed } from "../formats/registry.ts";
+import { sourcesOf } from "../plan/query_plan.ts";
+import type { SettingTexts } from "../plan/settings.ts";
+import type { Source } from "../plan/source.ts";
+import type { Schemas } from "../registry/schemas.ts";
+import type { Statement } from "../text/syntax.ts";
+import type { Job } from "./world.ts";
+
+export interface Change {
+  readonly statement: Statement;
+  readonly effect: Effect;
+  readonly before: Catalog;
+  readonly after: Catalog;
+}
+
+/** What is in the first map, and is not so in the second. */
+function only<T>(
+  first: ReadonlyMap<string, T>,
+  second: ReadonlyMap<string, T>,
+): T[] {
+  return [...first].flatMap(([name, item]) =>
+    second.get(name) === item ? [] : [item]
+  );
+}
+
+/**
+ * Kept queries run with the server's rights, so that who makes, changes or ends one needs
+ * those to do by hand what it does.
+ *
+ * @throws {DeniedError}
+ */
+export async function checkRights(
+  { before, after }: Change,
+  user: SqlCluster,
+): Promise<void> {
+  for (const { topic } of only(before.sources, after.sources)) {
+    await user.require("WRITE", topic);
+  }
+  for (const { sink } of only(before.queries, after.queries)) {
+    await user.require("WRITE", sink.topic);
+  }
+  for (const { plan } of only(after.queries, before.queries)) {
+    for (const { topic } of sourcesOf(plan)) await user.require("READ", topic);
+  }
+}
+
+/** @returns Where a new query is to begin. */
+export async function prepareChange(
+  { statement, effect, before, after }: Change,
+  user: SqlCluster,
+  schemas: Schemas,
+): Promise<Job["starts"]> {
+  if (statement.kind === "create") {
+    for (const source of only(after.sources, before.sources)) {
+      await prepareSource(source, user, schemas);
+    }
+  }
+  if (statement.kind === "drop" && statement.deleteTopic) {
+    for (const source of only(before.sources, after.sources)) {
+      await user.remove(source.topic);
+      await schemas.remove(source);
+    }
+  }
+  if (effect.kind !== "query") return {};
+  const { plan, sink } = effect.query;
+  checkPartitions(plan, await user.list());
+  await provideTopic(user, sink, plan);
+  await user.require("WRITE", sink.topic);
+  await schemas.forWriting(sink);
+  // Fixed now, so that nothing is missed while the query starts, or its server is down.
+  const starts: [string, number[]][] = [];
+  for (const source of sourcesOf(plan)) {
+    if (startOf(source, after.settingTexts) === "latest") {
+      starts.push([source.topic, await user.offsets(source.topic, "latest")]);
+    }
+  }
+  return Object.fromEntries(starts);
+}
+
+async function prepareSource(
+  source: Source,
+  user: SqlCluster,
+  schemas: Schemas,
+): Promise<void> {
+  await provideTopic(user, source, null);
+  await user.require("READ", source.topic);
+  const sides = [source.key, source.value].filter(isFramed);
+  const isFirst = sides.every((side) =>
+    schemas.store.latest(side.schemas.subject) === null
+  );
+  if (sides.length === 0 || !isFirst || source.isReadOnly) return;
+  // A topic's first schema is for its writers to give.
+  if (await may(user, "WRITE", source.topic)) await schemas.forWriting(source);
+}
+
+/** Without the setting, a stream is read from now on, and a table whole. */
+export function startOf(
+  { what }: Source,
+  settings: SettingTexts,
+): "earliest" | "latest" {
+  const reset = settings.get("auto.offset.reset") ??
+    (what === "TABLE" ? "earliest" : "latest");
+  return reset === "earliest" ? reset : "latest";
+}

@@ -1,0 +1,282 @@
+// /query, /query-stream and /ws/query: the rows of a SELECT, or the lines of a PRINT, as
+// they come.
+
+import { planFor } from "../engine/apply.ts";
+import { isRecordQuery } from "../engine/record_query.ts";
+import { openArrivals } from "../input/arrivals.ts";
+import { printedLines } from "../input/print_topic.ts";
+import { type QueryPlan, sourcesOf } from "../plan/query_plan.ts";
+import type { Scope } from "../plan/scope.ts";
+import { isOn } from "../plan/settings.ts";
+import { WINDOW_BOUNDS } from "../plan/source.ts";
+import { SqlError } from "../sql_error.ts";
+import { fillVariables } from "../text/split_statements.ts";
+import { parseStatements } from "../text/statements.ts";
+import type { Query, StatementOf } from "../text/syntax.ts";
+import {
+  needsOrder,
+  PrintedQuery,
+  queryRows,
+} from "../topology/printed_query.ts";
+import type { Row } from "../types/sql_type.ts";
+import { startOf } from "./changes.ts";
+import { checkPull, checkServed } from "./pull_checks.ts";
+import { pulledKeys } from "./pulled_keys.ts";
+import {
+  type Asked,
+  askedBy,
+  type Call,
+  parseBody,
+  readBody,
+  RequestError,
+  requestError,
+  statementError,
+} from "./requests.ts";
+import {
+  DELIMITED_TYPE,
+  formOf,
+  type RowForm,
+  rowWriter,
+} from "./row_writer.ts";
+
+const PUSHES_MAX = 100;
+
+/** An answer whose inputs are open. */
+interface Stream {
+  readonly contentType: string;
+  /** Each is sent by itself: many clients take what comes at once for one row. */
+  readonly pieces: AsyncIterable<string>;
+}
+
+interface Opening {
+  readonly call: Call;
+  readonly asked: Asked;
+  readonly form: RowForm;
+  /** Aborted when the answer is to end, and once it has. */
+  readonly end: AbortController;
+}
+
+export async function answerQuery(call: Call, path: string): Promise<void> {
+  const { exchange } = call;
+  const asked = await askedBy(
+    call,
+    await readBody(exchange),
+    path === "query" ? "ksql" : "sql",
+  );
+  await sendStream(
+    call,
+    asked,
+    formOf(path, exchange.header("accept")),
+    (type) => exchange.begin(200, { "content-type": type }),
+  );
+}
+
+export async function answerSocket(call: Call): Promise<void> {
+  const { exchange } = call;
+  exchange.begin(101, {});
+  try {
+    const body = parseBody(new URLSearchParams(exchange.query).get("request"));
+    await sendStream(
+      call,
+      await askedBy(call, body, "ksql"),
+      "messages",
+      () => {},
+    );
+  } catch (error) {
+    await exchange.write(JSON.stringify({ error: (error as Error).message }));
+    exchange.end();
+  }
+}
+
+/** Who may read all that a query reads may end it. */
+export async function closePush(
+  { pushes, user }: Call,
+  id: string,
+): Promise<void> {
+  const push = pushes.get(id);
+  if (push === undefined) throw new RequestError(`there is no query ${id}`);
+  for (const topic of push.topics) await user.require("READ", topic);
+  push.end.abort();
+}
+
+async function sendStream(
+  call: Call,
+  asked: Asked,
+  form: RowForm,
+  begin: (contentType: string) => void,
+): Promise<void> {
+  const { exchange } = call;
+  const end = new AbortController();
+  if (exchange.gone.aborted) return;
+  exchange.gone.addEventListener("abort", () => end.abort());
+  try {
+    const { contentType, pieces } = await openStream({ call, asked, form, end })
+      .catch((error) => {
+        throw statementError(error, asked.text);
+      });
+    begin(contentType);
+    for await (const piece of pieces) {
+      if (exchange.gone.aborted) break;
+      if (piece !== "") await exchange.write(piece);
+    }
+    exchange.end();
+  } finally {
+    end.abort();
+  }
+}
+
+async function openStream(opening: Opening): Promise<Stream> {
+  const { text, variables } = opening.asked;
+  const parsed = parseStatements(fillVariables(text, variables));
+  const statement = parsed.length === 1 ? parsed[0].statement : null;
+  if (statement?.kind === "select") {
+    return await openSelect(opening, statement.query);
+  }
+  if (statement?.kind === "print") return await openPrint(opening, statement);
+  throw new SqlError("this takes one SELECT or PRINT; others go to /ksql");
+}
+
+function newId({ engine }: Call, prefix: string): string {
+  return `${prefix}_${
+    Math.floor(engine.surroundings.world.random() * 2 ** 52)
+  }`;
+}
+
+/** Has a query listed, and counted, until it ends. */
+function enlist(
+  { call: { pushes }, asked, end }: Opening,
+  id: string,
+  topics: readonly string[],
+): void {
+  if (pushes.size >= PUSHES_MAX) {
+    throw new RequestError(
+      `${PUSHES_MAX} push queries run already; SHOW QUERIES lists them`,
+      40003,
+    );
+  }
+  pushes.set(id, { text: asked.text, topics, end });
+  end.signal.addEventListener("abort", () => pushes.delete(id));
+}
+
+async function openPrint(
+  opening: Opening,
+  statement: StatementOf<"print">,
+): Promise<Stream> {
+  const { call, form, end } = opening;
+  const { topic, fromBeginning } = statement;
+  if (call.exchange.path === "/query-stream" && form !== "lines") {
+    throw new RequestError(`PRINT comes as ${DELIMITED_TYPE} alone`, 40600);
+  }
+  enlist(opening, newId(call, "transient_PRINT"), [topic]);
+  await call.user.require("READ", topic);
+  const input = await call.user.read(topic, {
+    from: fromBeginning ? "earliest" : "latest",
+    hasEnd: false,
+    end: end.signal,
+  });
+  async function* pieces() {
+    if (form !== "messages") await call.exchange.write("");
+    for await (
+      const lines of printedLines(statement, input, call.engine.schemas)
+    ) {
+      yield* lines.map((line) =>
+        form === "messages" ? JSON.stringify(line) : `${line}\n`
+      );
+    }
+  }
+  return { contentType: DELIMITED_TYPE, pieces: pieces() };
+}
+
+async function openSelect(opening: Opening, query: Query): Promise<Stream> {
+  const { call, asked: { settings }, form } = opening;
+  const catalog = call.engine.catalogFor(settings);
+  const isPull = query.emit === null;
+  const isExtended = isPull && isOn(settings, "kq.sql.extensions");
+  checkServed(query, isExtended);
+  const plan = planFor(query, catalog, call.engine.surroundings, false);
+  if (isPull && !isExtended) checkPull(query, plan, catalog);
+  const isScalable = isOn(settings, "ksql.query.push.v2.enabled") &&
+    settings.get("auto.offset.reset") === "latest" && isRecordQuery(plan);
+  const queryId = newId(
+    call,
+    isPull
+      ? "query"
+      : `${
+        isScalable ? "SCALABLE_PUSH_QUERY" : "transient"
+      }_${plan.source.name}`,
+  );
+  const topics = sourcesOf(plan).map(({ topic }) => topic);
+  if (!isPull) enlist(opening, queryId, topics);
+  for (const topic of topics) await call.user.require("READ", topic);
+  const isStored = isPull && plan.source.what === "TABLE" &&
+    plan.joins.length === 0;
+  const keys = [
+    ...plan.keys,
+    ...plan.source.window === null ? [] : WINDOW_BOUNDS,
+  ].map(({ name }) => name);
+  const writer = rowWriter(form, plan.columns, {
+    queryId,
+    isPull,
+    keys: isStored ? keys : [],
+  });
+  const scope = call.engine.queries.scopeFor(queryId, settings);
+  const rows = await openRows(opening, plan, scope, { isPull, isStored });
+  async function* pieces() {
+    yield writer.head;
+    try {
+      let count = 0;
+      for await (const list of plan.limit === 0 ? [] : rows) {
+        count += list.length;
+        const texts = list.map(writer.row);
+        yield* isPull && form !== "lines" && form !== "messages"
+          ? [texts.join("")]
+          : texts;
+      }
+      yield writer.end(
+        isStored
+          ? null
+          : count === plan.limit
+          ? "Limit Reached"
+          : "Query Completed",
+      );
+    } catch (error) {
+      yield writer.failed(requestError(error).entity);
+    }
+  }
+  return { contentType: writer.contentType, pieces: pieces() };
+}
+
+async function openRows(
+  { call: { engine, user }, asked: { settings }, end }: Opening,
+  plan: QueryPlan,
+  scope: Scope,
+  { isPull: hasEnd, isStored }: {
+    readonly isPull: boolean;
+    readonly isStored: boolean;
+  },
+): Promise<AsyncIterable<readonly Row[]>> {
+  const arrivals = await openArrivals(sourcesOf(plan), {
+    open: (source) =>
+      isStored
+        ? engine.tables.read(source, pulledKeys(plan, scope), scope)
+        : user.read(source.topic, {
+          from: hasEnd ? "earliest" : startOf(source, settings),
+          hasEnd,
+          end: end.signal,
+        }),
+    schemas: engine.schemas,
+    clock: engine.world.clock,
+    hasEnd,
+    isOrdered: needsOrder(plan, hasEnd),
+  });
+  // A store has each key once, so that its rows can go out as they are read.
+  const source = isStored
+    ? { ...plan.source, what: "STREAM" as const }
+    : plan.source;
+  const printed = new PrintedQuery({ ...plan, source }, scope, hasEnd);
+  return queryRows(
+    printed,
+    arrivals,
+    !hasEnd && settings.get("cache.max.bytes.buffering") === "0",
+  );
+}

@@ -1,0 +1,15 @@
+import { deepEqual } from "node:assert/strict";
+import { fitted, rowLines } from "./table_layout.ts";
+
+Deno.test("narrow columns stay, and wide ones share the rest", () => {
+  deepEqual(fitted([3, 50, 10, 90], 53), [3, 20, 10, 20]);
+  deepEqual(fitted([3, 50], Infinity), [3, 50]);
+});
+
+Deno.test("a long cell goes on in the next line or is cut, by the room that its signs take", () => {
+  deepEqual(
+    rowLines(["7", "日本語x"], [2, 5], { wraps: true, isRight: [true] }),
+    [[" 7", "日本 "], ["  ", "語x  "]],
+  );
+  deepEqual(rowLines(["abcdef"], [4], { wraps: false }), [["abc…"]]);
+});

@@ -1,0 +1,57 @@
+// Rows in Protocol Buffers, which cases give in its text format: both sides become sorted
+// lists of `path=value`, without what is zero.
+
+import { decodeBase64 } from "../../../core/base/bytes.ts";
+import { PLAIN_SCHEMA } from "../../../core/sql/schemas/codec.ts";
+import { protobuf } from "../../../core/sql/schemas/protobuf.ts";
+import { NO_REFERENCES } from "../../../core/sql/schemas/store.ts";
+import { type Json, NumberText, parseExact } from "./numbers.ts";
+
+type Fields = { readonly [name: string]: Json };
+
+export function expectedProtoRow(item: Fields): Fields {
+  if (typeof item.row !== "string") return item;
+  const path: string[] = [];
+  const leaves = item.row.trim().split("\n").flatMap((line) => {
+    const [, name, value] = /^\s*(\w+)(?:: (.*)| \{)$/.exec(line) ?? [];
+    if (value !== undefined) {
+      return leaf([...path, name].join("."), parseExact(value));
+    }
+    if (name === undefined) path.pop();
+    else path.push(name);
+    return [];
+  });
+  return { row: leaves.sort() };
+}
+
+/** A server's answer, read by nothing but the schema in it. */
+export function protoRows(answer: string): Fields[] {
+  const items = JSON.parse(answer);
+  // The text format has maps as lists of entries, and bytes as text.
+  const text = items[0].header.protoSchema.replaceAll("Entry ", "Pair ")
+    .replaceAll(" bytes ", " string ");
+  const codec = protobuf.codecOf(
+    { text, references: NO_REFERENCES },
+    PLAIN_SCHEMA,
+  );
+  return items.map((item: { row?: { protobufBytes: string } }) =>
+    item.row === undefined ? item : {
+      row: leaf(
+        "",
+        parseExact(codec.toJson(decodeBase64(item.row.protobufBytes))),
+      ).sort(),
+    }
+  );
+}
+
+function leaf(path: string, value: Json): string[] {
+  if (value instanceof NumberText) {
+    return Number(value.text) === 0 ? [] : [`${path}=${value.text}`];
+  }
+  if (!value) return [];
+  if (Array.isArray(value)) return value.flatMap((item) => leaf(path, item));
+  if (typeof value !== "object") return [`${path}=${value}`];
+  return Object.entries(value).flatMap(([name, inner]) =>
+    leaf(path === "" ? name : `${path}.${name}`, inner)
+  );
+}
