@@ -100,8 +100,9 @@ async function machineNode(): Promise<string | null> {
  */
 export async function nodeWith(
   modules: readonly string[],
+  name = "clients",
 ): Promise<{ readonly node: string; readonly directory: string }> {
-  const directory = `${cacheDirectory()}/node-clients`;
+  const directory = `${cacheDirectory()}/node-${name}`;
   const own = await machineNode();
   const isLinuxX64 = Deno.build.os === "linux" && Deno.build.arch === "x86_64";
   if (own === null && !isLinuxX64) {

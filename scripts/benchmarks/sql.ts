@@ -1,0 +1,229 @@
+// SQL over JSON records of 150 bytes, beside DuckDB, a consumer in Python and a topology by
+// hand: see scripts/bench.
+//
+// Times are those of whole commands, start included and broker not; each answer is checked.
+// A figure is the median of its rounds.
+//
+// short: KQ_BENCH_ROUNDS=1 KQ_BENCH_RECORDS=100000 scripts/bench sql
+
+import { ok } from "node:assert/strict";
+import { groupOfQuery } from "../../core/sql/server/world.ts";
+import { freePorts } from "../../core/testing/free_ports.ts";
+import { SqlClient } from "../../core/testing/sql_client.ts";
+import { orderText } from "../../core/testing/sql_orders.ts";
+import { createProducer } from "../../library.ts";
+import { pythonWith } from "../conformance/install.ts";
+import { until } from "../kills/java_programs.ts";
+import { startKq, stop } from "./brokers.ts";
+import { cpuSeconds, timed } from "./probe.ts";
+import {
+  CONFIG,
+  kill,
+  renewTopics,
+  untilCommitted,
+} from "./streams_programs.ts";
+import { middle, printTable, ROUNDS } from "./table.ts";
+
+const COUNT = Number(Deno.env.get("KQ_BENCH_RECORDS") ?? 5_000_000);
+/** For the queries that are kept. */
+const SOME_COUNT = COUNT / 5;
+const BROKER = CONFIG["bootstrap.servers"];
+const FILTER =
+  "SELECT id, customer, amount * 2 AS twice FROM orders WHERE region = 'eu' AND amount > 50";
+
+const kq = Deno.args[0] ?? "dist/kq";
+const python = await pythonWith("sql-bench", [
+  "duckdb==1.4.1",
+  "confluent-kafka==2.16.1",
+]);
+const others = `${import.meta.dirname}/sql_others.py`;
+const work = await Deno.makeTempDir({ prefix: "kq-bench-" });
+const exported = `${work}/orders.ndjson`;
+
+const grouping = (from: string) =>
+  `SELECT region, COUNT(*) AS n, SUM(amount) AS total FROM ${from} GROUP BY region`;
+const sql = (
+  query: string,
+) => [kq, "sql", query, "-b", BROKER, "--until-end", "-o", "csv"];
+
+async function feed(topic: string, count: number): Promise<void> {
+  const producer = createProducer({
+    ...CONFIG,
+    "linger.ms": "20",
+    "batch.size": "65536",
+  });
+  for (let n = 0; n < count; n++) {
+    await producer.sendNoWait({ topic, partition: 0, value: orderText(n) });
+  }
+  await producer.close();
+}
+
+/** Seconds, processor seconds, megabytes. @param wanted Has to be in its output; without it, that is the export. */
+async function measure(
+  command: readonly string[],
+  wanted?: string,
+  rounds = ROUNDS,
+): Promise<number[]> {
+  const taken: number[][] = [];
+  const output = wanted === undefined ? exported : `${work}/output`;
+  for (let round = 0; round < rounds; round++) {
+    taken.push(
+      JSON.parse(
+        (await timed(python, [others, "timed", output, ...command])).stdout,
+      ),
+    );
+    if (wanted !== undefined) {
+      ok(Deno.readTextFileSync(output).includes(wanted), command.join(" "));
+    }
+  }
+  return taken[0].map((_, index) =>
+    middle(taken.map((figures) => figures[index]))
+  );
+}
+
+async function compare(): Promise<void> {
+  const wanted = `eu,${Math.ceil(COUNT / 3)},`;
+  const rows = [
+    ["`kq sql` over the topic", await measure(sql(grouping("orders")), wanted)],
+    [
+      "a consumer in Python",
+      await measure([python, others, "consumer", BROKER, `${COUNT}`], wanted),
+    ],
+    [
+      "the export, `kq consume`",
+      await measure([kq, "consume", "orders", "-b", BROKER, "--until-end"]),
+    ],
+    [
+      "DuckDB over the export",
+      await measure(
+        [python, others, "duck", grouping(`'${exported}'`)],
+        wanted,
+      ),
+    ],
+    [
+      "`kq sql` over the export",
+      await measure(sql(grouping(`'${exported}'`)), wanted),
+    ],
+  ] as const;
+  console.log(
+    "| count and sum by region | s | cpu s | MB | s / those of `kq sql` |\n| --- | ---: | ---: | ---: | ---: |",
+  );
+  for (const [name, [seconds, cpu, mb]] of rows) {
+    console.log(
+      `| ${
+        [
+          name,
+          seconds.toFixed(2),
+          cpu.toFixed(2),
+          mb.toFixed(0),
+          (seconds / rows[0][1][0]).toFixed(2),
+        ].join(" | ")
+      } |`,
+    );
+  }
+}
+
+/** Records a processor second of a program that keeps the sums. */
+async function keptRate(
+  args: string[],
+  group: string,
+  begin = async () => {},
+): Promise<number> {
+  const program = new Deno.Command(kq, {
+    args: [...args, "-b", BROKER],
+    stdout: "null",
+    stderr: "null",
+  }).spawn();
+  try {
+    await begin();
+    await untilCommitted(group, {
+      [`${group}-Aggregate-GroupBy-repartition`]: SOME_COUNT,
+    });
+    return SOME_COUNT / cpuSeconds(program.pid);
+  } finally {
+    await kill(program);
+  }
+}
+
+function byServer(id: string): Promise<number> {
+  const address = `127.0.0.1:${freePorts()}`;
+  const client = new SqlClient(`http://${address}`);
+  const args = [
+    "sql",
+    "server",
+    "--listen",
+    address,
+    "--service-id",
+    id,
+    "--state-dir",
+    `${work}/state`,
+  ];
+  return keptRate(args, groupOfQuery(id, "CTAS_KEPT_1"), async () => {
+    await until(() => client.isUp(), "the server");
+    await client.run(`SET 'auto.offset.reset'='earliest';
+      CREATE STREAM some (id BIGINT, region STRING, amount DOUBLE, customer STRING, status STRING, note STRING)
+        WITH (kafka_topic='some', value_format='JSON');
+      CREATE TABLE kept AS ${grouping("some")};`);
+  });
+}
+
+function byHand(id: string): Promise<number> {
+  const config = [
+    `application.id=${id}`,
+    `state.dir=${work}/hand`,
+    "commit.interval.ms=2000",
+  ];
+  return keptRate([
+    "streams",
+    "run",
+    `${import.meta.dirname}/sql_by_hand.ts`,
+    ...config.map((pair) => `--override=${pair}`),
+  ], id);
+}
+
+const broker = await startKq(kq, Number(BROKER.split(":")[1]), `${work}/kq`, {
+  "group.initial.rebalance.delay.ms": "0",
+});
+try {
+  await renewTopics("orders", "some", "sums");
+  await feed("orders", COUNT);
+  await feed("some", SOME_COUNT);
+  await compare();
+  const [, filterCpu] = await measure(
+    sql(FILTER),
+    "1000111,customer-00111,102.14",
+  );
+  const [firstRow] = await measure(
+    sql("SELECT id FROM orders LIMIT 1"),
+    "1000000",
+    9,
+  );
+  const [kept, hand]: number[][] = [[], []];
+  for (let round = 0; round < ROUNDS; round++) {
+    kept.push(await byServer(`round${round}`));
+    hand.push(await byHand(`round${round}`));
+  }
+  console.log();
+  printTable([
+    {
+      figure: "filter and projection, records a cpu s (400,000 wanted)",
+      kq: COUNT / filterCpu,
+      kafka: null,
+    },
+    {
+      figure: "a server's aggregate, records a cpu s",
+      kq: middle(kept),
+      kafka: middle(hand),
+      bound: [">=", 0.8],
+    },
+    {
+      figure: "from the command to its first row and its end, s",
+      kq: firstRow,
+      kafka: null,
+      most: 0.25,
+    },
+  ], "by hand");
+} finally {
+  await stop(broker);
+  await Deno.remove(work, { recursive: true });
+}

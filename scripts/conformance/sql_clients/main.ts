@@ -1,0 +1,122 @@
+// ksqlDB's clients from npm, PyPI and crates.io, and Confluent's serializers, against
+// `kq sql server`. Ends with `N passed, N failed, N skipped`.
+//
+// usage: scripts/deno run -A scripts/conformance/sql_clients/main.ts [WORD…]
+//
+// Words choose clients by their names. KQ names the kq to test. jetblack-ksql-dbapi takes a
+// python3 of 3.12 or later, the crate takes cargo. Each program gets the server's address
+// and ends with 0 where all its assertions hold.
+
+import { decodeUtf8Lossy } from "../../../core/base/bytes.ts";
+import { until } from "../../kills/java_programs.ts";
+import { BrokerProcess } from "../../kills/kq_process.ts";
+import { SqlProcess } from "../../kills/sql_process.ts";
+import { cacheDirectory } from "../apache_kafka.ts";
+import { UnavailableError } from "../client.ts";
+import { nodeWith, pythonWith } from "../install.ts";
+
+const HERE = import.meta.dirname!;
+const LIMIT_MS = 600_000;
+
+/** What all of them ask. */
+const STATEMENTS = `
+  CREATE STREAM fares (zone STRING KEY, price INT) WITH (kafka_topic='fares', value_format='JSON', partitions=1);
+  CREATE TABLE zones AS SELECT zone, SUM(price) AS total FROM fares GROUP BY zone;
+  INSERT INTO fares VALUES ('a', 2); INSERT INTO fares VALUES ('a', 3); INSERT INTO fares VALUES ('b', 4);`;
+
+/** @returns What it has said where it fails. */
+async function failureOf(
+  [command, ...args]: readonly string[],
+): Promise<string | null> {
+  try {
+    const { success, stderr } = await new Deno.Command(command, {
+      args,
+      signal: AbortSignal.timeout(LIMIT_MS),
+    }).output();
+    return success ? null : decodeUtf8Lossy(stderr).slice(-1500);
+  } catch (error) {
+    throw new UnavailableError((error as Error).message);
+  }
+}
+
+const python = (name: string, ...packages: string[]) => async () => [
+  await pythonWith(`sql-${name}`, packages),
+  `${HERE}/clients.py`,
+  name,
+];
+
+const CLIENTS: Readonly<Record<string, () => Promise<string[]>>> = {
+  "npm ksqldb-client 1.0.5": async () => {
+    const { node, directory } = await nodeWith(["ksqldb-client@1.0.5"], "sql");
+    return [node, `${HERE}/client.mjs`, directory];
+  },
+  "PyPI ksql-python-ng 0.29.0.1": python("ng", "ksql-python-ng==0.29.0.1"),
+  "PyPI ksqldb 1.0.1": python("ksqldb", "ksqldb==1.0.1"),
+  "PyPI jetblack-ksql-dbapi 0.1.0": async () => {
+    if (await failureOf(["python3", "-c", "type New = int"])) {
+      throw new UnavailableError("it takes Python 3.12");
+    }
+    return await python("dbapi", "jetblack-ksql-dbapi[httpx]==0.1.0")();
+  },
+  "PyPI confluent-kafka 2.16.1, serializers": python(
+    "serializers",
+    "confluent-kafka[avro,json,protobuf]==2.16.1",
+  ),
+  "crate ksqldb 0.1.0-alpha.6": () =>
+    Promise.resolve([
+      ...[
+        "cargo",
+        "run",
+        "--quiet",
+        "--locked",
+        "--manifest-path",
+        `${HERE}/Cargo.toml`,
+      ],
+      ...["--target-dir", `${cacheDirectory()}/cargo-sql`, "--"],
+    ]),
+};
+
+const work = await Deno.makeTempDir({ prefix: "kq-sql-clients-" });
+const broker = new BrokerProcess(work, ["group.initial.rebalance.delay.ms=0"]);
+const server = new SqlProcess(`${work}/sql`, broker.address, [
+  "--set",
+  "auto.offset.reset=earliest",
+]);
+const counts = { passed: 0, failed: 0, skipped: 0 };
+try {
+  await broker.start();
+  await server.start();
+  await server.client.run(STATEMENTS);
+  await until(
+    async () => (await server.client.rows("SELECT * FROM zones;")).length === 2,
+    "the sums",
+  );
+  for (const [name, command] of Object.entries(CLIENTS)) {
+    if (
+      Deno.args.length > 0 && !Deno.args.some((word) => name.includes(word))
+    ) continue;
+    try {
+      const failure = await failureOf([
+        ...await command(),
+        server.client.url,
+        broker.address,
+      ]);
+      counts[failure === null ? "passed" : "failed"]++;
+      console.log(
+        failure === null ? `ok      ${name}` : `FAILED  ${name}\n${failure}`,
+      );
+    } catch (error) {
+      if (!(error instanceof UnavailableError)) throw error;
+      counts.skipped++;
+      console.log(`skipped ${name}: ${error.message}`);
+    }
+  }
+} finally {
+  await server.kill();
+  await broker.end("SIGKILL");
+  await Deno.remove(work, { recursive: true });
+}
+console.log(
+  `${counts.passed} passed, ${counts.failed} failed, ${counts.skipped} skipped`,
+);
+Deno.exit(counts.failed > 0 ? 1 : 0);
