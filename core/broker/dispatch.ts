@@ -231,7 +231,18 @@ class Call {
   refuseBeforeLogin(): Answer | null {
     const errorMessage = "The connection has yet to log in";
     const failure = { errorCode: ErrorCode.ILLEGAL_SASL_STATE, errorMessage };
-    return this.#refuse(failure, null, errorMessage);
+    const { minVersion, maxVersion, request } = this.#api;
+    const { apiVersion } = this.#context;
+    if (apiVersion < minVersion || apiVersion > maxVersion) {
+      throw new FrameError(errorMessage);
+    }
+    try {
+      // Many answers have a place for an error only in what was asked for.
+      const body = codecFor(request, apiVersion).decode(this.#reader);
+      return this.#refuse(failure, body, errorMessage);
+    } catch (error) {
+      throw error instanceof DecodeError ? new FrameError(errorMessage) : error;
+    }
   }
 
   #serve(body: unknown): Outcome {

@@ -183,7 +183,7 @@ Deno.test("who is refused waits, is told nothing of the user, and is sent away",
       told.add(answer.errorMessage);
       ok(await client.isClosed());
     }
-    equal(told.size, 1);
+    equal(told.size, 2, "One text for each mechanism");
     const lines = broker.lines.join("\n");
     match(lines, /login failed: wrong password of "alice"/);
     match(lines, /login failed: no user "nobody"/);
@@ -211,8 +211,8 @@ Deno.test("before a login a client gets nothing but the login", () =>
 
     const midst = await broker.connect(1);
     await midst.call(HANDSHAKE, 1, { mechanism: "PLAIN" });
-    const answer = await midst.call(METADATA, 9, ALL_TOPICS).catch(() => null);
-    deepEqual(answer?.brokers ?? [], []);
+    const answer = await midst.call(METADATA, 9, { topics: [{ name: "t" }] });
+    deepEqual([answer.brokers, answer.topics[0].errorCode], [[], 34]);
     ok(await midst.isClosed());
 
     const twice = await broker.connect(1);

@@ -58,6 +58,6 @@ export class SaslError extends Error {
   }
 }
 
-/** What a client is told whose name or password is wrong, whichever it is. */
+/** What a client is told whose name or password is wrong, whichever it is: Kafka's words. */
 export const WRONG_CREDENTIALS =
-  "Authentication failed: wrong user name or password";
+  "Authentication failed: Invalid username or password";

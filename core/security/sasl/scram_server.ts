@@ -10,12 +10,7 @@
 
 import { encodeBase64, encodeUtf8 } from "../../base/bytes.ts";
 import { hash, hmac, isSameSecret } from "../../base/hash.ts";
-import {
-  type SaslAnswer,
-  SaslError,
-  type SaslServer,
-  WRONG_CREDENTIALS,
-} from "./mechanism.ts";
+import { type SaslAnswer, SaslError, type SaslServer } from "./mechanism.ts";
 import {
   SCRAM_ITERATIONS_MIN,
   type ScramCredential,
@@ -124,7 +119,9 @@ export class ScramServer implements SaslServer {
         `${account === null ? `no ${who}` : `wrong password of ${who}`} ${
           JSON.stringify(first.user)
         }`,
-        WRONG_CREDENTIALS,
+        // Programs know it by these words.
+        "Authentication failed during authentication due to invalid " +
+          `credentials with SASL mechanism ${mechanism.name}`,
       );
     }
     const proof = signed(mechanism, serverKey, said);
