@@ -8,11 +8,12 @@ import { identity, testAuthority } from "../../core/testing/certificates.ts";
 import { type Broker, startKafka, startKq, stop } from "./brokers.ts";
 import { cpuSeconds, timed, timedSilently } from "./probe.ts";
 import { middle, printTable, ROUNDS, type Row } from "./table.ts";
+import { freePorts } from "../../core/testing/free_ports.ts";
 
-const KQ_PORT = 29492;
-const KAFKA_PORT = 29592;
 /** From a broker's port to that of its listener for TLS. */
-const TLS_STEP = 10;
+const TLS_STEP = 2;
+const KQ_PORT = freePorts(TLS_STEP + 1);
+const KAFKA_PORT = freePorts(TLS_STEP + 1);
 const TOPIC = "bench";
 const CONNECTIONS = 1000;
 const CONNECTIONS_AT_ONCE = 20;
@@ -215,6 +216,9 @@ try {
     rounds.push(await round(brokers));
     console.error(`bench: round ${i + 1} of ${ROUNDS} is done`);
     for (const broker of brokers.splice(0)) await stop(broker);
+    for (const name of ["kq", "kafka"]) {
+      await Deno.remove(`${work}/${name}-${i}`, { recursive: true });
+    }
   }
   console.log(`\n${new Date().toISOString().slice(0, 10)}, ${kq}\n`);
   printTable(rowsOf(rounds));

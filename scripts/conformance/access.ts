@@ -25,7 +25,7 @@ import { TestClient } from "../../core/testing/broker_fixture.ts";
 import { freePorts } from "../../core/testing/free_ports.ts";
 import { DEFAULT_SETTINGS, ServerProcess } from "../kills/ensemble_process.ts";
 import { kafkaClassPath, toolArgs } from "./apache_kafka.ts";
-import { toolAnswers } from "./access_tools.ts";
+import { compareTools, toolAnswers } from "./access_tools.ts";
 import { ClusterBroker } from "./broker_cluster.ts";
 import type { Cell } from "./cell.ts";
 
@@ -80,9 +80,13 @@ export async function runAccess(
       const text = JSON.stringify(kafka, null, 1) + "\n";
       await Deno.writeTextFile(ANSWERS_FILE, text);
     }
-    const tools = compareTools(sides, progress);
+    const tools = compareTools(
+      "AclCommand and ConfigCommand",
+      sides.map((side) => side.tools),
+      progress,
+    );
     return [
-      tools,
+      { ...tools, client: ACCESS },
       ...Object.keys(askers).map((asker): Cell => {
         const different = Object.keys(kafka[asker]).filter((name) =>
           kafka[asker][name].join() !== kq[asker][name].join()
@@ -109,26 +113,6 @@ export async function runAccess(
 interface Side {
   readonly answers: AccessAnswers;
   readonly tools: ReadonlyMap<string, readonly string[]>;
-}
-
-function compareTools(
-  [kafka, kq]: readonly Side[],
-  progress: (text: string) => void,
-): Cell {
-  const different = [...kafka.tools].filter(([line, said]) =>
-    said.join("\n") !== kq.tools.get(line)?.join("\n")
-  );
-  for (const [line, said] of different) {
-    progress(`  ${line}`);
-    progress(`    kafka ${said.join(" | ")}`);
-    progress(`    kq    ${kq.tools.get(line)?.join(" | ")}`);
-  }
-  return {
-    client: ACCESS,
-    feature: `${kafka.tools.size} calls of AclCommand and ConfigCommand`,
-    outcome: different.length === 0 ? "pass" : "fail",
-    reason: different.map(([line]) => line).join(", "),
-  };
 }
 
 async function answersOf({ name, coordinator, work, classPath }: {

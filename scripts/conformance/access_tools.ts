@@ -3,6 +3,7 @@
 // Kafka.
 
 import { toolArgs } from "./apache_kafka.ts";
+import type { Cell } from "./cell.ts";
 
 const ACLS = "kafka.admin.AclCommand";
 const CONFIGS = "kafka.admin.ConfigCommand";
@@ -68,21 +69,49 @@ export async function toolAnswers(
       `127.0.0.1:${port}`,
       ...text.split(" "),
     ];
-    const { code, stdout, stderr } = await new Deno.Command("java", {
-      args: [
-        "-XX:TieredStopAtLevel=1",
-        ...toolArgs(classPath, mainClass, args),
-      ],
-      stdin: "null",
-      stdout: "piped",
-      stderr: "piped",
-    }).output();
-    const lines = [stdout, stderr].map((each) => new TextDecoder().decode(each))
-      .join("\n").split("\n").map((line) => line.trim())
-      .filter((line) =>
-        line !== "" && !OTHERS.test(line) && !line.startsWith("at ")
-      );
-    answers.set(`${mainClass} ${text}`, [`${code}`, ...lines.sort()]);
+    answers.set(
+      `${mainClass} ${text}`,
+      await toolLines(classPath, mainClass, args),
+    );
   }
   return answers;
+}
+
+/** The exit code of one call, and its lines in the order of the alphabet. */
+export async function toolLines(
+  classPath: string,
+  mainClass: string,
+  args: readonly string[],
+): Promise<string[]> {
+  const { code, stdout, stderr } = await new Deno.Command("java", {
+    args: ["-XX:TieredStopAtLevel=1", ...toolArgs(classPath, mainClass, args)],
+    stdin: "null",
+  }).output();
+  const lines = [stdout, stderr].map((each) => new TextDecoder().decode(each))
+    .join("\n").split("\n").map((line) => line.trim())
+    .filter((line) =>
+      line !== "" && !OTHERS.test(line) && !line.startsWith("at ")
+    );
+  return [`${code}`, ...lines.sort()];
+}
+
+/** Whether tools have said the same of Apache Kafka and of kq. */
+export function compareTools(
+  names: string,
+  [kafka, kq]: readonly ReadonlyMap<string, readonly string[]>[],
+  progress: (text: string) => void,
+): Omit<Cell, "client"> {
+  const different = [...kafka].filter(([line, said]) =>
+    said.join("\n") !== kq.get(line)?.join("\n")
+  );
+  for (const [line, said] of different) {
+    progress(`  ${line}`);
+    progress(`    kafka ${said.join(" | ")}`);
+    progress(`    kq    ${kq.get(line)?.join(" | ")}`);
+  }
+  return {
+    feature: `${kafka.size} calls of ${names}`,
+    outcome: different.length === 0 ? "pass" : "fail",
+    reason: different.map(([line]) => line).join(", "),
+  };
 }

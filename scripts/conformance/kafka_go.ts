@@ -187,7 +187,8 @@ async function compileTests() {
   return compiled;
 }
 
-async function findGo(): Promise<string> {
+/** @throws {UnavailableError} */
+export async function findGo(): Promise<string> {
   for (const go of ["go", "/usr/local/go/bin/go"]) {
     if (await run(go, ["version"]).then(() => true, () => false)) return go;
   }

@@ -146,12 +146,13 @@ async function runAll(
   const waiting = [...files].sort((a, b) => rank(a) - rank(b));
   let next = 0;
   const work = async () => {
+    const firstPort = freePorts(PORTS_EACH);
     while (next < waiting.length) {
       const index = next++;
       const found = await runFile(installed, {
         ...where,
         file: waiting[index],
-        firstPort: freePorts(PORTS_EACH),
+        firstPort,
       });
       for (const [name, outcome] of found) outcomes.set(name, outcome);
     }

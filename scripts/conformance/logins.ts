@@ -1,266 +1,153 @@
-// Every client logs in by each mechanism: see scripts/conformance/logins.
+// Every client comes by TLS and by each way to log in, rightly and wrongly, to kq and to
+// Apache Kafka: both have to let it write, or refuse it for the same kind of reason.
 
-import { parseArgs } from "node:util";
-import { runCommand } from "../../core/testing/command_world.ts";
-import { kafkaClassPath, toolArgs } from "./apache_kafka.ts";
+import { startKafka, startKq } from "./brokers.ts";
+import type { Cell } from "./cell.ts";
+import { UnavailableError } from "./client.ts";
 import {
-  freePort,
-  type RunningBroker,
-  startKafka,
-  startKq,
-} from "./brokers.ts";
-import { CODECS, NODE_MODULES } from "./client_kinds.ts";
-import { debianTool, nodeWith, pythonWith } from "./install.ts";
+  type Attempt,
+  type LoginClient,
+  loginClients,
+  WRITTEN,
+} from "./logins_clients.ts";
+import {
+  LoginSite,
+  type Mechanism,
+  MODULES,
+  PASSWORD,
+  type Side,
+} from "./logins_site.ts";
+import { compareLoginTools } from "./logins_tools.ts";
 
-const PLACE = "org.apache.kafka.common.security";
-const MECHANISMS = ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"] as const;
-type Mechanism = typeof MECHANISMS[number];
+export const LOGINS = "logins";
 
-/** Letters that others mistake for signs of their own. */
-const USER = "alice";
-const PASSWORD = "p=a,s s";
-
-interface Attempt {
-  readonly bootstrap: string;
-  readonly mechanism: Mechanism;
-  readonly password: string;
-}
-
-/** Asks a broker for something; true where the client got in, false where it was refused. */
-type TryLogin = (attempt: Attempt) => Promise<boolean>;
-
-const REFUSED = /authentication|SaslAuthentic|sasl.*fail/i;
-
-async function outcome(command: string, args: readonly string[]) {
-  const { success, stdout, stderr } = await new Deno.Command(command, {
-    args: [...args],
-    stdin: "null",
-    stdout: "piped",
-    stderr: "piped",
-  }).output();
-  const text = new TextDecoder().decode(stdout) +
-    new TextDecoder().decode(stderr);
-  if (success) return true;
-  if (REFUSED.test(text)) return false;
-  throw new Error(text.trim().split("\n").slice(-2).join(" | "));
-}
-
-function javaConfig({ mechanism, password }: Attempt): string {
-  const module = mechanism === "PLAIN"
-    ? "plain.PlainLoginModule"
-    : "scram.ScramLoginModule";
-  return `security.protocol=SASL_PLAINTEXT\nsasl.mechanism=${mechanism}\n` +
-    `sasl.jaas.config=${PLACE}.${module} required username="${USER}" password="${password}";\n`;
-}
-
-function java(
-  classPath: () => Promise<string | null>,
-): () => Promise<TryLogin> {
-  return async () => {
-    const path = await classPath();
-    if (path === null) throw new Error("it takes Java and Maven");
-    return async (attempt) => {
-      const file = await Deno.makeTempFile({ suffix: ".properties" });
-      await Deno.writeTextFile(file, javaConfig(attempt));
-      const args = ["--bootstrap-server", attempt.bootstrap, "--list"];
-      const tool = "org.apache.kafka.tools.TopicCommand";
-      return await outcome(
-        "java",
-        toolArgs(path, tool, [...args, "--command-config", file]),
-      ).finally(() => Deno.remove(file));
-    };
-  };
-}
-
-function python(
-  name: string,
-  requirements: readonly string[],
-  program: string,
-): () => Promise<TryLogin> {
-  return async () => {
-    const command = await pythonWith(name, requirements);
-    return ({ bootstrap, mechanism, password }) =>
-      outcome(command, ["-c", program, bootstrap, mechanism, USER, password]);
-  };
-}
-
-/** It tries again for ever where it is refused, so that it is given a time to get in. */
-const KAFKA_PYTHON = `
-import os, signal, sys
-from kafka import KafkaConsumer
-def late(*_):
-  os.write(2, b"no authentication within 15 s\\n")
-  os._exit(1)
-signal.signal(signal.SIGALRM, late)
-signal.alarm(15)
-b, m, u, p = sys.argv[1:]
-c = KafkaConsumer(bootstrap_servers=b, security_protocol="SASL_PLAINTEXT", sasl_mechanism=m,
-  sasl_plain_username=u, sasl_plain_password=p, api_version=(2, 5))
-c.topics()
-`;
-const CONFLUENT = `
-import sys
-from confluent_kafka.admin import AdminClient
-b, m, u, p = sys.argv[1:]
-errors = []
-a = AdminClient({"bootstrap.servers": b, "security.protocol": "SASL_PLAINTEXT", "sasl.mechanisms": m,
-  "sasl.username": u, "sasl.password": p, "error_cb": errors.append})
-try: a.list_topics(timeout=10)
-except Exception as e:
-  a.poll(1)
-  sys.exit(str([str(x) for x in errors]) + str(e))
-`;
-const KAFKAJS = `
-const [, directory, broker, mechanism, username, password] = process.argv;
-const { Kafka, logLevel } = require(directory + "/node_modules/kafkajs");
-const admin = new Kafka({ brokers: [broker], logLevel: logLevel.NOTHING, retry: { retries: 0 },
-  sasl: { mechanism: mechanism.toLowerCase(), username, password } }).admin();
-admin.connect().then(() => admin.listTopics()).then(() => process.exit(0),
-  (error) => { console.error(String(error)); process.exit(1); });
-`;
-
-const CLIENTS: { readonly [name: string]: () => Promise<TryLogin> } = {
-  "kcat": async () => {
-    const kcat = await debianTool("kcat");
-    return ({ bootstrap, mechanism, password }) =>
-      outcome(kcat, [
-        ...["-b", bootstrap, "-L", "-m", "10"],
-        ...[
-          "security.protocol=sasl_plaintext",
-          `sasl.mechanisms=${mechanism}`,
-          `sasl.username=${USER}`,
-          `sasl.password=${password}`,
-        ].flatMap((setting) => ["-X", setting]),
-      ]);
-  },
-  "Java 3.9.1": java(kafkaClassPath),
-  "kafka-python 2.0.2": python(
-    "kafka-python-2.0.2",
-    ["kafka-python==2.0.2", ...CODECS],
-    KAFKA_PYTHON,
-  ),
-  "kafka-python 3.0.12": python(
-    "kafka-python-3.0.12",
-    ["kafka-python==3.0.12", ...CODECS],
-    KAFKA_PYTHON,
-  ),
-  "confluent-kafka 2.16.1": python(
-    "confluent-kafka-2.16.1",
-    ["confluent-kafka==2.16.1"],
-    CONFLUENT,
-  ),
-  "kafkajs 2.2.4": async () => {
-    const { node, directory } = await nodeWith(NODE_MODULES);
-    return ({ bootstrap, mechanism, password }) =>
-      outcome(node, [
-        ...["-e", KAFKAJS, directory],
-        ...[bootstrap, mechanism, USER, password],
-      ]);
-  },
-  "kq": () =>
-    Promise.resolve(async ({ bootstrap, mechanism, password }) => {
-      const { exitCode, stderr } = await runCommand([
-        ...["topic", "list", "-b", bootstrap],
-        ...[
-          "security.protocol=SASL_PLAINTEXT",
-          `sasl.mechanism=${mechanism}`,
-          `sasl.username=${USER}`,
-          `sasl.password=${password}`,
-        ].flatMap((setting) => ["-X", setting]),
-      ]);
-      if (exitCode === 0) return true;
-      if (REFUSED.test(stderr)) return false;
-      throw new Error(stderr.trim());
-    }),
+/** What clients say, each in its own words. */
+const Said = {
+  written: new RegExp(`^${WRITTEN}$`),
+  noRight: /topic.?authorization|not authorized|no permission for this topic/i,
+  noLogin:
+    /invalid (username or password|credentials)|invalid_token|current SASL state/i,
+  noTrust: /certificate|PKIX|handshake failed/i,
+  /** By an alert or a bare close: kq has no alert for a certificate that it does not trust. */
+  sentAway:
+    /certificate|SslAuthentication|closed|disconnect|reset|EOF|pipe|brokers are down|not present in metadata/i,
 };
 
-interface Side extends RunningBroker {
+interface Case extends Partial<Attempt> {
+  readonly feature: string;
   readonly name: string;
-  /** Where clients log in. */
-  readonly bootstrap: string;
+  readonly expected: RegExp;
 }
 
-/** A broker with a listener for logins beside its plain one. */
-async function startSide(
-  name: string,
-  start: typeof startKq,
-  work: string,
-): Promise<Side> {
-  const port = freePort();
-  const loginPort = freePort();
-  const isKafka = start === startKafka;
-  const listeners =
-    `PLAINTEXT://127.0.0.1:${port},LOGIN://127.0.0.1:${loginPort}`;
-  const running = await start({
-    work,
-    port,
-    settings: {
-      "listeners": listeners +
-        (isKafka ? `,CONTROLLER://127.0.0.1:${port + 1}` : ""),
-      "advertised.listeners": listeners,
-      "listener.security.protocol.map":
-        "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,LOGIN:SASL_PLAINTEXT",
-      "inter.broker.listener.name": "PLAINTEXT",
-      "sasl.enabled.mechanisms": MECHANISMS.join(),
-      "listener.name.login.plain.sasl.jaas.config":
-        `${PLACE}.plain.PlainLoginModule required user_${USER}="${PASSWORD}";`,
-      "listener.name.login.scram-sha-256.sasl.jaas.config":
-        `${PLACE}.scram.ScramLoginModule required;`,
-      "listener.name.login.scram-sha-512.sasl.jaas.config":
-        `${PLACE}.scram.ScramLoginModule required;`,
+function casesOf({ work }: LoginSite, noLogin: RegExp): Case[] {
+  const showing = (name: string, expected: RegExp) => ({
+    name,
+    expected,
+    identity: `${work}/${name}.pem`,
+  });
+  const byCertificate = [
+    showing("alice", Said.written),
+    showing("bob", Said.noRight),
+    ...["expired", "early", "foreign"].map((name) =>
+      showing(name, Said.sentAway)
+    ),
+    { name: "none", expected: Said.sentAway },
+    {
+      ...showing("alice", Said.noTrust),
+      name: "trusting another",
+      authority: `${work}/other.crt`,
     },
-  });
-  const made = await runCommand([
-    ...["user", "create", USER, "--password-file", "-"],
-    ...["-b", `127.0.0.1:${port}`],
-  ], { stdin: PASSWORD });
-  if (made.exitCode !== 0) throw new Error(made.stderr);
-  return { ...running, name, bootstrap: `127.0.0.1:${loginPort}` };
+  ].map((each) => ({ ...each, feature: "certificates" }));
+  const byLogin = (["SASL_SSL", "SASL_PLAINTEXT"] as const).flatMap((
+    protocol,
+  ) =>
+    (Object.keys(MODULES) as Mechanism[]).flatMap((mechanism) =>
+      [
+        { name: "alice", expected: Said.written },
+        { name: "bob", user: "bob", expected: Said.noRight },
+        { name: "wrong password", password: "wrong", expected: noLogin },
+      ].map((each) => ({
+        ...each,
+        protocol,
+        mechanism,
+        feature: `${mechanism} over ${protocol}`,
+      }))
+    )
+  );
+  return [...byCertificate, ...byLogin];
 }
 
-async function main(): Promise<number> {
-  const { values } = parseArgs({
-    args: Deno.args,
-    options: { quick: { type: "boolean", default: false } },
+async function cellsOf(
+  { name, lacks, noLogin = Said.noLogin, run }: LoginClient,
+  site: LoginSite,
+  sides: ReadonlyMap<string, Side>,
+): Promise<Cell[]> {
+  const tried = casesOf(site, noLogin).filter(({ mechanism }) =>
+    !lacks || mechanism !== lacks
+  )
+    .flatMap(({ protocol = "SSL", ...rest }) =>
+      [...sides].map(([broker, { addressOf }]) => ({
+        broker,
+        bootstrap: addressOf(protocol),
+        protocol,
+        authority: `${site.work}/ca.crt`,
+        user: "alice",
+        password: PASSWORD,
+        ...rest,
+      }))
+    );
+  const said = await run(tried, site);
+  return [...new Set(tried.map(({ feature }) => feature))].map((feature) => {
+    const reason = tried.flatMap((each, index) =>
+      each.feature !== feature || each.expected.test(said[index])
+        ? []
+        : `${each.name} at ${each.broker}: ${said[index]}`
+    ).join("; ");
+    const outcome = reason === "" ? "pass" : "fail";
+    return { client: LOGINS, feature: `${name}: ${feature}`, outcome, reason };
   });
-  const work = await Deno.makeTempDir({ prefix: "kq-logins-" });
-  const sides = [await startSide("kq", startKq, work)];
-  if (!values.quick) {
-    sides.push(await startSide("Apache Kafka", startKafka, work));
-  }
-  let passed = 0, failed = 0, skipped = 0;
-  for (const [name, open] of Object.entries(CLIENTS)) {
-    let tryLogin: TryLogin;
-    try {
-      tryLogin = await open();
-    } catch (error) {
-      console.log(`skip ${name}: ${(error as Error).message}`);
-      skipped += MECHANISMS.length * 2;
-      continue;
-    }
-    for (const mechanism of MECHANISMS) {
-      for (const password of [PASSWORD, "wrong"]) {
-        const seen = await Promise.all(
-          sides.map(({ bootstrap }) =>
-            tryLogin({ bootstrap, mechanism, password })
-              .then((isIn) => isIn ? "in" : "refused", (error) => `${error}`)
-          ),
-        );
-        const expected = password === PASSWORD ? "in" : "refused";
-        const isSame = seen.every((each) => each === expected);
-        const told = sides.map((side, index) => `${side.name}: ${seen[index]}`);
-        const which = password === PASSWORD ? "the right" : "a wrong";
-        const line = `${name} by ${mechanism} with ${which} password`;
-        console.log(`${isSame ? "ok  " : "FAIL"} ${line}: ${told.join(", ")}`);
-        if (isSame) passed++;
-        else failed++;
-      }
-    }
-  }
-  for (const side of sides) await side.stop();
-  await Deno.remove(work, { recursive: true });
-  console.log(`${passed} passed, ${failed} failed, ${skipped} skipped`);
-  return failed === 0 ? 0 : 1;
 }
 
-if (import.meta.main) Deno.exit(await main());
+interface LoginsOptions {
+  readonly work: string;
+  readonly progress: (text: string) => void;
+  /** Leaves Apache Kafka out. */
+  readonly isQuick: boolean;
+}
+
+/** One cell for each client and way. */
+export async function runLogins(
+  { work, progress, isQuick }: LoginsOptions,
+): Promise<Cell[]> {
+  progress(`== ${LOGINS}`);
+  await Deno.mkdir(work);
+  const site = new LoginSite(work);
+  const sides = new Map<string, Side>();
+  const only = new RegExp(Deno.env.get("KQ_LOGINS") ?? "");
+  try {
+    sides.set("kq", await site.startBroker(startKq));
+    if (!isQuick) sides.set("Apache Kafka", await site.startBroker(startKafka));
+    const cells: Cell[] = [];
+    for (const client of loginClients.filter(({ name }) => only.test(name))) {
+      progress(`  ${client.name}`);
+      cells.push(
+        ...await cellsOf(client, site, sides).catch((error): Cell[] => [{
+          client: LOGINS,
+          feature: client.name,
+          outcome: error instanceof UnavailableError ? "skip" : "fail",
+          reason: error.message,
+        }]),
+      );
+    }
+    if (isQuick || !only.test("tools")) return cells;
+    const tools = await compareLoginTools(
+      site,
+      [...sides.values()].reverse(),
+      progress,
+    );
+    return [...cells, { ...tools, client: LOGINS }];
+  } finally {
+    for (const side of sides.values()) await side.stop();
+    await site.close();
+  }
+}

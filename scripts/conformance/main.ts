@@ -17,6 +17,7 @@ import { DIRECTORIES, runDirectories } from "./coordinator_directories.ts";
 import { javaTools } from "./java_client.ts";
 import { runJavaGroupFeatures } from "./java_group_tools.ts";
 import { KAFKA_GO, kafkaGoSuite } from "./kafka_go.ts";
+import { LOGINS, runLogins } from "./logins.ts";
 import { matrixLines } from "./matrix.ts";
 import {
   type Par,
@@ -220,6 +221,16 @@ async function main(): Promise<number> {
           progress: say,
           isRecording: values.record,
         }),
+      );
+    }
+    // A quick run has them only where they are named.
+    if (
+      isAsked(LOGINS) && values.broker !== "kafka" &&
+      (!values.quick || asked.length > 0)
+    ) {
+      const isQuick = values.quick || values.broker === "kq";
+      cells.push(
+        ...await runLogins({ work: `${work}/logins`, progress: say, isQuick }),
       );
     }
     if (isAsked(DIRECTORIES) && values.broker === undefined) {

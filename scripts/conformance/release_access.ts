@@ -46,6 +46,15 @@ export const accessRows: readonly ReleaseRow[] = [
     },
   },
   {
+    feature: "broker reload, without TLS",
+    since: "0.11",
+    run: async (scene) =>
+      match(
+        await scene.kq(["broker", "reload", "-o", "json"]),
+        /"reloaded": ?false/,
+      ),
+  },
+  {
     feature: "quota set; list; unset",
     since: "2.6",
     run: async (scene) => {
