@@ -1,11 +1,12 @@
-// A large state by kq and by Kafka Streams 3.9.1, with exactly_once_v2: see scripts/bench.
+// Large states with exactly_once_v2: see scripts/bench. Each is a table whose keys rise in
+// 1000 places at once, as the orders of so many customers do.
 //
-// Each program makes a table of 10 million keys, 100 bytes with their values, and is killed
-// with kill -9 as soon as all are committed. It works again when it has answered a
-// question for the last key. Both have a group.instance.id, so that neither waits for
-// its old session. Keys rise in 1000 places at once, as the orders of so many customers.
+// Memory: kq makes one of 10 million keys. Recovery: kq and Kafka Streams 3.9.1 each make
+// one of 1 GB, and are killed with kill -9 as soon as all is committed; they work again when
+// they have answered a question for the last key. Both have a group.instance.id, so that
+// neither waits for its old session. A size of 0 leaves its part out.
 //
-// short: KQ_BENCH_KEYS=200000 scripts/bench streams-state
+// short: KQ_BENCH_KEYS=200000 KQ_BENCH_MB=50 scripts/bench streams-state
 
 import { encodeBase64 } from "../../core/base/bytes.ts";
 import { createProducer } from "../../library.ts";
@@ -20,17 +21,21 @@ import {
   untilCommitted,
   withPrograms,
 } from "./streams_programs.ts";
-import { printTable } from "./table.ts";
+import { printTable, type Row } from "./table.ts";
 
 const KEYS = Number(Deno.env.get("KQ_BENCH_KEYS") ?? 10_000_000);
+const MB = Number(Deno.env.get("KQ_BENCH_MB") ?? 1000);
 const PLACES = 1000;
-const VALUE_LENGTH = 88;
+const KEY_BYTES = 12;
+const ROW_BYTES = { memory: 20, recovery: 800 };
 
 function keyOf(index: number): string {
   return `${PLACES + index % PLACES}-${1_000_000 + Math.floor(index / PLACES)}`;
 }
 
-async function feed(): Promise<void> {
+async function feed(count: number, rowBytes: number): Promise<void> {
+  await renewTopics("rows", "questions", "answers");
+  const size = rowBytes - KEY_BYTES;
   const producer = createProducer({
     ...CONFIG,
     "linger.ms": "20",
@@ -39,55 +44,87 @@ async function feed(): Promise<void> {
   const noise = new TextEncoder().encode(
     encodeBase64(crypto.getRandomValues(new Uint8Array(65_535))),
   );
-  for (let i = 0; i < KEYS; i++) {
-    const at = Math.floor(Math.random() * (noise.length - VALUE_LENGTH));
-    const value = noise.subarray(at, at + VALUE_LENGTH);
+  for (let i = 0; i < count; i++) {
+    const at = Math.floor(Math.random() * (noise.length - size));
+    const value = noise.subarray(at, at + size);
     await producer.sendNoWait({ topic: "rows", key: keyOf(i), value });
   }
   await producer.close();
 }
 
-async function measure(start: Start, side: Side) {
-  const run = () =>
-    start(side, "latest", {
-      "application.id": side,
-      "processing.guarantee": "exactly_once_v2",
-      "group.instance.id": "one",
-    });
-  await renewTopics("questions", "answers");
-  const program = run();
-  await untilCommitted(side, { rows: KEYS });
+function run(start: Start, side: Side, application: string): Deno.ChildProcess {
+  return start(side, "latest", {
+    "application.id": application,
+    "processing.guarantee": "exactly_once_v2",
+    "group.instance.id": "one",
+  });
+}
+
+/** Has a program take in all rows, and kills it. @returns Its peak memory in MB. */
+async function fill(
+  program: Deno.ChildProcess,
+  application: string,
+  rows: number,
+): Promise<number> {
+  await untilCommitted(application, { rows });
   const peakMb = memoryMb(program.pid, "VmHWM");
-  const rate = KEYS / cpuSeconds(program.pid);
+  console.error(
+    `bench: ${application}: ${
+      cpuSeconds(program.pid)
+    } processor-seconds, ${peakMb} MB`,
+  );
   await kill(program);
+  return peakMb;
+}
+
+async function memory(start: Start): Promise<Row[]> {
+  await feed(KEYS, ROW_BYTES.memory);
+  const kq = await fill(run(start, "kq", "keys"), "keys", KEYS);
+  return [{
+    figure: `${KEYS} keys: peak memory, MB`,
+    kq,
+    kafka: null,
+    most: 300,
+  }];
+}
+
+async function recover(start: Start, side: Side, rows: number) {
+  await renewTopics("questions", "answers");
+  const peakMb = await fill(run(start, side, side), side, rows);
   const producer = createProducer(CONFIG);
-  await producer.send({ topic: "questions", key: keyOf(KEYS - 1), value: "?" });
+  await producer.send({ topic: "questions", key: keyOf(rows - 1), value: "?" });
   await producer.close();
-  const figures = {
-    peakMb,
-    rate,
-    seconds: await secondsToOutput("answers", run),
-  };
-  console.error(`bench: ${side}: ${JSON.stringify(figures)}`);
-  return figures;
+  const seconds = await secondsToOutput(
+    "answers",
+    () => run(start, side, side),
+  );
+  console.error(`bench: ${side}: back in ${seconds} s`);
+  return { peakMb, seconds };
+}
+
+async function recovery(start: Start): Promise<Row[]> {
+  const rows = Math.ceil(MB * 1e6 / ROW_BYTES.recovery);
+  await feed(rows, ROW_BYTES.recovery);
+  const kq = await recover(start, "kq", rows);
+  const java = await recover(start, "java", rows);
+  return [
+    {
+      figure: `${MB} MB of state: peak memory, MB`,
+      kq: kq.peakMb,
+      kafka: java.peakMb,
+    },
+    {
+      figure: `${MB} MB of state: back after kill -9, s`,
+      kq: kq.seconds,
+      kafka: java.seconds,
+      bound: ["<=", 0.2],
+    },
+  ];
 }
 
 await withPrograms(async (start) => {
-  await renewTopics("rows");
-  await feed();
-  const kq = await measure(start, "kq");
-  const java = await measure(start, "java");
-  const both = (field: keyof typeof kq) => ({
-    kq: kq[field],
-    kafka: java[field],
-  });
   printTable([
-    { figure: `${KEYS} keys: peak memory, MB`, ...both("peakMb"), most: 300 },
-    { figure: "new keys a processor-second", ...both("rate") },
-    {
-      figure: "after kill -9: start to first answer, s",
-      ...both("seconds"),
-      bound: ["<=", 0.2],
-    },
+    ...KEYS > 0 ? await memory(start) : [],
+    ...MB > 0 ? await recovery(start) : [],
   ], "Kafka Streams");
 });

@@ -39,7 +39,9 @@ class TableSource<K, V> implements Processor<K, V | null, K, Update<V>> {
       this.#context.forward({ key, value: update, timestampMs, headers });
       return;
     }
-    const old = this.#store.entry(key)?.value ?? null;
+    const old = this.#forwarder.needsOld
+      ? this.#store.entry(key)?.value ?? null
+      : null;
     const isLatest = this.#store.put(key, value, timestampMs);
     if (isLatest === null) return this.#context.drop();
     const update = { value, old, isLatest };

@@ -185,7 +185,9 @@ export class LocalTask {
   /** As `commitState`, but only now and then: the changelogs have the rest. */
   commitStateWhenDue(): void {
     const dueMs = this.#stateCommittedMs + STATE_COMMIT_MS;
-    if (this.#isOnlyHere || this.#nowMs() >= dueMs) this.commitState();
+    if (
+      this.#isOnlyHere || this.#state?.hasMuchOpen || this.#nowMs() >= dueMs
+    ) this.commitState();
   }
 
   /** Ends; what was not committed is taken back. */

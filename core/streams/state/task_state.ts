@@ -13,6 +13,7 @@ import type { ByteTable, ByteTables } from "../stores/byte_table.ts";
 export const STATE_COMMIT_MS = 5000;
 /** What waits in the memory of an instance before it goes to its databases. */
 const WAITING_MAX_BYTES = 8 << 20;
+const OPEN_MAX_BYTES = 8 << 20;
 const CHANGE_OVERHEAD_BYTES = 256;
 /** Entries that a range reads at once, at first and at most. */
 const [PAGE_FIRST, PAGE_MAX] = [16, 512];
@@ -53,6 +54,7 @@ export class TaskState implements ByteTables {
   readonly #tables = new Map<string, StateTable>();
   readonly #room: WaitingRoom;
   #waitingBytes = 0;
+  #openBytes = 0;
 
   constructor(database: Database, room = new WaitingRoom()) {
     this.#database = database;
@@ -83,6 +85,7 @@ export class TaskState implements ByteTables {
     if (table === undefined) {
       table = new StateTable(this.#database, STORE + name, (bytes) => {
         this.#waitingBytes += bytes;
+        this.#openBytes += bytes;
         this.#room.add(bytes);
       });
       this.#tables.set(name, table);
@@ -120,6 +123,11 @@ export class TaskState implements ByteTables {
     }).reduce((sum, [, value]) => sum + progressOf(value).offset, 0);
   }
 
+  /** Whether more has changed since the last commit than is quickly read again. */
+  get hasMuchOpen(): boolean {
+    return this.#openBytes > OPEN_MAX_BYTES;
+  }
+
   /** Hands what waits in memory to the database. */
   write(): void {
     for (const table of this.#tables.values()) table.write();
@@ -144,6 +152,7 @@ export class TaskState implements ByteTables {
       );
     }
     this.#database.commit();
+    this.#openBytes = 0;
   }
 
   /** Ends without what was not committed. */

@@ -39,7 +39,6 @@ public class StreamsLoad {
         if (args[0].equals("words")) words(builder);
         else latest(builder);
         KafkaStreams streams = new KafkaStreams(builder.build(), config);
-        Runtime.getRuntime().addShutdownHook(new Thread(streams::close));
         streams.start();
     }
 }
