@@ -9,6 +9,7 @@ import type { Admin } from "../core/client/admin.ts";
 import {
   type ConfigChange,
   type ConfigResource,
+  ConfigResourceType,
   type ConfigSynonym,
 } from "../core/client/admin_types.ts";
 import {
@@ -169,12 +170,14 @@ async function settle(
   const deadlineMs = clock.monotonicMs() + SETTLE_MAX_MS;
   for (;;) {
     const after = await configView(admin, resource, keys);
-    const isSettled = keys.every((key) =>
-      isSame(key, resource, {
-        foreseen: foreseen.keys.get(key),
-        told: after.keys.get(key),
-      })
-    );
+    // Loggers change at once, and do not tell where a level is from.
+    const isSettled = resource.type === ConfigResourceType.brokerLogger ||
+      keys.every((key) =>
+        isSame(key, resource, {
+          foreseen: foreseen.keys.get(key),
+          told: after.keys.get(key),
+        })
+      );
     if (isSettled || clock.monotonicMs() >= deadlineMs) {
       return { after, isSettled };
     }

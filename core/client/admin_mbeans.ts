@@ -25,6 +25,7 @@ export async function readMbeans(
   patterns: readonly string[],
   options: { readonly deadlineMs: number },
 ): Promise<MbeanValues[]> {
+  await cluster.ensureNodes(options.deadlineMs);
   const { errorCode, errorMessage, mbeans } = await cluster.callNode(
     brokerId,
     READ_MBEANS,

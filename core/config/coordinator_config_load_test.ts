@@ -178,13 +178,16 @@ Deno.test("a key of a coordinator that has an effect is read somewhere", () => {
   const root = new URL("../../", import.meta.url);
   const readers = [
     "commands/_coordinator_logins.ts",
+    "commands/coordinator_start.ts",
     "core/config/coordinator_config_load.ts",
     "core/ensemble/coordinator_server.ts",
     "core/ensemble/coordinator_tls.ts",
     "core/ensemble/membership.ts",
     "core/ensemble/open_ports.ts",
     "core/ensemble/server/admin_server.ts",
+    "core/ensemble/server/monitor_ports.ts",
     "core/ensemble/server/word_gate.ts",
+    "core/monitor/jmx/jmx_server.ts",
     "core/security/tls/zookeeper_ssl.ts",
   ];
   const text = readers.map((path) => Deno.readTextFileSync(new URL(path, root)))

@@ -103,6 +103,10 @@ function confluentNames(row: MbeanRow, attribute: Attribute): SeriesName[] {
     SOCKETS,
     SOCKETS.replaceAll("-", ""),
   );
+  // Its rule calls totals gauges, whose names jmx_exporter cuts since 1.0.
+  if (name.endsWith("-total")) {
+    return [plain(name), plain(name.replace(/-total$/, ""))];
+  }
   if (row.kind === "plain" || row.kind === "gauge") return [plain(name)];
   if (attribute.name.endsWith("MinuteRate")) {
     return confluentRate(row, `${name}_${attribute.name}`);

@@ -32,6 +32,7 @@ export type Value = number | string | MemoryUsage;
 
 /** What Java makes of a value; a `unit` is given by its name. */
 export const JAVA_TYPES = {
+  byte: "byte",
   int: "int",
   long: "long",
   double: "double",
@@ -128,8 +129,12 @@ export class Rows<T> implements Iterable<MbeanRow> {
   }
 
   /** @param event What they count, such as `bytes`. */
-  meters(event: string, reads: Reads<T, Rates>): this {
-    return this.#counted("meter", reads, (of) => rateAttributes(event, of));
+  meters(event: string, reads: Reads<T, Rates>, unit = "SECONDS"): this {
+    return this.#counted(
+      "meter",
+      reads,
+      (of) => rateAttributes(event, unit, of),
+    );
   }
 
   histograms(reads: Reads<T, Histogram>): this {
@@ -138,7 +143,7 @@ export class Rows<T> implements Iterable<MbeanRow> {
 
   timers(reads: Reads<T, Histogram>): this {
     return this.#counted("timer", reads, (of) => [
-      ...rateAttributes("calls", of),
+      ...rateAttributes("calls", "SECONDS", of),
       ...spreadAttributes(of),
       { name: "LatencyUnit", type: "unit", read: () => "MILLISECONDS" },
     ]);
@@ -180,10 +185,14 @@ function attributesOf<T>(reads: TypedReads<T>): Attribute<T>[] {
   );
 }
 
-function rateAttributes<T>(event: string, of: (subject: T) => Rates) {
+function rateAttributes<T>(
+  event: string,
+  unit: string,
+  of: (subject: T) => Rates,
+) {
   return attributesOf<T>({
     string: { EventType: () => event },
-    unit: { RateUnit: () => "SECONDS" },
+    unit: { RateUnit: () => unit },
     double: {
       MeanRate: (each) => of(each).meanRate,
       OneMinuteRate: (each) => of(each).oneMinuteRate,

@@ -36,7 +36,7 @@ export type Naming = (
 export type LabelOf = (tag: string, seriesName: string) => string;
 
 const METRICS_TYPE = "text/plain; version=0.0.4; charset=utf-8";
-const NUMBERS: ReadonlySet<string> = new Set(["int", "long", "double"]);
+const NUMBERS: ReadonlySet<string> = new Set(["byte", "int", "long", "double"]);
 /** After so many the clock is looked at. */
 const SUBJECTS_AT_ONCE = 64;
 

@@ -11,6 +11,7 @@ import { certificateRows } from "./certificate_mbeans.ts";
 import { groupRows } from "./group_mbeans.ts";
 import { logRows } from "./log_mbeans.ts";
 import { networkRows } from "./network_mbeans.ts";
+import { quotaRows } from "./quota_mbeans.ts";
 import { replicaRows } from "./replica_mbeans.ts";
 import { requestRows } from "./request_mbeans.ts";
 
@@ -33,6 +34,7 @@ function allRows(broker: Broker): MbeanRow[] {
     ...networkRows(broker),
     ...logRows(broker),
     ...groupRows(broker),
+    ...quotaRows(broker),
     ...serverRows(broker),
     ...sessionRows(broker),
     ...certificateRows(broker),
@@ -46,7 +48,7 @@ function serverRows(
   const vitals = monitoring.parts.program?.vitals;
   return [
     ...new Rows("kafka.server:type=KafkaServer", only(null)).gauges({
-      int: {
+      byte: {
         BrokerState: () =>
           monitoring.isStopping
             ? BrokerState.PENDING_CONTROLLED_SHUTDOWN
@@ -78,10 +80,12 @@ function sessionRows({ metrics: { session } }: Broker): MbeanRow[] {
           SessionState: () => session.isConnected ? "CONNECTED" : "CONNECTING",
         },
       })
-      .meters("events", {
+      .meters("syncconnects", {
         ZooKeeperSyncConnectsPerSec: () => session.connects,
+      }).meters("disconnects", {
         ZooKeeperDisconnectsPerSec: () => session.disconnects,
-        ZooKeeperExpiresPerSec: () => session.expiries,
+      }).meters("expires", { ZooKeeperExpiresPerSec: () => session.expiries })
+      .meters("authfailures", {
         ZooKeeperAuthFailuresPerSec: () => session.authFailures,
       }),
     ...new Rows("kafka.server:type=ZooKeeperClientMetrics", only(null))

@@ -45,7 +45,11 @@ function loopRows({ metrics, monitoring: { parts } }: Broker): MbeanRow[] {
   const idleShare = () => idleOf(metrics.busy).oneMinuteRate;
   return [
     ...new Rows("kafka.server:type=KafkaRequestHandlerPool", only(metrics.busy))
-      .meters("percent", { RequestHandlerAvgIdlePercent: idleOf }),
+      .meters(
+        "percent",
+        { RequestHandlerAvgIdlePercent: idleOf },
+        "NANOSECONDS",
+      ),
     ...new Rows("kafka.network:type=SocketServer", only(null)).gauges({
       double: { NetworkProcessorAvgIdlePercent: idleShare },
       long: { MemoryPoolUsed: parts.bufferedBytes },
@@ -106,7 +110,11 @@ function listenerRows({ metrics }: Broker): MbeanRow[] {
         },
       }),
     ...new Rows("kafka.network:type=Acceptor", subjects(all, { listener }))
-      .meters("blocked time", { AcceptorBlockedPercent: () => never }),
+      .meters(
+        "blocked time",
+        { AcceptorBlockedPercent: () => never },
+        "NANOSECONDS",
+      ),
   ];
 }
 

@@ -33,6 +33,7 @@ const OBJECT = typeOf("java.lang.Object");
 const NUMBER = lang("Number", -8742448824652078965n);
 const boxOf = (type: string) => ({ above: NUMBER, fields: { value: type } });
 export const BOXES = {
+  byte: lang("Byte", -7183698231559129828n, boxOf("B")),
   int: lang("Integer", 1360826667806852920n, boxOf("I")),
   long: lang("Long", 4290774380558885855n, boxOf("J")),
   double: lang("Double", -9172774392245257468n, boxOf("D")),

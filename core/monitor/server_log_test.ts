@@ -1,0 +1,85 @@
+import { deepEqual, equal, throws } from "node:assert/strict";
+import { ERROR, INFO, WARN } from "../base/trace.ts";
+import { BrokerLogger, logLevels } from "../config/log_levels.ts";
+import type { Clock } from "../host/host.ts";
+import { logPrinter } from "./log_printer.ts";
+import { oneLine, ServerLog } from "./server_log.ts";
+
+function scene(levels: string, { isJson = false, isJournal = false } = {}) {
+  const time = { nowMs: 0 };
+  const clock = { monotonicMs: () => time.nowMs, wallMs: () => 0 } as Clock;
+  const lines: string[] = [];
+  const printer = logPrinter({
+    clock,
+    isJson,
+    isJournal,
+    logger: "",
+    identity: () => ({ broker: 7 }),
+    print: (line) => lines.push(line),
+  });
+  const log = new ServerLog(clock, logLevels(levels, BrokerLogger), printer);
+  return { time, lines, log, trace: log.trace("kafka.log", "warn") };
+}
+
+Deno.test("oneLine() leaves nothing that a terminal or a log would obey", () => {
+  const cases: [text: string, line: string][] = [
+    ["plain, ünïcode 日本", "plain, ünïcode 日本"],
+    ["Error: x\n    at a\n    at b", "Error: x | at a | at b"],
+    ["a\x1b[31mred\x00", "a\\u001b[31mred\\u0000"],
+    ["a\u2028b", "a\\u2028b"],
+  ];
+  for (const [text, line] of cases) equal(oneLine(text), line);
+});
+
+Deno.test("a flood is cut and counted, and hides no error", () => {
+  const { time, lines, trace } = scene("");
+  for (let i = 0; i < 80; i++) trace(`${i}`);
+  trace("disk", ERROR);
+  time.nowMs = 1000;
+  trace("later");
+  deepEqual(lines.slice(49), [
+    "49",
+    "disk",
+    "30 more lines were left out",
+    "later",
+  ]);
+});
+
+Deno.test("a logger has the level of the nearest above it, as of now", () => {
+  const { lines, log, trace } = scene("debug, kafka=warn", { isJournal: true });
+  trace("a", INFO);
+  trace("b", WARN);
+  trace("c", { logger: "org.apache.zookeeper", level: "debug" });
+  log.levels = logLevels("error,kafka.log=info", BrokerLogger);
+  trace("d", INFO);
+  deepEqual(lines, ["<4>b", "<7>c", "<6>d"]);
+  throws(
+    () => scene("loud"),
+    /log.level: expected one of the levels .* got "LOUD"/,
+  );
+  throws(
+    () => scene("kafka.lg=info"),
+    /one of the loggers root, .* got "kafka.lg"/,
+  );
+});
+
+Deno.test("the same complaint is printed once a minute", () => {
+  const { time, lines, trace } = scene("");
+  for (; time.nowMs <= 60_000; time.nowMs += 20_000) trace("full");
+  deepEqual(lines, ["full", "full (3 times since it was last told)"]);
+});
+
+Deno.test("as JSON a client's text stays text, on one line", () => {
+  const { lines, trace } = scene("", { isJson: true });
+  const clientId = '"\n\x1b\x9b\u2028';
+  trace("a\nb", { fields: { clientId } });
+  equal(lines[0].replace(/[ -~]/g, ""), "");
+  deepEqual(JSON.parse(lines[0]), {
+    time: "1970-01-01T00:00:00.000Z",
+    level: "warn",
+    logger: "kafka.log",
+    message: "a | b",
+    broker: 7,
+    clientId,
+  });
+});
