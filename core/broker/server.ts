@@ -246,7 +246,9 @@ class Start {
 
   async run(): Promise<RunningBroker> {
     const { host, config, trace } = this.#options;
-    await this.#http.listen(httpListeners(config), this.#listenerTls);
+    await this.#http.listen(httpListeners(config), {
+      open: (listener) => this.#openTls(listener),
+    });
     const wanted = brokerListeners(config);
     await this.#foreseeKeys(wanted);
     const logins = this.#loginsAt(wanted);

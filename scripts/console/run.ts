@@ -49,7 +49,7 @@ async function logins(tab: Tab, url: string): Promise<void> {
   await tab.page.getByRole("heading", { name: "Log in" }).waitFor();
   await tab.submit("Log in", { User: "admin", Password: PASSWORDS.admin });
   await tab.follow("Brokers");
-  await tab.sees("Load", /SASL_SSL.*CN=/);
+  await tab.sees("Load", "SASL_SSLCN=", "HTTPCN=");
   await tab.picture("brokers-tls");
   await tab.follow("Groups", "payroll");
   await tab.submit("Preview");

@@ -77,8 +77,10 @@ async function repeat<T>(
     const startMs = performance.now();
     const output = await collect<T>(call, signal, () => {}, false);
     show(output);
-    // The first may have waited for a process to start.
-    const restMs = isFirst ? 0 : (performance.now() - startMs) * REST_FACTOR;
+    // The first may have waited for a process to start; and health matters most
+    // when the cluster is slow.
+    const isUrgent = isFirst || call.command === "cluster health";
+    const restMs = isUrgent ? 0 : (performance.now() - startMs) * REST_FACTOR;
     await new Promise((done) =>
       setTimeout(done, Math.min(Math.max(restMs, EVERY_MS), REST_MAX_MS))
     );
