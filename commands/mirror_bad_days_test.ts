@@ -1,4 +1,5 @@
 import { deepEqual, equal, match } from "node:assert/strict";
+import { shareOf } from "../core/mirror/ledger.ts";
 import {
   testBothWays,
   values,
@@ -168,3 +169,35 @@ Deno.test("two directions copy each other's topics, and no copies", () =>
     deepEqual(names, ["b.heartbeats", "b.t", "heartbeats", "t"]);
     match((await world.mirror("promote", 2)).stderr, /say which of a->b, b->a/);
   }));
+
+testBothWays("half a cluster holds up neither other topics nor a fail-over", {
+  brokerCount: 2,
+}, async (world) => {
+  const { a, b } = world;
+  const neighbour = values("n", 99).find((name) =>
+    shareOf(name) === shareOf("t")
+  )!;
+  for (const site of [a, b]) {
+    await site.kq("topic create t --replica-assignment 2");
+  }
+  await a.write(neighbour, ["0"]);
+  const mirror = world.start("--timeout 2s");
+  await world.caughtUp();
+  await b.brokers[1].stop();
+  await a.write("t", ["waits"]);
+  await mirror.says(/t: partition 0 of its copy has no leader/);
+  await a.write(neighbour, ["1"]);
+  await world.sleep(1000);
+  deepEqual(await b.read(neighbour), ["0", "1"]);
+  await b.start([1]);
+  await world.caughtUp();
+  world.user.net.refuse("m0", "a1");
+  world.user.net.resetConnections("m0");
+  await mirror.says(/broker 2 of a: .*a1:9092/);
+  await a.brokers[1].stop();
+  equal(
+    (await world.mirror("promote --yes --timeout 1s")).rows[0].mayLoseMore,
+    true,
+  );
+  deepEqual(await b.read("t"), ["waits"]);
+});

@@ -111,6 +111,7 @@ async function checkTopic(
       })
     ),
   );
+  const positions = mirrored.isCopied ? await mirrored.positions() : [];
   const results = [];
   for (const { partition } of original!.partitions) {
     const wanted = {
@@ -118,7 +119,12 @@ async function checkTopic(
       end: ends?.[partition] ?? Infinity,
     };
     const found = partition < (copy?.partitions.length ?? 0)
-      ? await checkPartition(mirrored, partition, wanted).catch(asError)
+      ? await checkPartition(
+        mirrored,
+        partition,
+        wanted,
+        positions[partition] ?? Infinity,
+      ).catch(asError)
       : new Error(`the target has no ${copyName}:${partition}`);
     const verdict = found instanceof Error ? null : found;
     const error = found instanceof Error ? found : faultOf(found);

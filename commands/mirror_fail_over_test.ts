@@ -4,6 +4,7 @@ import {
   values,
   withSites,
 } from "../core/testing/mirror_world.ts";
+import { caseStride } from "../core/testing/thoroughness.ts";
 
 testBothWays(
   "a group goes on at the copy, and comes back without reading anything twice",
@@ -95,6 +96,34 @@ testBothWays("a site that was built anew gets everything back", {
   await world.caughtUp("-t t -t heartbeats");
   deepEqual(await b.read("a.t"), [...values("a", 3), "b", "home"]);
 });
+
+testBothWays(
+  "promote and return, killed at any moment, are finished by running them again",
+  {},
+  async (world) => {
+    const { a, b } = world;
+    world.start();
+    for (let ms = 30, isDone = false; !isDone; ms += 4 * caseStride(20)) {
+      await a.write("t", [`a${ms}`]);
+      await world.caughtUp();
+      await world.interrupt("promote --yes", ms);
+      await world.mirror("promote --yes");
+      await a.write("t", ["lost"]);
+      await b.write("t", [`b${ms}`, `c${ms}`]);
+      deepEqual(await b.read("t", "--group g -n 2"), [`a${ms}`, `b${ms}`]);
+      isDone = await world.interrupt("return --yes", ms);
+      match(
+        (await world.mirror("return --yes", null)).stderr,
+        /returned|no copy is promoted/,
+      );
+      deepEqual(await a.read("t", "--group g"), [`c${ms}`]);
+    }
+    deepEqual(
+      (await a.read("t")).filter((value) => value !== "lost"),
+      await b.read("t"),
+    );
+  },
+);
 
 const QUIET = ["emit.heartbeats.enabled=false"];
 
@@ -190,4 +219,18 @@ Deno.test("checkpoints stand in for offsets that are not synced, and members hol
     );
     await b.write("t", ["v3"]);
     deepEqual(await reading, ["v2", "v3"]);
+  }));
+
+Deno.test("a key whose lost value has replaced the older one gets that back", () =>
+  withSites({ keys: QUIET }, async (world) => {
+    const { a } = world;
+    await a.kq("topic create t --config cleanup.policy=compact");
+    await a.write("t", ["k:old", "l:other"], "-k :");
+    world.start();
+    await world.caughtUp();
+    await world.mirror("promote --yes");
+    await a.write("t", ["k:lost"], "-k :");
+    await a.kq("compact t");
+    const [{ lost, toCopy }] = (await world.mirror("return --yes")).rows;
+    deepEqual([lost, toCopy, await a.read("t")], [1, 2, ["old", "other"]]);
   }));

@@ -228,12 +228,7 @@ async function cut(
   { broker, partition, log, asked, timeoutMs }: Work,
 ): Promise<void> {
   if (asked.offset < 0) throw new KafkaError("OFFSET_OUT_OF_RANGE");
-  if (asked.offset < log.logEndOffset) {
-    // Records that go may have compacted away those before them.
-    await partition.cut(
-      (log.cleanedOffset ?? 0) > asked.offset ? 0 : asked.offset,
-    );
-  }
+  if (asked.offset < log.logEndOffset) await partition.cut(asked.offset);
   const { clock } = broker.host;
   const deadlineMs = clock.monotonicMs() + timeoutMs;
   for (;;) {

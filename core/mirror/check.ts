@@ -1,8 +1,8 @@
 // Compares the committed records of a partition with those of its copy, one by one, as
 // far as both clusters have them. Each has to be where its group would be sent.
 //
-// The two clusters compact at different times: in a compacted topic a record that one
-// side lacks is no difference if the source has a later one of its key, or has deleted it.
+// The two clusters compact at different times: in a compacted topic the source may lack
+// any record, and the copy a tombstone or one whose key comes again.
 
 import { decodeLatin1, NO_BYTES } from "../base/bytes.ts";
 import { crc32c } from "../base/crc32c.ts";
@@ -51,16 +51,17 @@ class Walk {
   }
 }
 
-/** @param wanted Offsets of the source. */
+/**
+ * @param wanted Offsets of the source.
+ * @param position Up to where it is copied; `Infinity` where that is not known.
+ */
 export async function checkPartition(
   mirrored: Mirrored,
   partition: number,
   wanted: Span,
+  position: number,
 ): Promise<Verdict> {
   const { link: { source, target }, topic, copyName, keepsOffsets } = mirrored;
-  const position = mirrored.isCopied
-    ? (await mirrored.positions())[partition] ?? 0
-    : Infinity;
   const there = { topic: copyName, partition }, here = { topic, partition };
   const [copy] = await spansOf(target, [there], "read_committed");
   const [[own], [written]] = await Promise.all([

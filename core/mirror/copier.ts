@@ -15,6 +15,8 @@ const VERIFY_MS = 5000;
 export interface CopierEvents {
   /** The topic is not copied any more. */
   readonly onTrouble: (topic: string, error: Error) => void;
+  /** A broker of the source has answered (`null`), or has not. */
+  readonly onLeader?: (id: number, failure: Error | null) => void;
   /** Told, and waited for, before the copy goes on without some records. */
   readonly onMissed: (topic: string, what: string) => void | Promise<void>;
 }
@@ -70,10 +72,11 @@ export class Copier<T extends Track = Track> {
   /** Copies what the source has next, or waits a while for it. */
   async round(): Promise<void> {
     const { clock } = this.#link.host;
-    const { pieces, troubles } = await this.#reader.poll();
+    const { pieces, troubles, leaders } = await this.#reader.poll();
     const beganMs = clock.monotonicMs();
     const isBehind = pieces.some(({ track, next }) => next < track.sourceEnd);
     this.#meet(troubles);
+    for (const [id, failure] of leaders) this.#events.onLeader?.(id, failure);
     await this.#inTurn(async () => {
       await this.#write(pieces.filter(({ track }) => this.#reader.has(track)));
       if (this.isClosed || beganMs - this.#verifiedMs < VERIFY_MS) return;

@@ -22,6 +22,7 @@ import type { Missing } from "./lag.ts";
 import { mapAtOnce, partitionsOf, type Span, spansOf, sum } from "./link.ts";
 import { partingOffset } from "./parting.ts";
 import type { Mirrored } from "./survey.ts";
+import { isCompacted } from "./topic_settings.ts";
 import type { Pair } from "./track.ts";
 import { Outdated } from "./trouble.ts";
 import {
@@ -59,12 +60,45 @@ function isCut(mirrored: Mirrored): boolean {
       marksOf(mirrored).following.source;
 }
 
+/** What becomes of one partition of the source. */
+interface Cut extends Span {
+  /** From here on its offsets, and those of its groups, are not the copy's. */
+  readonly parted: number;
+  /** From here on it is filled from the copy. */
+  readonly cut: number;
+}
+
+async function cutOf(
+  mirrored: Mirrored,
+  partition: number,
+  span: Span,
+  copyStart: number,
+): Promise<Cut> {
+  const parted = isCut(mirrored)
+    ? span.end
+    : await partingOffset(mirrored, partition);
+  if (parted === span.end) {
+    return {
+      ...span,
+      cut: parted,
+      parted: Math.max(parted, mirrored.promotedOffsets[partition] ?? 0),
+    };
+  }
+  // On any replica, records that go may have compacted away those before them.
+  const isWhole = isCompacted(mirrored.original!.settings);
+  return {
+    ...span,
+    parted,
+    cut: isWhole ? Math.min(parted, copyStart) : parted,
+  };
+}
+
 export class CuttingReturn implements WayBack {
   readonly cuts = true;
   readonly tail: readonly Missing[];
   readonly #parts: ReturnParts;
   /** Of the source's partitions. */
-  readonly #plan: readonly (Span & { readonly cut: number })[];
+  readonly #plan: readonly Cut[];
   #pair: Pair | null = null;
   #ends: readonly Span[] = [];
 
@@ -82,16 +116,18 @@ export class CuttingReturn implements WayBack {
       );
     }
     const spans = await spansOf(link.source, original?.partitions ?? []);
+    const copies = await spansOf(link.target, copy!.partitions);
     const plan = await mapAtOnce(
-      [...spans.entries()],
-      async ([partition, span]) => ({
-        ...span,
-        cut: isCut(mirrored)
-          ? span.end
-          : await partingOffset(mirrored, partition),
-      }),
+      [...spans.keys()],
+      (partition) =>
+        cutOf(
+          mirrored,
+          partition,
+          spans[partition],
+          copies[partition]?.start ?? 0,
+        ),
     );
-    const counts = (await spansOf(link.target, copy!.partitions))
+    const counts = copies
       .map(({ start, end }, partition) =>
         end - Math.max(start, plan[partition]?.cut ?? 0)
       );
@@ -101,16 +137,16 @@ export class CuttingReturn implements WayBack {
   private constructor(
     parts: ReturnParts,
     readonly mirrored: Mirrored,
-    plan: readonly (Span & { readonly cut: number })[],
+    plan: readonly Cut[],
     readonly toCopy: number,
   ) {
     this.#parts = parts;
     this.#plan = plan;
     this.tail = plan
-      .map(({ start, end, cut }, partition) => ({
+      .map(({ start, end, parted }, partition) => ({
         topic: mirrored.topic,
         partition,
-        offset: Math.max(start, cut),
+        offset: Math.max(start, parted),
         end,
       }))
       .filter(({ offset, end }) => offset < end);
@@ -141,13 +177,13 @@ export class CuttingReturn implements WayBack {
       );
     }
     const beyond = offsets.filter(({ partition, offset }) =>
-      offset > this.#plan[partition]?.cut
+      offset > this.#plan[partition]?.parted
     );
     const [active] = await commitOffsets(
       source,
       beyond.map((each) => ({
         ...each,
-        offset: this.#plan[each.partition].cut,
+        offset: this.#plan[each.partition].parted,
       })),
     );
     if (active !== undefined) {

@@ -31,6 +31,8 @@ export interface Site {
 export interface Flow {
   /** `a->b`. */
   readonly name: string;
+  /** The names of all clusters of its file. */
+  readonly aliases: readonly string[];
   readonly source: Site;
   readonly target: Site;
   readonly config: FlowConfig;
@@ -204,6 +206,7 @@ function flowOf(file: Properties, source: string, target: string): Flow {
   const reading = clientKeys(file, name, source, "source");
   return {
     name,
+    aliases: aliasesOf(file),
     source: siteOf(source, reading),
     target: siteOf(target, clientKeys(file, name, target, "target")),
     ...wayOf(file, source, target),
@@ -217,6 +220,7 @@ export function returnOf(flow: Flow): Flow {
   const config = { ...flow.config, "emit.offset-syncs.enabled": false };
   return {
     name: `${flow.target.alias}->${flow.source.alias}`,
+    aliases: flow.aliases,
     source: flow.target,
     target: flow.source,
     config,

@@ -30,6 +30,7 @@ export async function missingOf(mirrored: Mirrored): Promise<Missing[]> {
     original!.partitions,
     keepsOffsets ? "read_uncommitted" : "read_committed",
   );
+  if (!keepsOffsets && mirrored.isCopied) await mirrored.ledger.read();
   const positions = mirrored.hasOriginal ? await mirrored.positions() : [];
   return spans
     .map(({ start, end }, partition) => ({

@@ -78,6 +78,14 @@ export class Names {
     return topic === HEARTBEATS || topic.endsWith(this.#separator + HEARTBEATS);
   }
 
+  /** Whether these clusters' mirrors write it; `device.heartbeats` may be anybody's. */
+  isHeartbeatsOf(aliases: readonly string[], topic: string): boolean {
+    return this.isHeartbeats(topic) &&
+      topic.split(this.#separator).slice(0, -1).every((part) =>
+        aliases.includes(part)
+      );
+  }
+
   copyOf(topic: string): string {
     return this.keepsNames && !this.isHeartbeats(topic)
       ? topic

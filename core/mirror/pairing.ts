@@ -1,8 +1,6 @@
 // Gives topics their copies: makes those that are missing, adds partitions, brings
 // settings up to date, and refuses what would be a loop or another topic's copy.
 
-import type { Admin } from "../client/admin.ts";
-import type { NewTopic } from "../client/admin_types.ts";
 import { asError } from "../client/client_error.ts";
 import type { TopicMetadata } from "../client/metadata.ts";
 import { formatAddress } from "../rpc/client.ts";
@@ -12,10 +10,15 @@ import {
   markOf,
   NO_MARK,
   setMark,
-  settingsOf,
   sourceOf,
   sourceText,
 } from "./copy_calls.ts";
+import {
+  describe,
+  type Described,
+  newCopy,
+  syncSettings,
+} from "./described.ts";
 import { intervalMs } from "./flow_config.ts";
 import { Ledger } from "./ledger.ts";
 import {
@@ -30,67 +33,10 @@ import {
 } from "./link.ts";
 import { OWN_PREFIX } from "./names.ts";
 import { OffsetMap, subjectOf } from "./offset_map.ts";
-import { replicasAt } from "./producing.ts";
 import { Resumption } from "./resumption.ts";
-import {
-  changeSettings,
-  maxBatchBytes,
-  orThrow,
-  readSettings,
-  settingChanges,
-  type Settings,
-} from "./topic_settings.ts";
+import { maxBatchBytes, orThrow, readSettings } from "./topic_settings.ts";
 import type { Pair } from "./track.ts";
 import { Outdated, Parted, Promoted, Stop } from "./trouble.ts";
-
-/** A topic of one cluster. */
-export interface Described extends TopicMetadata {
-  readonly settings: Settings;
-}
-
-/** A topic with the partitions and settings of another, at a link's target. */
-export function newCopy(
-  { target, flow }: Link,
-  name: string,
-  original: Described,
-  usual: Settings,
-  mark: Mark,
-): NewTopic {
-  const changes = settingChanges(flow, original.settings, {
-    all: usual.all,
-    own: new Set(),
-  });
-  const configs = [...changes, ...settingsOf(mark)].filter((
-    entry,
-  ): entry is [string, string] => entry[1] !== null);
-  return {
-    name,
-    partitionCount: original.partitions.length,
-    replicationFactor: replicasAt(
-      target,
-      flow.config["replication.factor"],
-      original.partitions[0].replicas.length,
-    ),
-    configs: Object.fromEntries(configs),
-  };
-}
-
-/** Topics as they were last heard of, with their settings of now. */
-export async function describe(
-  admin: Admin,
-  names: readonly string[],
-): Promise<(Described | Error | null)[]> {
-  const topics = names.map((name) => knownTopic(admin, name));
-  const read = await readSettings(
-    admin,
-    names.filter((_, index) => topics[index] !== null),
-  );
-  return topics.map((topic) => {
-    if (topic === null) return null;
-    const settings = read.shift()!;
-    return settings instanceof Error ? settings : { ...topic, settings };
-  });
-}
 
 /** For the topics of one share. */
 export class Pairing {
@@ -120,12 +66,17 @@ export class Pairing {
       originals.filter((each): each is Described => !(each instanceof Error)),
     );
     const copies = await describe(target, names);
+    const resumption = new Resumption(this.#link, this.#ledger);
     return await mapAtOnce([...topics.keys()], async (index) => {
       try {
         const original = orThrow(originals[index]);
         const copy = copies[index] ?? failures.get(names[index]) ??
           new Outdated("its copy is being made");
-        return await this.#pairOne(original, orThrow(copy));
+        return await this.#pairOne(
+          original,
+          writable(orThrow(copy)),
+          resumption,
+        );
       } catch (error) {
         return asError(error);
       }
@@ -216,7 +167,11 @@ export class Pairing {
     };
   }
 
-  async #pairOne(original: Described, copy: Described): Promise<Pair> {
+  async #pairOne(
+    original: Described,
+    copy: Described,
+    resumption: Resumption,
+  ): Promise<Pair> {
     const { target, flow } = this.#link;
     const partitionCount = original.partitions.length;
     const pair = {
@@ -233,6 +188,13 @@ export class Pairing {
     const mark = found.state === "none"
       ? await this.#adopt(pair, original, copy)
       : this.#checked(found, pair);
+    if (mark === null && !pair.isNew) {
+      // What is no copy is refused before anything of it is changed.
+      await resumption.mapsOf({
+        ...pair,
+        partitionCount: Math.min(partitionCount, copy.partitions.length),
+      });
+    }
     if (copy.partitions.length < partitionCount) {
       throwFirst(
         await target.createPartitions([{ name: copy.name, partitionCount }]),
@@ -260,7 +222,7 @@ export class Pairing {
     return mark.source;
   }
 
-  /** A topic without a mark gets one if it is empty; one that is not a copy is left as it is. */
+  /** A topic without a mark gets one if it is empty. */
   async #adopt(
     pair: Pair,
     original: Described,
@@ -282,14 +244,6 @@ export class Pairing {
         return mark.source;
       }
     }
-    const partitionCount = Math.min(
-      pair.partitionCount,
-      copy.partitions.length,
-    );
-    await new Resumption(this.#link, this.#ledger).mapsOf({
-      ...pair,
-      partitionCount,
-    });
     return null;
   }
 
@@ -317,16 +271,17 @@ export class Pairing {
   }
 }
 
-export async function syncSettings(
-  { target, flow }: Link,
-  original: Described,
-  copy: Described,
-): Promise<void> {
-  if (copy.settings.all.size === 0) return;
-  await changeSettings(
-    target,
-    copy.name,
-    settingChanges(flow, original.settings, copy.settings),
+/** A copy that cannot take records now waits outside, where it holds up no other. */
+function writable(copy: Described): Described {
+  const least = Number(copy.settings.all.get("min.insync.replicas") ?? 1);
+  const lame = copy.partitions.find(({ leader, isr, replicas }) =>
+    leader < 0 || isr.length < Math.min(least, replicas.length)
+  );
+  if (lame === undefined) return copy;
+  throw new Outdated(
+    `partition ${lame.partition} of its copy has ${
+      lame.leader < 0 ? "no leader" : "too few replicas in sync"
+    }`,
   );
 }
 

@@ -19,7 +19,7 @@ import type { KeyValue } from "./mm2_records.ts";
 import { explained } from "./trouble.ts";
 
 const OWN_BATCH_BYTES = 64 * KIB;
-const OWN_SEGMENT_BYTES = 8192 * KIB;
+const OWN_SEGMENT_BYTES = 2048 * KIB;
 const OWN_REPLICAS = 3;
 
 export class Parcel implements SentBatch {

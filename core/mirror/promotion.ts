@@ -46,7 +46,12 @@ export class Promotion {
   readonly #topics: readonly Mirrored[];
 
   /** @param topics Copies that are not promoted yet. */
-  constructor(link: Link, topics: readonly Mirrored[]) {
+  constructor(
+    link: Link,
+    topics: readonly Mirrored[],
+    /** Why the source is not asked, or not any more: half of it may be left. */
+    public sourceError: Error | null,
+  ) {
     this.#link = link;
     this.#topics = topics;
   }
@@ -118,20 +123,36 @@ export class Promotion {
     return active;
   }
 
+  async #askSource<T>(ask: () => Promise<T>): Promise<T | null> {
+    if (this.sourceError !== null) return null;
+    return await ask().catch((error) => {
+      this.sourceError = error;
+      return null;
+    });
+  }
+
+  async #lostOf(mirrored: Mirrored): Promise<number> {
+    const missing = mirrored.original &&
+      await this.#askSource(() => missingOf(mirrored));
+    return missing === null
+      ? await lastSeenMissing(mirrored)
+      : countOf(missing);
+  }
+
   async #awaitMirror(): Promise<number[]> {
     const { clock } = this.#link.host;
     const isRunning = clock.wallMs() - (this.heardMs ?? 0) < 2 * CATCH_UP_MS;
     const deadlineMs = clock.monotonicMs() + (isRunning ? CATCH_UP_MS : 0);
     for (;;) {
-      const lost = await mapAtOnce(this.#topics, lostOf);
+      const lost = await mapAtOnce(this.#topics, (each) => this.#lostOf(each));
       const mayShrink = this.#topics.some((mirrored, index) =>
         lost[index] > 0 && mirrored.hasOriginal
       );
-      if (!mayShrink || clock.monotonicMs() >= deadlineMs) return lost;
+      if (
+        !mayShrink || this.sourceError !== null ||
+        clock.monotonicMs() >= deadlineMs
+      ) return lost;
       await sleep(clock, LOOK_MS);
-      for (const ledger of new Set(this.#topics.map(({ ledger }) => ledger))) {
-        await ledger.read();
-      }
     }
   }
 
@@ -148,11 +169,16 @@ export class Promotion {
       present.map((each) => [groupKey(each), { ...each, isFinal: false }]),
     );
     const moved = new Map<string, GroupPlace>();
-    const told = new Map(
-      [...await this.#checkpoints(), ...await this.#placesBySource()].map((
-        each,
-      ) => [groupKey(each), each]),
+    // Offsets that the mirror has committed are newer than its checkpoints.
+    const isSynced =
+      intervalMs(this.#link.flow.config, "sync.group.offsets") !== null;
+    const noted = [...await this.#checkpoints()].filter((each) =>
+      !isSynced || !places.has(groupKey(each))
     );
+    const asked = await this.#askSource(() => this.#placesBySource()) ?? [];
+    const told = new Map([...noted, ...asked].map((
+      each,
+    ) => [groupKey(each), each]));
     for (const [key, place] of told) {
       const offset = places.get(key)?.offset ?? -1;
       if (!isMeant(place)) continue;
@@ -162,10 +188,8 @@ export class Promotion {
     return { all: [...places.values()], moved: [...moved.values()] };
   }
 
-  /** They stand in only where groups get no offsets while the mirror runs. */
   async #checkpoints(): Promise<Iterable<GroupPlace>> {
-    const { target, flow: { names, config } } = this.#link;
-    if (intervalMs(config, "sync.group.offsets") !== null) return [];
+    const { target, flow: { names } } = this.#link;
     const last = new Map<string, GroupPlace>();
     for await (
       const { key, value } of recordsOfTopic(target, names.checkpoints)
@@ -259,8 +283,7 @@ async function openTransactions(
   );
 }
 
-async function lostOf(mirrored: Mirrored): Promise<number> {
-  if (mirrored.original !== null) return countOf(await missingOf(mirrored));
+async function lastSeenMissing(mirrored: Mirrored): Promise<number> {
   const [, ends = []] =
     mirrored.ledger.seen?.ends.find(([topic]) => topic === mirrored.topic) ??
       [];

@@ -12,22 +12,17 @@ import {
 import type { TopicPartition } from "../client/metadata.ts";
 import { copyAcls } from "./acls.ts";
 import { Alarm } from "./alarm.ts";
-import { markOf } from "./copy_calls.ts";
+import { copySettings } from "./described.ts";
 import { type FlowConfig, intervalMs } from "./flow_config.ts";
 import { GroupFollower } from "./groups.ts";
 import { ensureLedger, SHARE_COUNT, shareOf } from "./ledger.ts";
-import { inSlices, knownNames, type Link, refresh } from "./link.ts";
-import {
-  encodeHeartbeat,
-  encodeOffsetSync,
-  type OffsetSync,
-} from "./mm2_records.ts";
+import { knownNames, type Link, refresh } from "./link.ts";
+import { encodeHeartbeat } from "./mm2_records.ts";
 import { HEARTBEATS } from "./names.ts";
+import { OffsetSyncs } from "./offset_syncs.ts";
 import type { Pace } from "./pace.ts";
-import { describe, syncSettings } from "./pairing.ts";
 import { emit } from "./producing.ts";
 import { Share } from "./share.ts";
-import { orThrow } from "./topic_settings.ts";
 import type { Track } from "./track.ts";
 import { explained, isPassing } from "./trouble.ts";
 import { Voice } from "./voice.ts";
@@ -35,25 +30,24 @@ import { Voice } from "./voice.ts";
 const LOOK_MS = 2000;
 const RETRY_MS = 500;
 const LEAVE_MS = 2000;
-/** Offset syncs that wait for their cluster; older ones are dropped. */
-const SYNCS_MAX = 20_000;
 
 export class RunningFlow {
   readonly #link: Link;
   readonly #pace: Pace;
   readonly #voice: Voice;
   readonly #alarm: Alarm;
+  readonly #syncs: OffsetSyncs;
   readonly #member: GroupConsumer;
   readonly #shares = new Map<number, Share>();
   readonly #reached = new Set<Admin>();
   #wanted: Map<number, string[]> | null = null;
   #heardMs = 0;
-  #syncs: OffsetSync[] = [];
   #isStopped = false;
 
   constructor(link: Link, pace: Pace, say: (line: string) => void) {
     const { host, flow } = this.#link = link;
     this.#pace = pace;
+    this.#syncs = new OffsetSyncs(link);
     this.#voice = new Voice(host.clock, (line) => say(`${flow.name}: ${line}`));
     this.#alarm = new Alarm(host.clock);
     const takeoverMs = flow.config["takeover.ms"];
@@ -86,7 +80,7 @@ export class RunningFlow {
         LEAVE_MS,
         () => this.#disconnect(),
       );
-      await Promise.allSettled([this.#emitSyncs(), this.#member.close()]);
+      await Promise.allSettled([this.#syncs.emit(), this.#member.close()]);
       cancel();
       this.#disconnect();
     }
@@ -154,11 +148,7 @@ export class RunningFlow {
           wanted: (share) =>
             this.#reached.size < 2 ? null : this.#wanted?.get(share) ?? [],
           heardMs: () => this.#heardMs,
-          onSync: (sync) => {
-            if (this.#syncs.push(sync) > SYNCS_MAX) {
-              this.#syncs.splice(0, SYNCS_MAX / 2);
-            }
-          },
+          onSync: (sync) => this.#syncs.add(sync),
         }),
       );
     }
@@ -197,14 +187,14 @@ export class RunningFlow {
     this.#duty(
       "settings",
       intervalMs(config, "sync.topic.configs"),
-      () => this.#copySettings(),
+      () => copySettings(link, [...this.#topics.keys()]),
     );
     this.#duty(
       "rights",
       intervalMs(config, "sync.topic.acls"),
       () => copyAcls(link, this.#topics),
     );
-    this.#duty("offset syncs", RETRY_MS, () => this.#emitSyncs());
+    this.#duty("offset syncs", RETRY_MS, () => this.#syncs.emit());
     this.#beat(target, config, from.alias, to.alias);
     // Carried on as `SOURCE.heartbeats`, these tell clients at the target of the source.
     if (!back.config.enabled) {
@@ -265,55 +255,6 @@ export class RunningFlow {
         ]);
       },
     );
-  }
-
-  async #emitSyncs(): Promise<void> {
-    const { config, names } = this.#link.flow;
-    const syncs = this.#syncs.splice(0);
-    if (syncs.length === 0 || !config["emit.offset-syncs.enabled"]) return;
-    const admin = config["offset-syncs.topic.location"] === "source"
-      ? this.#link.source
-      : this.#link.target;
-    const topic = {
-      name: names.offsetSyncs,
-      replicas: config["offset-syncs.topic.replication.factor"],
-    };
-    await emit(admin, topic, syncs.map(encodeOffsetSync)).catch((error) => {
-      this.#syncs = [...syncs, ...this.#syncs].slice(-SYNCS_MAX);
-      throw error;
-    });
-  }
-
-  async #copySettings(): Promise<void> {
-    const { source, target, flow: { names } } = this.#link;
-    const failures = await inSlices(
-      [...this.#topics.keys()],
-      50,
-      async (topics) => {
-        const originals = await describe(source, topics);
-        const copies = await describe(
-          target,
-          topics.map((topic) => names.copyOf(topic)),
-        );
-        const results = await Promise.allSettled(
-          topics.map(async (_, index) => {
-            const original = orThrow(originals[index]),
-              copy = orThrow(copies[index]);
-            if (
-              original === null || copy === null ||
-              markOf(copy.settings).state === "promoted"
-            ) return;
-            await syncSettings(this.#link, original, copy);
-          }),
-        );
-        return results.flatMap((each, index) =>
-          each.status === "rejected"
-            ? `${topics[index]}: ${each.reason.message}`
-            : []
-        );
-      },
-    );
-    if (failures.length > 0) throw new Error(failures[0]);
   }
 
   /** Something that is done for the topics that are copied, once there are some. */

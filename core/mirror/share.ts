@@ -182,6 +182,11 @@ export class Share {
       });
     const copier = new Copier(link, sink, pace, {
       onTrouble: (topic, error) => this.#troubles.set(topic, error),
+      onLeader: (id, failure) => {
+        const subject = `broker ${id} of ${flow.source.alias}`;
+        if (failure === null) voice.worked(subject);
+        else if (!link.isClosed) voice.failed(subject, failure);
+      },
       onMissed: async (topic, missed) => {
         if (ledger.note(topic).missed !== missed) {
           voice.say(`${topic}: ${missed}`);

@@ -1,53 +1,27 @@
 // Reads partitions of the source, one long poll for each leader, one answer ahead of
 // whoever writes.
-//
-// At the start and after every failure the last batch that was taken is read again and
-// compared: a source that has lost records, or is another one, is never copied on from.
 
-import { NO_BYTES } from "../base/bytes.ts";
 import { KIB, MIB } from "../base/units.ts";
 import type { Admin } from "../client/admin.ts";
 import { asError, mayPass } from "../client/client_error.ts";
 import { FetchSession } from "../client/fetch_session.ts";
-import { sizeOfCutBatch } from "../client/fetched_data.ts";
-import { leaderEpochOf, leaderOf } from "../client/leader_calls.ts";
+import { leaderOf } from "../client/leader_calls.ts";
 import { NO_TOPIC_ID } from "../client/metadata.ts";
 import { sleep } from "../host/host.ts";
-import { batchBaseOffset } from "../record/batch_header.ts";
 import { ErrorCode, KafkaError } from "../wire/kafka/errors.ts";
-import type { FetchResponse } from "../wire/kafka/messages/fetch.ts";
 import { Alarm } from "./alarm.ts";
-import { isSameSeam, type Seam, seamOf, splitBatches } from "./batches.ts";
-import {
-  FETCH,
-  fetchRequestOf,
-  NAMES_VERSION_MAX,
-  readableEndOf,
-} from "./fetching.ts";
-import { mapAtOnce, refresh, spansOf } from "./link.ts";
+import { Cursor, type PartitionData } from "./cursor.ts";
+import { FETCH, fetchRequestOf, NAMES_VERSION_MAX } from "./fetching.ts";
+import { mapAtOnce, refresh } from "./link.ts";
 import type { Pace } from "./pace.ts";
 import type { Piece, Track } from "./track.ts";
-import { explained, isPassing, Parted, type Troubles } from "./trouble.ts";
+import { explained, isPassing, type Troubles } from "./trouble.ts";
 
 const WAIT_MS = 500;
 const RETRY_MS = 200;
 /** Answers grow while they are fetched and written within `SLOW_MS`, so that a thin line times nothing out. */
 const ANSWER_BYTES = { min: 32 * KIB, max: 2 * MIB };
 const SLOW_MS = 2000;
-
-type PartitionData = FetchResponse["responses"][number]["partitions"][number];
-
-interface Cursor<T extends Track> {
-  readonly track: T;
-  next: number;
-  seam: Seam | null;
-  isInDoubt: boolean;
-  /** In a request, or in an answer that was not taken yet. */
-  isBusy: boolean;
-  /** As it was last asked with. */
-  leaderEpoch: number;
-  maxBytes: number;
-}
 
 interface Leader {
   readonly id: number;
@@ -60,12 +34,15 @@ interface Leader {
 export interface Reading<T extends Track> {
   readonly pieces: Piece<T>[];
   readonly troubles: Troubles;
+  /** By broker id, why it has not answered; `null` where it has. */
+  readonly leaders: Map<number, Error | null>;
 }
 
 interface Answer<T extends Track> {
   readonly leader: Leader;
   readonly cursors: readonly Cursor<T>[];
   readonly outcomes: Map<T, Piece<T> | Error>;
+  failure?: Error;
 }
 
 export class SourceReader<T extends Track> {
@@ -87,16 +64,7 @@ export class SourceReader<T extends Track> {
   }
 
   add(track: T): void {
-    const { position: next, seam } = track;
-    this.#cursors.set(track, {
-      track,
-      next,
-      seam,
-      isInDoubt: true,
-      isBusy: false,
-      leaderEpoch: -1,
-      maxBytes: MIB,
-    });
+    this.#cursors.set(track, new Cursor(this.#source, track));
     this.wake();
   }
 
@@ -115,9 +83,16 @@ export class SourceReader<T extends Track> {
   /** What has come, at most one piece of a partition; waits a while where nothing has. */
   async poll(): Promise<Reading<T>> {
     if (this.#answers.length === 0) await this.#alarm.sleep(2 * WAIT_MS);
-    const reading: Reading<T> = { pieces: [], troubles: new Map() };
-    for (const { leader, cursors, outcomes } of this.#answers.splice(0)) {
+    const reading: Reading<T> = {
+      pieces: [],
+      troubles: new Map(),
+      leaders: new Map(),
+    };
+    for (
+      const { leader, cursors, outcomes, failure } of this.#answers.splice(0)
+    ) {
       leader.isBusy = false;
+      reading.leaders.set(leader.id, failure ?? null);
       for (const cursor of cursors) cursor.isBusy = false;
       for (const [track, outcome] of outcomes) {
         const cursor = this.#cursors.get(track);
@@ -199,8 +174,8 @@ export class SourceReader<T extends Track> {
         async ([cursor, data]) => {
           try {
             const piece = data.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE
-              ? await this.#findPlace(cursor)
-              : this.#take(cursor, data);
+              ? await cursor.findPlace()
+              : cursor.take(data, this.#isCommittedOnly);
             if (piece !== null) outcomes.set(cursor.track, piece);
           } catch (error) {
             fail(cursor, asError(error));
@@ -209,7 +184,8 @@ export class SourceReader<T extends Track> {
       );
     } catch (error) {
       leader.session.failed();
-      for (const cursor of cursors) fail(cursor, asError(error));
+      answer.failure = asError(error);
+      for (const cursor of cursors) fail(cursor, answer.failure);
     }
     if (hasFailed) await this.#learnLeaders();
     this.#answers.push(answer);
@@ -224,7 +200,7 @@ export class SourceReader<T extends Track> {
     const hasIds = cursors.every(({ track }) =>
       track.pair.topicId !== NO_TOPIC_ID
     );
-    const wanted = cursors.map((cursor) => this.#wanted(cursor));
+    const wanted = cursors.map((cursor) => cursor.wanted());
     // A session says nothing of a partition that it knows already.
     if (cursors.some(({ track }) => track.sourceEnd < 0)) {
       leader.session.failed();
@@ -270,16 +246,6 @@ export class SourceReader<T extends Track> {
     return found;
   }
 
-  #wanted(cursor: Cursor<T>) {
-    const { track: { topic, partition, pair: { topicId } }, maxBytes } = cursor;
-    const leaderEpoch = leaderEpochOf(this.#source.cluster, cursor.track);
-    if (leaderEpoch !== cursor.leaderEpoch) cursor.isInDoubt = true;
-    cursor.leaderEpoch = leaderEpoch;
-    if (cursor.seam === null) cursor.isInDoubt = false;
-    const fetchOffset = cursor.next - (cursor.isInDoubt ? 1 : 0);
-    return { topic, partition, topicId, fetchOffset, leaderEpoch, maxBytes };
-  }
-
   #resize(leader: Leader): number {
     const nowMs = this.#source.cluster.host.clock.monotonicMs();
     const wanted = leader.maxBytes *
@@ -290,62 +256,4 @@ export class SourceReader<T extends Track> {
       Math.min(Math.max(wanted, ANSWER_BYTES.min), most),
     );
   }
-
-  #take(cursor: Cursor<T>, data: PartitionData): Piece<T> | null {
-    if (data.errorCode !== ErrorCode.NONE) {
-      throw KafkaError.ofCode(data.errorCode);
-    }
-    const { track, next: from } = cursor;
-    const bytes = data.records ?? NO_BYTES;
-    const batches = splitBatches(bytes);
-    if (batches.length === 0) {
-      cursor.maxBytes = Math.max(cursor.maxBytes, sizeOfCutBatch(bytes) ?? 0);
-    } else if (cursor.isInDoubt) checkSeam(cursor, batches[0]);
-    if (cursor.isInDoubt) return null;
-    track.sourceEnd = readableEndOf(data, this.#isCommittedOnly);
-    if (batches.length === 0) return null;
-    const seam = seamOf(batches.at(-1)!);
-    if (seam.lastOffset < from) return null;
-    cursor.next = seam.lastOffset + 1;
-    cursor.seam = seam;
-    return {
-      track,
-      from,
-      next: cursor.next,
-      batches,
-      seam,
-      aborted: data.abortedTransactions ?? [],
-    };
-  }
-
-  /** The source does not have the offset that was asked for. */
-  async #findPlace(cursor: Cursor<T>): Promise<Piece<T> | null> {
-    const { track, next: from } = cursor;
-    const [{ start, end }] = await spansOf(this.#source, [track]);
-    if (end < from) throw parted(track, from);
-    if (start < from) throw new KafkaError("OFFSET_NOT_AVAILABLE");
-    cursor.seam = null;
-    cursor.next = start;
-    track.sourceEnd = end;
-    return start === from
-      ? null
-      : { track, from, next: start, batches: [], aborted: [], seam: null };
-  }
-}
-
-function checkSeam(cursor: Cursor<Track>, first: Uint8Array): void {
-  const isCompactedAway = batchBaseOffset(first) >= cursor.next;
-  if (!isCompactedAway && !isSameSeam(seamOf(first), cursor.seam!)) {
-    throw parted(cursor.track, cursor.next);
-  }
-  cursor.isInDoubt = false;
-}
-
-function parted({ partition, pair }: Track, next: number): Parted {
-  return new Parted(
-    `offset ${
-      next - 1
-    } of partition ${partition} is not what was copied: the source has lost records, or was made anew`,
-    pair.copy,
-  );
 }

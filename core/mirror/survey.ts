@@ -1,7 +1,7 @@
 // How the topics of a flow stand, found out from the clusters alone: no mirror has to
 // run, and the source may be gone.
 
-import { ClusterUnreachableError } from "../client/client_error.ts";
+import { asError } from "../client/client_error.ts";
 import { KafkaError } from "../wire/kafka/errors.ts";
 import { type Mark, markOf, NO_MARK, sourceOf } from "./copy_calls.ts";
 import { Ledger, SHARE_COUNT, shareOf } from "./ledger.ts";
@@ -14,7 +14,7 @@ import {
   spansOf,
 } from "./link.ts";
 import { type Found, OffsetMap, subjectOf } from "./offset_map.ts";
-import { describe, type Described } from "./pairing.ts";
+import { describe, type Described } from "./described.ts";
 import { orThrow } from "./topic_settings.ts";
 
 /** A topic and its copy, either of which may be missing. */
@@ -116,10 +116,7 @@ export async function survey(
 ): Promise<Survey> {
   const { source, target, flow: { names } } = link;
   const [sourceError] = await Promise.all([
-    refresh(source, null).then(() => null, (error) => {
-      if (error instanceof ClusterUnreachableError) return error;
-      throw error;
-    }),
+    refresh(source, null).then(() => null, asError),
     refresh(target, null),
   ]);
   const ledgers = Array.from(
@@ -136,7 +133,7 @@ export async function survey(
     ]),
   ].filter((topic) =>
     only.length === 0
-      ? !names.isHeartbeats(topic)
+      ? !names.isHeartbeatsOf(link.flow.aliases, topic)
       : only.includes(topic) || only.includes(names.copyOf(topic))
   ).sort();
   const [originals, copies] = await Promise.all([

@@ -8,7 +8,7 @@ import type { Flow } from "./flows.ts";
 import { inSlices, throwFirst } from "./link.ts";
 import { explained } from "./trouble.ts";
 
-const TOPICS_PER_REQUEST = 50;
+export const TOPICS_PER_REQUEST = 50;
 const MAX_BYTES = "max.message.bytes";
 /** The default of releases that do not tell. */
 const OLD_MAX_BYTES = 1_000_012;

@@ -17,7 +17,7 @@ import {
   throwFirst,
 } from "./link.ts";
 import type { Pace } from "./pace.ts";
-import { describe, newCopy, syncSettings } from "./pairing.ts";
+import { describe, newCopy, syncSettings } from "./described.ts";
 import type { Mirrored } from "./survey.ts";
 import { maxBatchBytes, NO_SETTINGS, orThrow } from "./topic_settings.ts";
 import type { Pair, Sink, Track } from "./track.ts";

@@ -29,6 +29,14 @@ export function values(name: string, count: number): string[] {
   return Array.from({ length: count }, (_, index) => `${name}${index}`);
 }
 
+function runLine(
+  { host }: SimHost,
+  line: string,
+  process: FakeProcess,
+): Promise<number> {
+  return run(line.trim().split(/ +/), { host, process, table: commands });
+}
+
 export class SimSite {
   readonly machines: SimHost[];
   readonly brokers: TestBroker[] = [];
@@ -59,6 +67,7 @@ export class SimSite {
         "default.replication.factor": this.machines.length,
         "offsets.topic.num.partitions": 1,
         "transaction.state.log.num.partitions": 1,
+        "transaction.state.log.min.isr": 1,
         "group.initial.rebalance.delay.ms": 0,
         ...this.#world.options[this.name],
       });
@@ -160,11 +169,7 @@ export class MirrorWorld {
 
   async kq(line: string, stdin?: string): Promise<CommandResult> {
     const process = new FakeProcess({ stdin });
-    const exitCode = await run(line.trim().split(/ +/), {
-      host: this.user.host,
-      process,
-      table: commands,
-    });
+    const exitCode = await runLine(this.user, line, process);
     return { exitCode, stdout: process.stdout, stderr: process.stderr };
   }
 
@@ -180,14 +185,23 @@ export class MirrorWorld {
     return { ...result, rows };
   }
 
+  /** Runs `kq mirror …`, and kills it after a while. @returns Whether it was done by then. */
+  async interrupt(line: string, afterMs: number): Promise<boolean> {
+    const machine = this.machine(`u${this.#machineCount}`);
+    const ended = runLine(
+      machine,
+      `mirror ${line} ${this.flags}`,
+      new FakeProcess(),
+    );
+    const exitCode = await Promise.race([ended, this.sleep(afterMs)]);
+    machine.crash("kill");
+    return exitCode === 0;
+  }
+
   start(more = "", flags = this.flags): SimMirror {
     const machine = this.machine(`m${this.mirrors.length}`),
       process = new FakeProcess();
-    const ended = run(`mirror start ${flags} ${more}`.trim().split(/ +/), {
-      host: machine.host,
-      process,
-      table: commands,
-    });
+    const ended = runLine(machine, `mirror start ${flags} ${more}`, process);
     const mirror = {
       machine,
       process,

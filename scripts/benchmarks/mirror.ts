@@ -255,7 +255,7 @@ try {
       },
     );
   }
-  printTable(rows, "MirrorMaker 2");
+  printTable(rows, "MirrorMaker");
 } finally {
   source.close();
   target.close();
