@@ -676,6 +676,7 @@ class Start {
       broker,
       peers: this.#peers!,
       logins,
+      session: this.#znodes!,
       endpoints: bound,
       texts,
       forConsole,

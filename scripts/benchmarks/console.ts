@@ -6,39 +6,21 @@
 //
 // short: KQ_BENCH_MS=1000 scripts/bench console
 
-import { createAdmin } from "../../core/client/admin.ts";
 import { denoHost } from "../../core/host/deno_host.ts";
 import { sleep } from "../../core/host/host.ts";
 import { freePorts } from "../../core/testing/free_ports.ts";
 import { startBrowser, Tab } from "../console/browser.ts";
 import { startKq, stop } from "./brokers.ts";
 import { ask, checkAnswer, encodeProduce } from "./fsync_load.ts";
+import { fill, TOPICS } from "./large_broker.ts";
 import { cpuSeconds, memoryMb } from "./probe.ts";
 
 const SPAN_MS = Number(Deno.env.get("KQ_BENCH_MS") ?? 20_000);
-const TOPICS = Array.from({ length: 100 }, (_, index) => `t${index}`);
-const GROUP_COUNT = 1000;
 const VISITS = 5;
 
 const host = denoHost();
 const port = freePorts(2);
 const url = `http://127.0.0.1:${port + 1}`;
-
-async function fill(): Promise<void> {
-  const admin = createAdmin(host, { "bootstrap.servers": `127.0.0.1:${port}` });
-  await admin.createTopics(
-    TOPICS.map((name) => ({ name, partitionCount: 20 })),
-  );
-  await Promise.all(Array.from({ length: GROUP_COUNT }, (_, index) => {
-    const topic = TOPICS[index % TOPICS.length];
-    const first = 2 * Math.floor(index / TOPICS.length);
-    return admin.alterGroupOffsets(
-      `g${index}`,
-      [first, first + 1].map((partition) => ({ topic, partition, offset: 0 })),
-    );
-  }));
-  admin.close();
-}
 
 /** Runs in the page: notes when the verdict is drawn. */
 const STOPWATCH = `globalThis.shown = new Promise(function look(done) {
@@ -87,7 +69,7 @@ const broker = await startKq(Deno.args[0] ?? "dist/kq", port, work, {
 });
 ending.defer(() => stop(broker));
 const { pid } = broker.process;
-await fill();
+await fill(port);
 await longestWaits(1000);
 
 const firstScreens = [];

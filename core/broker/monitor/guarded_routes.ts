@@ -20,6 +20,7 @@ import {
 } from "../../console/http_users.ts";
 import type { WayIn } from "../../console/way_in.ts";
 import type { BrokerEndpoint } from "../../controller/cluster_image.ts";
+import type { ZnodeClient } from "../../coordination/znode_client.ts";
 import { joinHostPort } from "../../host/node_connection.ts";
 import { type HttpAnswer, HttpRefusal } from "../../http/http_answer.ts";
 import type { HttpRequest } from "../../http/http_request.ts";
@@ -32,6 +33,7 @@ import { metricsRoutes, type Monitored } from "./metrics_routes.ts";
 
 /** What there is once the broker serves. */
 export interface Served extends Monitored {
+  readonly session: Pick<ZnodeClient, "livesUntilMs">;
   readonly logins: Logins;
   /** As they were advertised at the start. */
   readonly endpoints: readonly BrokerEndpoint[];

@@ -120,11 +120,13 @@ function namingKey(error: unknown): never {
 }
 
 /** Why a broker that has started does not serve; `null` where it does. */
-function obstacleOf({ broker: { cluster } }: Served): string | null {
-  if (cluster.isFenced) {
+function obstacleOf(
+  { broker: { cluster, host }, session }: Served,
+): string | null {
+  if (host.clock.monotonicMs() > session.livesUntilMs) {
     return "The coordinator has not been heard for so long that others may lead.";
   }
-  return cluster.image.brokers.has(cluster.brokerId)
+  return !cluster.isFenced && cluster.image.brokers.has(cluster.brokerId)
     ? null
     : "The broker is not registered in its cluster.";
 }

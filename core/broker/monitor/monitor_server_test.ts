@@ -24,8 +24,8 @@ const PAGE = {
 /** @param early Runs while the broker waits for its coordinator. */
 async function withBroker(
   keys: readonly string[],
-  use: (ask: Ask) => Promise<void>,
-  early?: typeof use,
+  use: (ask: Ask, session: object) => Promise<void>,
+  early?: (ask: Ask) => Promise<void>,
 ) {
   const sim = simHost(7);
   const { host } = sim;
@@ -43,6 +43,7 @@ async function withBroker(
   });
   await sim.run(async () => {
     const coordinator = await openEmbeddedCoordinator(host, "/coordinator");
+    const session = await coordinator.connect();
     const broker = await startBroker({
       host,
       config,
@@ -50,7 +51,7 @@ async function withBroker(
       trace: () => {},
       connectZnodes: async () => {
         await early?.(ask);
-        return await coordinator.connect();
+        return session;
       },
       forConsole: {
         page: () => Promise.resolve(PAGE),
@@ -59,7 +60,7 @@ async function withBroker(
         },
       },
     });
-    await use(ask);
+    await use(ask, session);
     equal(await broker.shutdown(), true);
     await coordinator.close();
   });
@@ -96,6 +97,22 @@ Deno.test("a broker is alive from its start, and says why it is not ready", () =
     await expectStatus(ask, 200, ["GET /livez"]);
     await expectStatus(ask, 503, ["GET /readyz", "GET /metrics"]);
     match((await ask("GET /readyz")).body, /waiting for its coordinator/);
+  }));
+
+Deno.test("a broker is not ready while its session may have expired", () =>
+  withBroker([], async (ask, session) => {
+    for (
+      const [value, said] of [[-1, /not been heard/], [
+        Infinity,
+        /^ready/,
+      ]] as const
+    ) {
+      Object.defineProperty(session, "livesUntilMs", {
+        value,
+        configurable: true,
+      });
+      match((await ask("GET /readyz")).body, said);
+    }
   }));
 
 Deno.test("foreign hosts, other origins and paths outside are refused", () =>
