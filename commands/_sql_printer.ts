@@ -110,8 +110,10 @@ function cellWriters(
 
 function csvPrinter(out: Paper, columns: readonly Field[]): RowPrinter {
   const writers = cellWriters(columns);
-  const cell = (text: string) =>
-    csvCell(out.width < Infinity ? printable(text) : text);
+  const cell = out.width < Infinity
+    ? (text: string) => csvCell(printable(text))
+    : csvCell;
+  const isPlain = columns.map(({ type }) => isNumber(type));
   let hasHeader = false;
   const header = async () => {
     if (hasHeader) return;
@@ -121,13 +123,17 @@ function csvPrinter(out: Paper, columns: readonly Field[]): RowPrinter {
   return {
     async print(rows) {
       await header();
-      const lines = rows.map((row) => {
-        const cells = writers.map((write, index) =>
-          row[index] === null ? "" : cell(write(row[index]))
-        );
-        return `${cells.join(",")}\n`;
-      });
-      await out.text(lines.join(""));
+      let text = "";
+      for (const row of rows) {
+        for (let index = 0; index < writers.length; index++) {
+          if (index > 0) text += ",";
+          if (row[index] === null) continue;
+          const own = writers[index](row[index]);
+          text += isPlain[index] ? own : cell(own);
+        }
+        text += "\n";
+      }
+      await out.text(text);
     },
     end: header,
   };

@@ -15,6 +15,8 @@ export interface FormatOptions {
   readonly isBare: boolean;
   /** Between columns of DELIMITED. */
   readonly delimiter: string;
+  /** Whether the columns were taken from some of the records. */
+  readonly isGuessed?: boolean;
   /** Where schemas come from, for formats that have them. */
   readonly schemas?: SideSchemas;
 }

@@ -3,9 +3,13 @@
 // The top level is walked once, noting where the wanted fields stand; only what the
 // query asks for is read.
 
-import { textBytes } from "./text_bytes.ts";
 import { type Field, hasType, type Value } from "../types/sql_type.ts";
-import { type ColumnReader, type Format, RecordError } from "./format.ts";
+import {
+  type ColumnReader,
+  type Format,
+  type FormatOptions,
+  RecordError,
+} from "./format.ts";
 import {
   JsonError,
   skipBlanks,
@@ -15,7 +19,8 @@ import {
   valueEnd,
 } from "./json_scan.ts";
 import { jsonWriter, quoted } from "./json_text.ts";
-import { jsonReader, type ReadJson } from "./json_values.ts";
+import { guessedReader, jsonReader, type ReadJson } from "./json_values.ts";
+import { textBytes } from "./text_bytes.ts";
 
 export const json: Format = {
   name: "JSON",
@@ -34,7 +39,7 @@ export const json: Format = {
       : `${bad.name} has a MAP, whose keys must be STRING in JSON`;
   },
   reader: (columns, options) =>
-    options.isBare ? bareReader(columns) : new ObjectReader(columns),
+    options.isBare ? bareReader(columns) : new ObjectReader(columns, options),
   writer(columns, { isBare }) {
     const writers = columns.map(({ type }) => jsonWriter(type));
     if (isBare) {
@@ -99,8 +104,10 @@ class ObjectReader implements ColumnReader {
   readonly #expected: Expected[] = [];
   #bytes: Uint8Array = new Uint8Array(0);
 
-  constructor(columns: readonly Field[]) {
-    this.#readers = columns.map(({ type }) => jsonReader(type));
+  constructor(columns: readonly Field[], { isGuessed }: FormatOptions) {
+    this.#readers = columns.map((column) =>
+      isGuessed ? guessedReader(column) : jsonReader(column.type)
+    );
     this.#names = new Map(
       columns.map(({ name }, index) => [name.toUpperCase(), index]),
     );
@@ -111,7 +118,9 @@ class ObjectReader implements ColumnReader {
 
   open(bytes: Uint8Array): void {
     this.#bytes = bytes;
-    this.#starts.fill(-1);
+    // `fill` costs more than this for so few.
+    const starts = this.#starts;
+    for (let index = 0; index < starts.length; index++) starts[index] = -1;
     try {
       this.#scan(bytes);
     } catch (error) {

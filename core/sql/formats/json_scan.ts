@@ -126,6 +126,8 @@ export function eachItem(
 
 /** Up to this length a plain text is made of its bytes faster than by a decoder. */
 const SHORT = 64;
+/** Up to this one, sign by sign is faster still: the view of the bytes costs more. */
+const TINY = 6;
 
 /** A part of the bytes as text. */
 export function sliceText(
@@ -133,6 +135,14 @@ export function sliceText(
   start: number,
   end: number,
 ): string {
+  if (end - start <= TINY) {
+    let text = "";
+    let at = start;
+    while (at < end && bytes[at] < 0x80) {
+      text += String.fromCharCode(bytes[at++]);
+    }
+    if (at === end) return text;
+  }
   const part = bytes.subarray(start, end);
   if (part.length > SHORT) return decodeUtf8(part);
   for (let at = start; at < end; at++) {

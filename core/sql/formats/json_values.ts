@@ -80,6 +80,8 @@ function readerOf(type: SqlType): ReadJson {
     }
     case "DOUBLE":
       return (bytes, start, end) => {
+        const plain = plainDouble(bytes, start, end);
+        if (!Number.isNaN(plain)) return plain;
         const text = bare(bytes, start, end);
         const value = Number(text);
         if (text === "" || Number.isNaN(value) && text !== "NaN") {
@@ -181,4 +183,36 @@ function wholeOf(text: string): bigint | null {
   if (/^[+-]?\d+$/.test(text)) return BigInt(text.replace("+", ""));
   const decimal = readDecimal(text);
   return decimal && decimal.unscaled / 10n ** BigInt(decimal.scale);
+}
+
+/** Up to 15 digits and their power of ten are exact, so that one division rounds right; NaN for others. */
+function plainDouble(bytes: Uint8Array, start: number, end: number): number {
+  const first = bytes[start] === 0x2d ? start + 1 : start;
+  if (end === first || end - first > 15) return NaN;
+  let digits = 0;
+  let divisor = 0;
+  for (let at = first; at < end; at++) {
+    const digit = bytes[at] - 0x30;
+    if (digit >= 0 && digit <= 9) {
+      digits = digits * 10 + digit;
+      divisor *= 10;
+    } else if (bytes[at] === 0x2e && divisor === 0 && at > first) divisor = 1;
+    else return NaN;
+  }
+  return (first === start ? digits : -digits) / (divisor || 1);
+}
+
+/** For a column that was taken for whole by some records: a fraction in another is not cut off unseen. */
+export function guessedReader({ name, type }: Field): ReadJson {
+  const read = jsonReader(type);
+  if (type.kind !== "BIGINT") return read;
+  return (bytes, start, end) => {
+    const text = smallWhole(bytes, start, end) === null
+      ? sliceText(bytes, start, end)
+      : "";
+    if (Math.abs(Number(text)) % 1 > 0) {
+      throw new JsonError(`${text} is no BIGINT; declare ${name} as DOUBLE`);
+    }
+    return read(bytes, start, end);
+  };
 }

@@ -7,8 +7,12 @@ import { json } from "../formats/json.ts";
 import { eachField, eachItem, stringValue } from "../formats/json_scan.ts";
 import { kafka } from "../formats/kafka.ts";
 import { none } from "../formats/none.ts";
-import type { SideFormat, Source } from "../plan/source.ts";
-import { NEW_TOPIC, RESERVED_COLUMNS } from "../plan/source.ts";
+import {
+  NEW_TOPIC,
+  RESERVED_COLUMNS,
+  type SideFormat,
+  type Source,
+} from "../plan/source.ts";
 import { literalText, shortName } from "../text/format.ts";
 import {
   BIGINT,
@@ -59,6 +63,7 @@ export function inferSource(
   const side = (format: Format, isBare: boolean): SideFormat => ({
     format,
     isBare,
+    isGuessed: true,
     delimiter: ",",
   });
   return {
@@ -96,7 +101,7 @@ function keyType(samples: readonly Uint8Array[]): SqlType {
 
 function inferValue(samples: readonly Uint8Array[]): Side {
   const fields = new Map<string, Guess>();
-  const isJson = samples.length > 0 && samples.every((bytes) => {
+  const objects = samples.filter((bytes) => {
     try {
       // Whole and valid, and an object.
       const value = JSON.parse(decodeUtf8(bytes));
@@ -109,7 +114,8 @@ function inferValue(samples: readonly Uint8Array[]): Side {
       return false;
     }
   });
-  if (isJson && fields.size > 0) {
+  // A few others among them are counted as records that do not fit.
+  if (2 * objects.length > samples.length && fields.size > 0) {
     return { columns: columnsOf(fields), format: json };
   }
   const type = samples.length === 0 ? STRING : keyType(samples);
