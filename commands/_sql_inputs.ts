@@ -6,8 +6,6 @@ import {
   parseOffset,
 } from "../core/cli/offset_expression.ts";
 import { printable } from "../core/cli/rows.ts";
-import { decompress } from "../core/compress/codecs.ts";
-import { giveWay } from "../core/host/host.ts";
 import {
   type Input,
   inputOf,
@@ -27,7 +25,6 @@ import {
   recordsOfRows,
   streamOfColumns,
 } from "../core/sql/input/derived_records.ts";
-import { openFile } from "../core/sql/input/file_records.ts";
 import { createStatement } from "../core/sql/input/infer_columns.ts";
 import { inferFramed } from "../core/sql/input/infer_framed.ts";
 import { type QueryPlan, sourcesOf } from "../core/sql/plan/query_plan.ts";
@@ -43,6 +40,7 @@ import {
   queryRows,
 } from "../core/sql/topology/printed_query.ts";
 import type { Row } from "../core/sql/types/sql_type.ts";
+import { fileInput } from "./_sql_files.ts";
 import type { Span, SqlTopics } from "./_sql_topics.ts";
 
 /** What the command line says of the cluster; it is connected to when a statement first needs it. */
@@ -52,14 +50,6 @@ export interface LocalCluster {
   readonly span: Omit<Span, "untilEnd">;
   close(): Promise<void>;
 }
-
-/** Those of Parquet that its reader does not bring. */
-const INFLATERS = {
-  GZIP: (bytes: Uint8Array, maxBytes: number) =>
-    decompress("gzip", bytes, { maxBytes }),
-  ZSTD: (bytes: Uint8Array, maxBytes: number) =>
-    decompress("zstd", bytes, { maxBytes }),
-};
 
 type Named = Pick<SourceName, "name" | "at"> & Partial<SourceName>;
 
@@ -128,9 +118,6 @@ export class SqlInputs {
   }
 
   async #declare({ name, isFile, query, asOf, at }: Named): Promise<void> {
-    if (asOf && isFile) {
-      throw new SqlError("AS OF is for topics; WHERE does it for files", at);
-    }
     if (asOf) {
       this.#asOf.set(
         name,
@@ -165,28 +152,12 @@ export class SqlInputs {
   }
 
   async #file(path: string, at: number): Promise<Source> {
-    const { disk } = this.context.host;
-    if (/\.parquet$/i.test(path) && disk.stat(path) !== null) {
-      const { openParquet } = await import("../core/sql/input/parquet_rows.ts");
-      const { columns, rows } = await openParquet(disk, path, INFLATERS);
-      const source = streamOfColumns(path, columns);
-      this.#others.set(path, () => inputOf(recordsOfRows(source, rows())));
-      return source;
-    }
+    const { source, open } = await fileInput(this.context, path, at);
     this.#others.set(
       path,
-      () => inputOf(this.#paced(openFile(disk, path, at).records)),
+      () => open({ ...this.#spanOf(path), from: this.cluster.span.from }),
     );
-    return openFile(disk, path, at).source;
-  }
-
-  /** With room between the lists of a file for Ctrl-C to be heard. */
-  async *#paced<T>(lists: Iterable<T>): AsyncGenerator<T> {
-    for (const list of lists) {
-      yield list;
-      await giveWay(this.context.host.clock);
-      if (this.context.interrupted.aborted) return;
-    }
+    return source;
   }
 
   async #topic(name: string): Promise<Source> {

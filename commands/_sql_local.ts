@@ -110,7 +110,7 @@ export class LocalBackend implements Backend {
       }
       case "show": {
         const topics = statement.what === "TOPICS"
-          ? await shownTopics(await cluster.topics(), statement.all)
+          ? await shownTopics(await cluster.topics(), statement)
           : [];
         return await screen.list(
           showListing(statement, catalog, surroundings, topics),

@@ -20,6 +20,8 @@ import {
   type InputSize,
   listsOf,
   type ReadOptions,
+  type SqlCluster,
+  type TopicRight,
   type TopicToMake,
 } from "../core/sql/cluster/cluster.ts";
 import type { TopicRecord } from "../core/sql/engine/record_reader.ts";
@@ -169,6 +171,7 @@ export class SqlTopics implements UserCluster {
     const consumer = (isShared ? this.#spare.pop() : null) ??
       createConsumer(this.#context.host, {
         "auto.offset.reset": "none",
+        "max.poll.records": "2000",
         // A fetch that waits at the end would stand in the way of the next reading.
         ...hasEnd ? { "fetch.max.wait.ms": "5" } : {},
         ...Object.fromEntries(this.config),
@@ -200,6 +203,18 @@ export class SqlTopics implements UserCluster {
       to: null,
       untilEnd: false,
     })).map(({ from }) => from);
+  }
+
+  async members(): ReturnType<SqlCluster["members"]> {
+    const names = (await this.admin.listGroups()).map(({ group }) => group);
+    return (await this.admin.describeGroups(names)).flatMap((
+      { group, value },
+    ) =>
+      (value?.members ?? []).map(({ partitions }) => ({
+        group,
+        topics: partitions.map(({ topic }) => topic),
+      }))
+    );
   }
 
   async size(topic: string, span?: Span): Promise<InputSize> {
@@ -238,7 +253,7 @@ export class SqlTopics implements UserCluster {
   }
 
   /** All that is done goes by these very connections, so that the cluster itself refuses. */
-  require(_right: "READ" | "WRITE", _topic: string): Promise<void> {
+  require(_right: TopicRight, _topic: string): Promise<void> {
     return Promise.resolve();
   }
 

@@ -1,14 +1,14 @@
 // The cluster as a user of `kq sql server` has it. Stores and kept queries read with the
 // server's own rights, so that the cluster is asked for those of the user first.
 
-import { DeniedError } from "../core/sql/cluster/cluster.ts";
+import { DeniedError, type TopicRight } from "../core/sql/cluster/cluster.ts";
 import { SqlTopics } from "./_sql_topics.ts";
 
-const RIGHT_BITS = { READ: 1 << 3, WRITE: 1 << 4 };
+const RIGHT_BITS = { READ: 1 << 3, WRITE: 1 << 4, DELETE: 1 << 6 };
 
 export class UserTopics extends SqlTopics {
   override async require(
-    right: "READ" | "WRITE",
+    right: TopicRight,
     topic: string,
   ): Promise<void> {
     const [{ error, authorizedOperations: bits }] = await this.admin
@@ -25,7 +25,7 @@ export class UserTopics extends SqlTopics {
     if (((bits ?? 0) & RIGHT_BITS[right]) !== 0) return;
     // Of a topic that is missing, brokers may not say the rights.
     if (
-      right === "WRITE" && error?.errorName === "UNKNOWN_TOPIC_OR_PARTITION"
+      right !== "READ" && error?.errorName === "UNKNOWN_TOPIC_OR_PARTITION"
     ) {
       const [made] = await this.admin.createTopics([{ name: topic }], {
         validateOnly: true,

@@ -5,6 +5,7 @@ import { clientConfig } from "../core/cli/connection.ts";
 import { connectionFlags, type FlagValues } from "../core/cli/flags.ts";
 import { parseOffset } from "../core/cli/offset_expression.ts";
 import { readText } from "../core/cli/read_text.ts";
+import { parseDuration } from "../core/cli/time_expression.ts";
 import { UsageError } from "../core/cli/usage_error.ts";
 import type { Registry } from "../core/sql/registry/registry.ts";
 import { parseKeyValues } from "./_admin.ts";
@@ -69,9 +70,9 @@ const FLAGS = {
     doc: "End each query after so many rows",
   },
   "query-timeout": {
-    kind: "duration",
+    kind: "text",
     value: "TIME",
-    doc: "End each query after so long",
+    doc: "End each query after so long, as 10s or in milliseconds",
   },
   user: {
     kind: "text",
@@ -146,7 +147,7 @@ export default command({
           [name, value],
         ) => [name.toUpperCase(), value]),
       ),
-      timeoutMs: flags["query-timeout"],
+      timeoutMs: timeoutOf(flags),
       connect: (own, server = url) =>
         server === undefined
           ? new LocalBackend(own, {
@@ -175,6 +176,19 @@ export default command({
 });
 
 type Flags = FlagValues<typeof FLAGS>;
+
+function timeoutOf({ "query-timeout": text }: Flags): number | undefined {
+  if (text === undefined) return undefined;
+  const ms = parseDuration(/^\d+$/.test(text) ? `${text}ms` : text);
+  if (ms === null) {
+    throw new UsageError(
+      `--query-timeout takes a time such as 500ms or 10s, not ${
+        JSON.stringify(text)
+      }`,
+    );
+  }
+  return ms;
+}
 
 function checkFlags(flags: Flags, url: string | undefined): void {
   if (url === undefined) return;

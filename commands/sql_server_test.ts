@@ -103,6 +103,10 @@ Deno.test("a query begins at its statement, takes new schemas, pauses and is cle
       Deno.readTextFileSync(`${directory}/1/default_/statements.sql`),
       /CREATE TABLE zones/,
     );
+    match(
+      (await runCommand(["sql", "show topics extended", client.url])).stdout,
+      /^fares +1 +1 +1 +1$/m,
+    );
     const topics = async () => (await broker.kq(["topic", "list"])).stdout;
     match(
       await topics(),

@@ -46,9 +46,9 @@ Deno.test("a query over a topic that nobody has declared", () =>
       '{"id":3,"to":null,"km":"x","stops":null}',
       "no json",
     ]);
-    // A record that is no JSON makes the topic one of texts.
-    const texts = await rowsOf(broker, "select value from trips limit 1");
-    match(texts.rows[0], /^\{"VALUE":"\{/);
+    const guessed = await rowsOf(broker, "select id from trips");
+    equal(guessed.rows.length, 3);
+    match(guessed.stderr, /1 record did not fit/);
     const declared =
       "create stream t (id bigint, to_ string, km double) with " +
       "(kafka_topic='Trips', value_format='JSON');";
@@ -249,3 +249,43 @@ Deno.test("windows that are open at the end are written, too", () =>
     );
     deepEqual(rows, ['{"AT":0,"SUM":3}', '{"AT":60000,"SUM":4}']);
   }));
+
+Deno.test("Parquet, subqueries, several equalities, and a part of a file", async () => {
+  const file = `'${import.meta.dirname}/../testdata/sql/rides.parquet'`;
+  const printed = async (...words: string[]) => {
+    const { stdout, stderr } = await runCommand([
+      "sql",
+      "-o",
+      "ndjson",
+      ...words,
+    ]);
+    return (stdout + stderr).trimEnd();
+  };
+  equal(
+    await printed(
+      `select * from ${file}`,
+      "--from-offset",
+      "1",
+      "--to-offset",
+      "2",
+    ),
+    '{"ID":1,"ZONE":"z1","FARE":1.1,"DAY":"2024-05-02","SEEN":"2024-05-01T09:30:00.000","STOPS":[1,null],"CAR":{"SEATS":4},"TIPS":{"a":1}}',
+  );
+  equal(
+    await printed(
+      `select max(n) as m from (select zone, count(*) as n from ${file} group by 1)`,
+    ),
+    '{"M":2}',
+  );
+  equal(
+    await printed(
+      `select count(*) as n from ${file} a join (select zone, 2 as id from ${file}) b within 1 day on a.zone = b.zone and a.id = b.id`,
+    ),
+    '{"N":2}',
+  );
+  const { reads, keeps } = JSON.parse(
+    await printed(`explain select zone, count(*) from ${file} group by zone`),
+  );
+  match(reads[0], /: \d+ bytes$/);
+  deepEqual(keeps, ["in memory: a row for each group"]);
+});

@@ -140,6 +140,8 @@ function exchangeOf(request: Request, response: Response): HttpExchange {
       });
     },
     end() {
+      // Without one, HTTP/2 ends by an empty piece, which clients take for a broken row.
+      if (request.httpVersionMajor === 2) to.addTrailers({ "kq-end": "1" });
       to.end();
       request.resume();
     },

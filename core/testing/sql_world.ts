@@ -69,6 +69,10 @@ export class MemoryCluster implements SqlCluster {
     return Promise.resolve(offsets);
   }
 
+  members(): Promise<never[]> {
+    return Promise.resolve([]);
+  }
+
   size(topic: string): Promise<InputSize> {
     return Promise.resolve({
       recordCount: this.live.read(topic).length,

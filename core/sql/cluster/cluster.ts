@@ -38,6 +38,8 @@ export interface InputSize {
   readonly sizeBytes: number | null;
 }
 
+export type TopicRight = "READ" | "WRITE" | "DELETE";
+
 export interface SqlCluster {
   list(): Promise<readonly ListedTopic[]>;
   /** Leaves one that is there as it is. */
@@ -49,9 +51,13 @@ export interface SqlCluster {
   read(topic: string, options: ReadOptions): Promise<Input>;
   /** Of each partition. */
   offsets(topic: string, which: "earliest" | "latest"): Promise<number[]>;
+  /** The members of all groups, with the topics that they have partitions of. */
+  members(): Promise<
+    { readonly group: string; readonly topics: readonly string[] }[]
+  >;
   size(topic: string): Promise<InputSize>;
   /** @throws {DeniedError} Where the user may not. */
-  require(right: "READ" | "WRITE", topic: string): Promise<void>;
+  require(right: TopicRight, topic: string): Promise<void>;
 }
 
 export class DeniedError extends Error {

@@ -3,6 +3,7 @@
 import type { QueryPlan } from "../plan/query_plan.ts";
 import type { Source } from "../plan/source.ts";
 import { SqlError } from "../sql_error.ts";
+import type { StatementOf } from "../text/syntax.ts";
 import type { ListedTopic, SqlCluster } from "./cluster.ts";
 
 /**
@@ -88,12 +89,34 @@ export function checkPartitions(
   );
 }
 
+export interface ShownTopic extends ListedTopic {
+  /** With EXTENDED. */
+  readonly readers?: {
+    readonly consumerCount: number;
+    readonly consumerGroupCount: number;
+  };
+}
+
 /** Without those that servers keep for themselves, unless all are asked for. */
 export async function shownTopics(
   cluster: SqlCluster,
-  all: boolean,
-): Promise<ListedTopic[]> {
-  return (await cluster.list()).filter(({ name }) =>
+  { all, extended }: StatementOf<"show">,
+): Promise<ShownTopic[]> {
+  const topics = (await cluster.list()).filter(({ name }) =>
     all || !/^(__|_confluent|_kq-sql-|_schemas$)/.test(name)
   );
+  if (!extended) return topics;
+  const members = await cluster.members();
+  return topics.map((topic) => {
+    const groups = members.filter((member) =>
+      member.topics.includes(topic.name)
+    ).map(({ group }) => group);
+    return {
+      ...topic,
+      readers: {
+        consumerCount: groups.length,
+        consumerGroupCount: new Set(groups).size,
+      },
+    };
+  });
 }

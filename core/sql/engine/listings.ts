@@ -1,6 +1,6 @@
 // SHOW and DESCRIBE: what there is, as rows of texts.
 
-import type { ListedTopic } from "../cluster/cluster.ts";
+import type { ShownTopic } from "../cluster/source_topics.ts";
 import { likelyName } from "../likely_name.ts";
 import { PROPERTIES } from "../plan/properties.ts";
 import { settingNames, settingText } from "../plan/settings.ts";
@@ -39,7 +39,7 @@ export function showListing(
   { what, extended }: StatementOf<"show">,
   catalog: Catalog,
   surroundings: Surroundings,
-  topics: readonly ListedTopic[],
+  topics: readonly ShownTopic[],
 ): Listing {
   switch (what) {
     case "STREAMS":
@@ -69,11 +69,19 @@ export function showListing(
       };
     case "TOPICS":
       return {
-        columns: ["NAME", "PARTITIONS", "REPLICAS"],
-        rows: topics.map(({ name, partitionCount, replicationFactor }) => [
+        columns: [
+          "NAME",
+          "PARTITIONS",
+          "REPLICAS",
+          ...extended ? ["CONSUMERS", "GROUPS"] : [],
+        ],
+        rows: topics.map((
+          { name, partitionCount, replicationFactor, readers = {} },
+        ) => [
           name,
           String(partitionCount),
           String(replicationFactor),
+          ...Object.values(readers).map(String),
         ]),
       };
     case "QUERIES":

@@ -37,9 +37,13 @@ function only<T>(
  * @throws {DeniedError}
  */
 export async function checkRights(
-  { before, after }: Change,
+  change: Change,
   user: SqlCluster,
 ): Promise<void> {
+  const { before, after } = change;
+  for (const { topic } of deletedSources(change)) {
+    await user.require("DELETE", topic);
+  }
   for (const { topic } of only(before.sources, after.sources)) {
     await user.require("WRITE", topic);
   }
@@ -51,6 +55,13 @@ export async function checkRights(
   }
 }
 
+/** Those whose topics go with them. */
+export function deletedSources({ statement, before, after }: Change): Source[] {
+  return statement.kind === "drop" && statement.deleteTopic
+    ? only(before.sources, after.sources)
+    : [];
+}
+
 /** @returns Where a new query is to begin. */
 export async function prepareChange(
   { statement, effect, before, after }: Change,
@@ -60,12 +71,6 @@ export async function prepareChange(
   if (statement.kind === "create") {
     for (const source of only(after.sources, before.sources)) {
       await prepareSource(source, user, schemas);
-    }
-  }
-  if (statement.kind === "drop" && statement.deleteTopic) {
-    for (const source of only(before.sources, after.sources)) {
-      await user.remove(source.topic);
-      await schemas.remove(source);
     }
   }
   if (effect.kind !== "query") return {};

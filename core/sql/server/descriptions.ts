@@ -31,9 +31,10 @@ import { groupOfQuery } from "./world.ts";
 
 export async function showEntity(
   call: Call,
-  { what, extended, all }: StatementOf<"show">,
+  statement: StatementOf<"show">,
   { settings, variables }: Asked,
 ): Promise<Entity> {
+  const { what, extended } = statement;
   const { engine, user } = call;
   const catalog = engine.catalogFor();
   switch (what) {
@@ -51,7 +52,7 @@ export async function showEntity(
       };
     }
     case "TOPICS":
-      return topicsEntity(await shownTopics(user, all));
+      return topicsEntity(await shownTopics(user, statement), extended);
     case "QUERIES":
       return await queriesEntity(call, [...catalog.queries.values()], extended);
     case "FUNCTIONS":

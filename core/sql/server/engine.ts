@@ -13,7 +13,7 @@ import { Schemas } from "../registry/schemas.ts";
 import { SqlError } from "../sql_error.ts";
 import { parseStatements } from "../text/statements.ts";
 import type { Statement } from "../text/syntax.ts";
-import { checkRights, prepareChange } from "./changes.ts";
+import { checkRights, deletedSources, prepareChange } from "./changes.ts";
 import {
   type Command,
   commandRecord,
@@ -106,7 +106,7 @@ export class Engine {
 
   /**
    * @param user The cluster with the rights of the one who asks.
-   * @throws Where it cannot be done; nothing is kept then.
+   * @throws Where it cannot be done.
    */
   submit(
     statement: Statement,
@@ -132,11 +132,19 @@ export class Engine {
       const offset = await cluster.write(this.commandTopic, record);
       await this.#readOn();
       const outcome = this.outcomes.findLast((each) => each.offset === offset);
-      if (outcome?.status === "SUCCESS") return outcome;
-      // Another server's command has come between.
-      throw new SqlError(
-        outcome?.message ?? `command ${offset} is kept, but cannot be read yet`,
-      );
+      // Another server's command may have come between.
+      if (outcome?.status !== "SUCCESS") {
+        throw new SqlError(
+          outcome?.message ??
+            `command ${offset} is kept, but cannot be read yet`,
+        );
+      }
+      // Not before its query has stopped, whose last records would make the topic anew.
+      for (const source of deletedSources(change)) {
+        await user.remove(source.topic);
+        await this.schemas.remove(source);
+      }
+      return outcome;
     });
   }
 

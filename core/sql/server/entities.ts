@@ -3,7 +3,7 @@
 //
 // Source: ksqlDB's reference, "REST API".
 
-import type { ListedTopic } from "../cluster/cluster.ts";
+import type { ShownTopic } from "../cluster/source_topics.ts";
 import type { Surroundings } from "../engine/apply.ts";
 import type { Catalog } from "../engine/catalog.ts";
 import { functionsByName } from "../engine/listings.ts";
@@ -84,12 +84,18 @@ export function sourcesEntity(what: string, catalog: Catalog): Entity {
   };
 }
 
-export function topicsEntity(topics: readonly ListedTopic[]): Entity {
+export function topicsEntity(
+  topics: readonly ShownTopic[],
+  extended: boolean,
+): Entity {
   return {
-    "@type": "kafka_topics",
-    topics: topics.map(({ name, partitionCount, replicationFactor }) => ({
+    "@type": extended ? "kafka_topics_extended" : "kafka_topics",
+    topics: topics.map((
+      { name, partitionCount, replicationFactor, readers },
+    ) => ({
       name,
       replicaInfo: Array(partitionCount).fill(replicationFactor),
+      ...readers,
     })),
   };
 }

@@ -247,12 +247,23 @@ Deno.test("each refusal has its code, and the server goes on", async () => {
       ["CREATE STREAM f AS SELECT * FROM 'file.csv'", 40001],
       ["EXPLAIN ".repeat(10_000), 40001],
       [`EXPLAIN ${"SELECT * FROM (".repeat(10_000)}`, 40001],
+      ["/* ".repeat(300_000), 40001],
+      [
+        "DEFINE n='1--'; EXPLAIN SELECT * FROM fares WHERE price = ${n} AND 1 = 2",
+        40001,
+      ],
       ["PRINT fares", 40002],
     ] as const
   ) equal((await run(text)).entities.error_code, code, text.slice(0, 50));
   equal(
     (await post("/ksql", { ksql: "", commandSequenceNumber: 99 })).status,
     503,
+  );
+  equal(
+    (await run(
+      `EXPLAIN SELECT 1 FROM fares WHERE zone IN (${"'',".repeat(150_000)}'');`,
+    )).status,
+    200,
   );
   equal((await post("/subjects/s/versions", { schema: "{" })).status, 422);
   equal(

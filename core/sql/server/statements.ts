@@ -43,7 +43,9 @@ async function runStatements(call: Call, asked: Asked): Promise<Entity[]> {
         )
       ) {
         // A comment may end its last line.
-        const statementText = /--.*$/.test(text) ? `${text}\n;` : `${text};`;
+        const statementText = text.includes("--", text.lastIndexOf("\n"))
+          ? `${text}\n;`
+          : `${text};`;
         const entity = await runStatement(call, statement, {
           ...asked,
           text: statementText,

@@ -33,16 +33,17 @@ export function entityParts(entity: JsonObject): Part[] {
     case "currentStatus":
       return [String((entity.commandStatus as JsonObject).message)];
     case "kafka_topics":
-      return [
-        listing(
-          items(entity.topics).map(({ name, replicaInfo }) => ({
-            name,
-            partitions: items(replicaInfo).length,
-            replicas: items(replicaInfo)[0],
-          })),
-          ["name", "partitions", "replicas"],
-        ),
-      ];
+    case "kafka_topics_extended": {
+      const topics = items(entity.topics).map((topic) => ({
+        ...topic,
+        partitions: items(topic.replicaInfo).length,
+        replicas: items(topic.replicaInfo)[0],
+      }));
+      const more = type === "kafka_topics"
+        ? []
+        : ["consumerCount", "consumerGroupCount"];
+      return [listing(topics, ["name", "partitions", "replicas", ...more])];
+    }
     case "type_list":
       return [
         listing(

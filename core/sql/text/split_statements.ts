@@ -4,8 +4,10 @@
 import { SqlError } from "../sql_error.ts";
 import type { StatementOf } from "./syntax.ts";
 
+/** A doubled quote ends one piece and begins the next; what never ends is one piece. */
 const PIECE =
-  /'(?:[^']|'')*'|"(?:[^"]|"")*"|`(?:[^`]|``)*`|--[^\n]*|\/\*[\s\S]*?\*\/|;|[^;'"`\/-]+|[\s\S]/g;
+  /'[^']*'?|"[^"]*"?|`[^`]*`?|--[^\n]*|\/\*[^]*?(?:\*\/|$)|;|[^;'"`\/-]+|[^]/g;
+const COMMENT = /^--|^\/\*[^]*\*\/$/;
 
 export interface StatementText {
   readonly text: string;
@@ -22,7 +24,7 @@ export function* splitStatements(script: string): Iterable<StatementText> {
       if (hasWords) yield { text: script.slice(start, index), at: start };
       start = index + 1;
       hasWords = false;
-    } else if (!piece.startsWith("--") && !piece.startsWith("/*")) {
+    } else if (!COMMENT.test(piece)) {
       hasWords ||= piece.trim() !== "";
     }
   }
@@ -40,45 +42,41 @@ export function fillVariables(
   variables: ReadonlyMap<string, string>,
 ): string {
   if (!text.includes("${")) return text;
-  const quotes = quoteFinder(text);
   return text.replaceAll(
-    /(\$?)\$\{(\w+)\}/g,
-    (all, escape: string, name: string, at: number) => {
-      if (escape !== "") return all.slice(1);
-      const value = variables.get(name.toUpperCase());
-      if (value === undefined) {
-        throw new SqlError(
-          `\${${name}} has no value: DEFINE ${name} = '…'`,
-          at,
-        );
-      }
-      const quote = quotes(at);
-      if (quote !== null) return value.replaceAll(quote, quote + quote);
-      // Outside of quotes a value is a name or a literal, never more.
-      if (/^('(?:[^']|'')*'|`(?:[^`]|``)*`|[\w.+-]+)$/.test(value)) {
-        return value;
-      }
-      throw new SqlError(
-        `\${${name}} is ${
-          JSON.stringify(value)
-        }, which is no single name, number or text in quotes`,
-        at,
-      );
-    },
+    PIECE,
+    (piece, start: number) =>
+      COMMENT.test(piece) ? piece : piece.replaceAll(
+        /(\$?)\$\{(\w+)\}/g,
+        (all, escape: string, name: string, at: number) =>
+          escape === ""
+            ? valueIn(piece[0], name, variables, start + at)
+            : all.slice(1),
+      ),
   );
 }
 
-/** Tells which quotes are open at a place. */
-function quoteFinder(text: string): (at: number) => string | null {
-  const spans = [...text.matchAll(PIECE)].filter(([piece]) =>
-    /^['"`]./s.test(piece)
+/** @param first The sign that the piece around it begins with. */
+function valueIn(
+  first: string,
+  name: string,
+  variables: ReadonlyMap<string, string>,
+  at: number,
+): string {
+  const value = variables.get(name.toUpperCase());
+  if (value === undefined) {
+    throw new SqlError(`\${${name}} has no value: DEFINE ${name} = '…'`, at);
+  }
+  if ("'\"`".includes(first)) return value.replaceAll(first, first + first);
+  // Outside of quotes a value is a name or a literal, never more; two minus signs would begin a comment.
+  if (/^(('[^']*')+|(`[^`]*`)+|[+-]?[\w.]+([+-][\w.]+)*)$/.test(value)) {
+    return value.replace(/^-/, " -");
+  }
+  throw new SqlError(
+    `\${${name}} is ${
+      JSON.stringify(value)
+    }, which is no single name, number or text in quotes`,
+    at,
   );
-  return (at) => {
-    const span = spans.find(({ 0: piece, index }) =>
-      index < at && at < index + piece.length
-    );
-    return span === undefined ? null : span[0][0];
-  };
 }
 
 /** DEFINE and UNDEFINE. */

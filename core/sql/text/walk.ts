@@ -103,7 +103,7 @@ export function* everyExpression(expression: Expression): Iterable<Expression> {
   while (open.length > 0) {
     const next = open.pop()!;
     yield next;
-    open.push(...childrenOf(next));
+    for (const child of childrenOf(next)) open.push(child);
   }
 }
 

@@ -56,24 +56,31 @@ def ksqldb():
 
 
 def dbapi():
-    from jetblack_ksql_dbapi import connect
+    """By its client alone: its cursors need a grammar file that the package leaves out."""
+    from jetblack_ksql_dbapi import AsyncKsqlDbClient
 
-    cursor = connect(url).cursor()
-    cursor.execute(CREATE)
-    cursor.executemany(f"INSERT INTO {OWN} (n) VALUES (?);", [[1], [2]])
-    cursor.execute("SELECT * FROM zones WHERE zone = ?;", ["a"])
-    same([column.name for column in cursor.description], ["ZONE", "TOTAL"])
-    same(cursor.fetchall(), [["a", 5]])
-    cursor.execute(f"PRINT {OWN} FROM BEGINNING LIMIT 1;")
-    assert 'value: {"N":1}' in cursor.fetchall()[-1]
-    cursor.execute(f"{PUSH};")
-    same([cursor.fetchone(), cursor.fetchone()], [[1], [2]])
-    cursor.close()
+    async def ask(client):
+        same((await client.info())["KsqlServerInfo"]["serverStatus"], "RUNNING")
+        assert (await client.healthcheck())["isHealthy"]
+        [made] = await client.ksql(CREATE, timeout=60)
+        same((await client.queury_status(made["commandId"]))["status"], "SUCCESS")
+        await client.ksql(
+            f"INSERT INTO {OWN} VALUES (${{n}});",
+            session_variables={"n": "1"},
+            command_sequence_number=made["commandSequenceNumber"],
+        )
+        same([each["status"] async for each in client.inserts_stream(OWN, [{"n": 2}])], ["ok"])
+        same([row async for row in client.query_stream(PULL)], [{"ZONE": "a", "TOTAL": 5}])
+        same([row["N"] async for row in client.query_stream(f"{PUSH} LIMIT 2;")], [1, 2])
+        await client.close()
+
+    asyncio.run(ask(AsyncKsqlDbClient(url)))
 
 
 def serializers():
     """What they write SQL reads by the schema alone, and they read what SQL writes."""
-    import httpx
+    from urllib.request import urlopen
+
     from confluent_kafka import Consumer, Producer, TopicPartition
     from confluent_kafka.schema_registry import SchemaRegistryClient
     from confluent_kafka.schema_registry.avro import AvroDeserializer, AvroSerializer
@@ -94,9 +101,7 @@ def serializers():
         return read(consumer.poll(60).value(), SerializationContext(topic, "value"))
 
     def ask(path, text):
-        answer = httpx.post(f"{url}/{path}", json={"ksql": text}, timeout=60)
-        assert answer.is_success, answer.text
-        return answer.json()
+        return json.load(urlopen(f"{url}/{path}", json.dumps({"ksql": text}).encode(), 60))
 
     for form, more, make, write, read in [
         ("AVRO", "", dict, AvroSerializer(registry, avro), AvroDeserializer(registry)),

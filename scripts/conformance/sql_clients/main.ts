@@ -50,7 +50,11 @@ const CLIENTS: Readonly<Record<string, () => Promise<string[]>>> = {
     const { node, directory } = await nodeWith(["ksqldb-client@1.0.5"], "sql");
     return [node, `${HERE}/client.mjs`, directory];
   },
-  "PyPI ksql-python-ng 0.29.0.1": python("ng", "ksql-python-ng==0.29.0.1"),
+  "PyPI ksql-python-ng 0.29.0.1": python(
+    "ng",
+    "ksql-python-ng==0.29.0.1",
+    "httpx==0.27.2",
+  ),
   "PyPI ksqldb 1.0.1": python("ksqldb", "ksqldb==1.0.1"),
   "PyPI jetblack-ksql-dbapi 0.1.0": async () => {
     if (await failureOf(["python3", "-c", "type New = int"])) {
