@@ -1,6 +1,7 @@
 // What the commands of mirrors share: flows from a file, from flags, or from both.
 
 import type { CommandContext } from "../core/cli/command.ts";
+import { ExitCode } from "../core/cli/exit_code.ts";
 import {
   connectionFlags,
   type FlagRows,
@@ -8,7 +9,7 @@ import {
 } from "../core/cli/flags.ts";
 import { parseRate } from "../core/cli/rate_expression.ts";
 import { readNamedFile } from "../core/cli/read_text.ts";
-import { UsageError } from "../core/cli/usage_error.ts";
+import { ExitError, UsageError } from "../core/cli/usage_error.ts";
 import { parseProperties, type Properties } from "../core/config/properties.ts";
 import { flowConfig } from "../core/mirror/flow_config.ts";
 import { type Flow, readFlows } from "../core/mirror/flows.ts";
@@ -228,4 +229,19 @@ export async function withSurveys<T>(
   } finally {
     for (const link of links) link.close();
   }
+}
+
+/** @throws Where a source is away, or nothing was found: that is not to look like all is well. */
+export function checkSources(
+  surveys: readonly Survey[],
+  found: readonly unknown[],
+): void {
+  for (const { sourceError } of surveys) {
+    if (sourceError !== null) throw sourceError;
+  }
+  if (found.length > 0) return;
+  throw new ExitError(
+    ExitCode.NOT_FOUND,
+    "the source shows no topic that the mirror copies",
+  );
 }

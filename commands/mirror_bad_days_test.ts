@@ -184,6 +184,7 @@ testBothWays("half a cluster holds up neither other topics nor a fail-over", {
   const mirror = world.start("--timeout 2s");
   await world.caughtUp();
   await b.brokers[1].stop();
+  await world.sleep(3000);
   await a.write("t", ["waits"]);
   await mirror.says(/t: partition 0 of its copy has no leader/);
   await a.write(neighbour, ["1"]);

@@ -1,20 +1,25 @@
 // kq mirror check
 
 import { command } from "../core/cli/command.ts";
-import { ExitCode } from "../core/cli/exit_code.ts";
 import { outputFlags } from "../core/cli/flags.ts";
 import {
   type OffsetExpression,
   parseOffset,
 } from "../core/cli/offset_expression.ts";
 import { printRows } from "../core/cli/rows.ts";
-import { ExitError, UsageError } from "../core/cli/usage_error.ts";
+import { UsageError } from "../core/cli/usage_error.ts";
 import { asError } from "../core/client/client_error.ts";
 import { checkPartition, type Verdict } from "../core/mirror/check.ts";
 import { inSlices } from "../core/mirror/link.ts";
 import type { Mirrored } from "../core/mirror/survey.ts";
 import { errorField, reportItems } from "./_admin.ts";
-import { fileArgument, flowsOf, lookFlags, withSurveys } from "./_mirror.ts";
+import {
+  checkSources,
+  fileArgument,
+  flowsOf,
+  lookFlags,
+  withSurveys,
+} from "./_mirror.ts";
 import { resolveOffsets } from "./_offsets.ts";
 
 const TOPICS_AT_ONCE = 8;
@@ -59,18 +64,10 @@ export default command({
       flowsOf(context, flags, args[0]),
       flags,
       async (surveys) => {
-        for (const { sourceError } of surveys) {
-          if (sourceError !== null) throw sourceError;
-        }
         const topics = surveys.flatMap((each) => each.topics).filter((
           { original },
         ) => original !== null);
-        if (topics.length === 0) {
-          throw new ExitError(
-            ExitCode.NOT_FOUND,
-            "the source has no topic that the mirror copies",
-          );
-        }
+        checkSources(surveys, topics);
         const results = (await inSlices(topics, TOPICS_AT_ONCE, (slice) =>
           Promise.all(slice.map((each) =>
             checkTopic(each, range)

@@ -3,7 +3,7 @@
 import { command, type CommandContext } from "../core/cli/command.ts";
 import { ExitCode } from "../core/cli/exit_code.ts";
 import { outputFlags } from "../core/cli/flags.ts";
-import { printable, printRows } from "../core/cli/rows.ts";
+import { printable, printRows, type RowShape } from "../core/cli/rows.ts";
 import { asError } from "../core/client/client_error.ts";
 import { isReturning } from "../core/mirror/cutting_return.ts";
 import { lagOf } from "../core/mirror/lag.ts";
@@ -11,6 +11,7 @@ import { mapAtOnce } from "../core/mirror/link.ts";
 import type { Mirrored } from "../core/mirror/survey.ts";
 import { errorField } from "./_admin.ts";
 import {
+  checkSources,
   fileArgument,
   flowsOf,
   lookFlags,
@@ -18,10 +19,25 @@ import {
   withSurveys,
 } from "./_mirror.ts";
 
+const SHAPE: RowShape = {
+  columns: [
+    { field: "flow" },
+    { field: "topic" },
+    { field: "copy" },
+    { field: "state" },
+    { field: "offsets" },
+    { field: "secondsBehind" },
+    { field: "bytesBehind" },
+    { field: "recordsBehind" },
+    { field: "processes", wide: true },
+  ],
+  nameField: "topic",
+};
+
 export default command({
   details:
     "Asks the clusters, not a mirror. Exit code 1 where a topic is stopped or further\n" +
-    "behind than --max-lag, 7 where a cluster is away.",
+    "behind than --max-lag, 4 without any topic, 7 where a cluster is away.",
   args: [fileArgument],
   flags: {
     "max-lag": {
@@ -45,38 +61,31 @@ export default command({
         const rows = (await Promise.all(surveys.map((each) =>
           rowsOf(context, each)
         ))).flat();
-        await printRows(context.out, flags.output, {
-          columns: [
-            { field: "flow" },
-            { field: "topic" },
-            { field: "copy" },
-            { field: "state" },
-            { field: "offsets" },
-            { field: "secondsBehind" },
-            { field: "bytesBehind" },
-            { field: "recordsBehind" },
-            { field: "processes", wide: true },
-          ],
-          nameField: "topic",
-          rows,
-        });
-        let exitCode: number = ExitCode.DONE;
-        for (const row of rows) {
-          if (row.missed !== null) {
-            context.note(printable(`${row.topic}: ${row.missed}`));
-          }
-          const fault = row.error ?? lateness(row, flags["max-lag"]);
-          if (fault === null) continue;
-          context.fail(printable(`${row.topic}: ${fault}`));
-          exitCode = ExitCode.FAILED;
-        }
-        for (const { sourceError } of surveys) {
-          if (sourceError !== null) throw sourceError;
-        }
+        await printRows(context.out, flags.output, { ...SHAPE, rows });
+        const exitCode = judge(context, rows, flags["max-lag"]);
+        checkSources(surveys, rows);
         return exitCode;
       },
     ),
 });
+
+function judge(
+  context: CommandContext,
+  rows: Awaited<ReturnType<typeof rowsOf>>,
+  maxLagMs: number | undefined,
+): number {
+  let exitCode: number = ExitCode.DONE;
+  for (const row of rows) {
+    if (row.missed !== null) {
+      context.note(printable(`${row.topic}: ${row.missed}`));
+    }
+    const fault = row.error ?? lateness(row, maxLagMs);
+    if (fault === null) continue;
+    context.fail(printable(`${row.topic}: ${fault}`));
+    exitCode = ExitCode.FAILED;
+  }
+  return exitCode;
+}
 
 async function rowsOf(
   context: CommandContext,

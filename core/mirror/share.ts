@@ -131,9 +131,12 @@ export class Share {
     for (const copier of this.#copiers.values()) {
       for (const [topic, [{ pair }]] of copier.topics) {
         const original = knownTopic(source, topic);
+        const copy = knownTopic(target, pair.copy);
         const isSame = original?.topicId === pair.topicId &&
           original.partitions.length === pair.partitionCount &&
-          knownTopic(target, pair.copy)?.topicId === pair.copyId;
+          copy?.topicId === pair.copyId &&
+          // A transaction with such a partition could not end.
+          copy.partitions.every(({ leader }) => leader >= 0);
         if (!isSame) copier.drop(topic);
       }
     }
