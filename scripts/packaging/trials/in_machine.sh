@@ -5,12 +5,17 @@ trap 'cat "$results"; ! grep -q "1 failed" "$results" || journalctl -u "kq*" -n 
 shown() { systemctl show kq --value -p "$1"; }
 # becomes PROPERTY VALUE NAME
 becomes() {
-  for _ in $(seq 100); do [ "$(shown "$1")" = "$2" ] || sleep 2; done
+  for _ in $(seq 200); do
+    [ "$(shown "$1")" != "$2" ] || break
+    sleep 3
+  done
   expect "$3" "$2" "$(shown "$1")"
 }
 
 printf 'zookeeper.connect=127.0.0.1:2181\nbroker.id=1\n' >>/etc/kq/server.properties
 systemctl start kq 2>/dev/null
+journalctl --sync
+expect "without its ensemble a broker ends with 7" 1 "$(journalctl -u kq | grep -c -m 1 "status=7")"
 becomes NRestarts 1 "a broker whose ensemble is away is tried again"
 quietly systemctl start kq-coordinator
 expect "the coordinator says that it is ready" 0 $?
