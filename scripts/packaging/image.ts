@@ -3,6 +3,7 @@
 //
 // Source: OCI Image Format Specification 1.1.
 
+import { DatabaseSync } from "node:sqlite";
 import { gzipSync } from "node:zlib";
 import { VERSION } from "../../core/cli/build_info.ts";
 import { run } from "./bundle.ts";
@@ -24,7 +25,7 @@ const CONFIG = {
   User: `${USER}:${USER}`,
   Entrypoint: ["kq"],
   Cmd: ["broker", "start", "--from-env"],
-  Env: ["PATH=/usr/bin", "DENO_DIR=/tmp/kq", "KAFKA_LOG_DIRS=/data"],
+  Env: ["PATH=/usr/bin", "DENO_DIR=/cache", "KAFKA_LOG_DIRS=/data"],
   WorkingDir: "/data",
   Volumes: { "/data": {} },
   ExposedPorts: { "9092/tcp": {} },
@@ -48,9 +49,18 @@ export async function makeImage(work: string): Promise<string> {
   await tar("base", "-cf", "base.tar", ".");
   await putProgram(`${work}/kq`, "image");
   await tar("kq", "-cf", "kq.tar", "usr");
+  await putCache(`${work}/kq`, `${work}/cache`);
   // Group 0 may write, too: OpenShift runs an image as any user of it.
   await Deno.mkdir(`${work}/kq/data`);
-  await tar("kq", `--owner=${USER}`, "--mode=775", "-rf", "kq.tar", "data");
+  await tar(
+    "kq",
+    `--owner=${USER}`,
+    "--mode=775",
+    "-rf",
+    "kq.tar",
+    "cache",
+    "data",
+  );
   const layers = ["base", "kq"]
     .map((name) => Deno.readFileSync(`${work}/${name}.tar`));
   putLayout(`${work}/layout`, layers, date);
@@ -58,6 +68,23 @@ export async function makeImage(work: string): Promise<string> {
   const parts = ["blobs", "index.json", "manifest.json", "oci-layout"];
   await tar("layout", "-cf", name, ...parts);
   return name;
+}
+
+/**
+ * Deno searches a program for imports at its first start, for a second; in a container
+ * every start is the first. So the image has the result, under the program's path there.
+ */
+async function putCache(root: string, scratch: string): Promise<void> {
+  const [program, name] = ["/usr/lib/kq/kq.js", "dep_analysis_cache_v2"];
+  const args = ["run", "--no-config", "-A", root + program, "version"];
+  await run(Deno.execPath(), args, { env: { DENO_DIR: scratch } });
+  await Deno.mkdir(`${root}/cache`);
+  const cache = new DatabaseSync(`${scratch}/${name}`);
+  cache.prepare("UPDATE moduleinfocache SET specifier = ?").run(
+    `file://${program}`,
+  );
+  cache.prepare("VACUUM INTO ?").run(`${root}/cache/${name}`);
+  cache.close();
 }
 
 async function putBase(root: string, debs: string): Promise<void> {

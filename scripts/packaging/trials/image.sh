@@ -1,5 +1,5 @@
 # The image is read by skopeo, unpacked by umoci, and run as its configuration says: as process 1 of its own
-# namespaces, with nothing to write to but /data.
+# namespaces, the second time with nothing to write to but /data.
 
 needs skopeo umoci jq iproute2 curl
 made image
@@ -10,7 +10,6 @@ quietly umoci unpack --image layout:kq bundle
 config() { jq -r "$1" bundle/config.json; }
 # An engine brings this file.
 echo "127.0.0.1 localhost" >bundle/rootfs/etc/hosts
-chmod 555 bundle/rootfs/tmp
 contained="env -i $(config '.process.env[]') $(command -v unshare) --root=$work/bundle/rootfs
   $(config '.process | "--wd=\(.cwd) --setuid=\(.user.uid) --setgid=\(.user.gid)"')"
 
@@ -39,6 +38,7 @@ ended
 expect "SIGTERM stops it cleanly" 0 "$status"
 expect "the data is its user's" 1000 "$(stat -c %u bundle/rootfs/data/orders-0)"
 
+chmod -R a-w bundle/rootfs/tmp bundle/rootfs/cache
 # As files for Docker Compose have it for a single Apache Kafka.
 start KAFKA_PROCESS_ROLES=broker,controller KAFKA_LISTENERS=PLAINTEXT://:19092,CONTROLLER://:9093 \
   KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://localhost:19092 KAFKA_CONTROLLER_LISTENER_NAMES=CONTROLLER \
