@@ -4,7 +4,10 @@ import type { LoadedBrokerConfig } from "../core/config/broker_config_load.ts";
 
 /** One line each. */
 export function configRemarks(
-  { withoutEffect, unknown, doubts }: LoadedBrokerConfig,
+  { withoutEffect, unknown, doubts }: Pick<
+    LoadedBrokerConfig,
+    "withoutEffect" | "unknown" | "doubts"
+  >,
 ): string[] {
   const lines = [...doubts];
   if (unknown.length > 0) {

@@ -3,6 +3,8 @@
 import { printable } from "../core/cli/rows.ts";
 import { asError, isUnsupported } from "../core/client/client_error.ts";
 import type { LoadedBrokerConfig } from "../core/config/broker_config_load.ts";
+import type { LoadedCoordinatorConfig } from "../core/config/coordinator_config_load.ts";
+import type { Membership } from "../core/ensemble/membership.ts";
 import type { Host } from "../core/host/host.ts";
 import type { NameService } from "../core/host/name_service.ts";
 import { type ExaminedCluster, NotTold } from "./_doctor_cluster.ts";
@@ -25,9 +27,23 @@ export interface ExaminedFile extends LoadedBrokerConfig {
   readonly names: NameService;
 }
 
+/** A coordinator's configuration. */
+export interface ExaminedZooCfg extends LoadedCoordinatorConfig {
+  readonly path: string;
+  readonly membership: Membership | null;
+}
+
+/** What there is to look at. */
+export interface Examined {
+  readonly file?: ExaminedFile;
+  readonly zooCfg?: ExaminedZooCfg;
+  readonly cluster?: ExaminedCluster;
+}
+
 export interface Check {
   readonly name: string;
   readonly ofFile?: (file: ExaminedFile) => Findings | Promise<Findings>;
+  readonly ofZooCfg?: (file: ExaminedZooCfg) => Findings;
   readonly ofCluster?: (cluster: ExaminedCluster) => Promise<Findings>;
 }
 
@@ -44,13 +60,13 @@ export type Outcome = {
 /** Runs checks at once; one that has nothing to look at gives no row. */
 export async function examine(
   checks: readonly Check[],
-  file: ExaminedFile | null,
-  cluster: ExaminedCluster | null,
+  { file, zooCfg, cluster }: Examined,
 ): Promise<Outcome[]> {
   const all = await Promise.all(checks.map(async (check) => {
-    const { name, ofFile, ofCluster } = check;
+    const { name, ofFile, ofZooCfg, ofCluster } = check;
     const looks: (() => Findings | Promise<Findings>)[] = [];
     if (file && ofFile) looks.push(() => ofFile(file));
+    if (zooCfg && ofZooCfg) looks.push(() => ofZooCfg(zooCfg));
     if (cluster && ofCluster) looks.push(() => ofCluster(cluster));
     if (looks.length === 0) return [];
     return outcomesOf(name, await ofEach(looks, (look) => look()));
@@ -90,6 +106,18 @@ export async function ofEach<T>(
     }
   }));
   return all.flat();
+}
+
+/** @param lines As a server says them at its start: what is so, then what to do. */
+export function openFindings(who: string, lines: readonly string[]): Findings {
+  return lines.map((line) => {
+    const [what, ...mend] = line.split("; ");
+    return {
+      what: `${who}: ${what}`,
+      why: "whoever reaches it can get at the data",
+      mend: mend.join("; "),
+    };
+  });
 }
 
 /** A command with a name that others chose as its argument, safe to paste into a shell. */

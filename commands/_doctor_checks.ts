@@ -2,6 +2,7 @@
 
 import type { Check } from "./_doctor_check.ts";
 import { configChecks } from "./_doctor_config.ts";
+import { coordinatorChecks } from "./_doctor_coordinators.ts";
 import { diskCheck } from "./_doctor_disks.ts";
 import { machineChecks } from "./_doctor_machines.ts";
 import { networkChecks } from "./_doctor_network.ts";
@@ -17,4 +18,5 @@ export const CHECKS: readonly Check[] = [
   ...machineChecks,
   ...readerChecks,
   ...configChecks,
+  ...coordinatorChecks,
 ];

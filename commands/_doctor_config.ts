@@ -1,16 +1,10 @@
 // Checks of kq doctor: keys that do nothing, and brokers that are not alike.
 
 import { ConfigSource } from "../core/client/admin.ts";
-import { parseConnectString } from "../core/client/zookeeper/connect_string.ts";
-import {
-  ensembleStatus,
-  serverStatus,
-} from "../core/ensemble/server_status.ts";
-import type { Host } from "../core/host/host.ts";
 import { releaseServing } from "../core/wire/kafka/releases.ts";
 import { configRemarks } from "./_config_remarks.ts";
 import { type Check, type Findings, ofEach } from "./_doctor_check.ts";
-import type { ExaminedCluster, Texts } from "./_doctor_cluster.ts";
+import type { ExaminedCluster } from "./_doctor_cluster.ts";
 
 /** Keys that are each broker's own: who and where it is, its files, its part in a move. */
 const OWN_KEYS = [
@@ -18,27 +12,17 @@ const OWN_KEYS = [
   /(^|\.)(listeners|port|host|host\.name|dirs?|location|file|throttled\.rate)$/,
 ];
 
-const COORDINATOR_MS = 2000;
-
 export const configChecks: readonly Check[] = [{
   name: "keys",
-  ofFile: (file) =>
-    configRemarks(file).map((what) => ({
-      what,
-      why: "the broker starts, and may not do what was meant",
-      mend: `correct that in ${file.path}, or take it out`,
-    })),
+  ofFile: (file) => ofRemarks(file.path, configRemarks(file)),
+  ofZooCfg: (file) =>
+    ofRemarks(file.path, configRemarks({ ...file, unknown: [] })),
 }, {
   name: "differing-keys",
   ofCluster: differingKeys,
 }, {
   name: "versions",
   ofCluster: differingVersions,
-}, {
-  name: "coordinators",
-  ofFile: ({ host, texts }) => evenVoters(host, texts),
-  ofCluster: async (cluster) =>
-    evenVoters(cluster.host, await cluster.brokerTexts(cluster.brokers[0].id)),
 }];
 
 interface Told {
@@ -105,23 +89,10 @@ async function differingVersions(cluster: ExaminedCluster): Promise<Findings> {
   }];
 }
 
-async function evenVoters(host: Host, texts: Texts): Promise<Findings> {
-  const connect = texts.get("zookeeper.connect");
-  const count = connect
-    ? await votersOf(host, connect)
-    : (texts.get("controller.quorum.voters") ?? "").split(",").length;
-  return count % 2 === 1 ? [] : [{
-    what: `${count} coordinators vote`,
-    why: `they bear no more losses than ${count - 1} would`,
-    mend: connect ? "kq coordinator grow, by one" : "add a controller",
-  }];
-}
-
-/** As the ensemble says; as many as are named, where it is not reached or does not say. */
-async function votersOf(host: Host, connect: string): Promise<number> {
-  const { servers } = parseConnectString(connect);
-  const statuses = await Promise.all(
-    servers.map((address) => serverStatus(host, address, COORDINATOR_MS)),
-  );
-  return ensembleStatus(statuses).voterCount ?? servers.length;
+function ofRemarks(path: string, remarks: readonly string[]): Findings {
+  return remarks.map((what) => ({
+    what,
+    why: "the server starts, and may not do what was meant",
+    mend: `correct that in ${path}, or take it out`,
+  }));
 }

@@ -26,6 +26,7 @@ import {
   type ExaminedFile,
   type Findings,
   ofEach,
+  openFindings,
 } from "./_doctor_check.ts";
 import {
   type ExaminedCluster,
@@ -69,18 +70,6 @@ export const securityChecks: readonly Check[] = [{
         }),
     ),
 }];
-
-/** @param lines As a broker says them at its start: what is so, then what to do. */
-function openFindings(who: string, lines: readonly string[]): Findings {
-  return lines.map((line) => {
-    const [what, ...mend] = line.split("; ");
-    return {
-      what: `${who}: ${what}`,
-      why: "whoever reaches it can get at the records",
-      mend: mend.join("; "),
-    };
-  });
-}
 
 async function openOfBroker(
   cluster: ExaminedCluster,

@@ -16,12 +16,13 @@ import { brokerConfigFlags, namedBrokerConfig } from "./_broker_config.ts";
 import {
   type Check,
   examine,
-  type ExaminedFile,
+  type Examined,
   type Outcome,
   outcomesOf,
 } from "./_doctor_check.ts";
 import { CHECKS } from "./_doctor_checks.ts";
 import { ExaminedCluster, NotTold } from "./_doctor_cluster.ts";
+import { readZooCfg } from "./_doctor_coordinators.ts";
 import { addressCheck, networkChecks } from "./_doctor_network.ts";
 import { isUnwell, printReport } from "./_doctor_report.ts";
 
@@ -38,7 +39,11 @@ export default command({
     "cluster; with FILE at that configuration and this machine, and at a cluster only where\n" +
     "a flag names one. Changes nothing.\n\n" +
     "Exits with 1 where something is found or a check fails, with 7 where no broker answers.",
-  args: [{ name: "FILE", doc: "A broker's server.properties", optional: true }],
+  args: [{
+    name: "FILE",
+    doc: "A server.properties, or a zoo.cfg",
+    optional: true,
+  }],
   flags: {
     only: { ...checkFlag, doc: "Run this check alone" },
     skip: { ...checkFlag, doc: "Leave this check out" },
@@ -58,24 +63,23 @@ export default command({
       (flags["bootstrap-server"] ?? flags["command-config"] ??
           flags.profile) !==
         undefined;
-    const checks = CHECKS.filter(({ name, ofFile, ofCluster }) =>
+    const checks = CHECKS.filter(({ name }) =>
       (flags.only.length === 0 || flags.only.includes(name)) &&
-      !flags.skip.includes(name) &&
-      (hasFile && ofFile || hasCluster && ofCluster)
+      !flags.skip.includes(name)
     );
-    if (checks.length === 0) {
-      throw new UsageError(
-        `none of these checks is for ${hasCluster ? "a cluster" : "a file"}`,
-      );
-    }
-    const read = hasFile ? readFile(context, args[0], flags) : null;
-    const file = read instanceof ConfigError ? null : read;
+    const read = hasFile ? readFile(context, args[0], flags) : {};
+    const files = read instanceof ConfigError ? {} : read;
     const outcomes = await (hasCluster
       ? withAdmin(context, flags, (admin) =>
-        both(context, checks, file, admin))
-      : examine(checks, file, null));
+        both(context, checks, files, admin))
+      : examine(checks, files));
     if (read instanceof ConfigError) {
       outcomes.unshift(...refusalOf(read));
+    }
+    if (outcomes.length === 0) {
+      throw new UsageError(
+        `none of these checks is for ${hasCluster ? "a cluster" : "this file"}`,
+      );
     }
     await printReport(context, flags.output, outcomes);
     return outcomes.some(isUnwell) ? ExitCode.FAILED : ExitCode.DONE;
@@ -86,11 +90,15 @@ function readFile(
   context: CommandContext,
   path: string | undefined,
   flags: FlagValues<typeof brokerConfigFlags>,
-): ExaminedFile | ConfigError {
+): Examined | ConfigError {
   try {
+    const zooCfg = path === undefined ? null : readZooCfg(context, path);
+    if (zooCfg !== null) return { zooCfg };
     const loaded = namedBrokerConfig(context, path, flags);
     const { host } = context;
-    return { ...loaded, path: path ?? "the configuration", host, names };
+    return {
+      file: { ...loaded, path: path ?? "the configuration", host, names },
+    };
   } catch (error) {
     if (error instanceof ConfigError) return error;
     throw error;
@@ -109,12 +117,12 @@ function refusalOf({ message }: ConfigError): Outcome[] {
 async function both(
   { host }: CommandContext,
   checks: readonly Check[],
-  file: ExaminedFile | null,
+  files: Examined,
   admin: Admin,
 ): Promise<Outcome[]> {
   const cluster = await ExaminedCluster.open(host, names, admin);
   const first = checks.filter((check) => networkChecks.includes(check));
-  const outcomes = await examine(first, file, cluster);
+  const outcomes = await examine(first, { ...files, cluster });
   const lost = outcomes.filter((each) =>
     each.check === addressCheck.name && isUnwell(each)
   );
@@ -124,5 +132,5 @@ async function both(
       ? check
       : { ...check, ofCluster: check.ofCluster && nobody }
   );
-  return [...outcomes, ...await examine(rest, file, cluster)];
+  return [...outcomes, ...await examine(rest, { ...files, cluster })];
 }

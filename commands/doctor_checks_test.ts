@@ -36,6 +36,14 @@ const ahead = (ms: number) =>
 const configured = (scene: DoctorScene, ...lines: string[]) => [
   scene.file("server.properties", `log.dirs=${scene.directory}/new`, ...lines),
 ];
+const zooCfg = (scene: DoctorScene, ...lines: string[]) => [
+  scene.file(
+    "zoo.cfg",
+    `dataDir=${scene.directory}`,
+    "clientPort=2181",
+    ...lines,
+  ),
+];
 
 /** @returns How to stop the second. */
 async function twoBrokers(scene: DoctorScene, ...keysOfSecond: string[]) {
@@ -88,8 +96,7 @@ async function ofReleases(check: string, releases: string[], names = {}) {
     );
     const rows = await examine(
       CHECKS.filter(({ name }) => name === check),
-      null,
-      cluster,
+      { cluster },
     );
     admin.close();
     return rows.map(({ what }) => what).join("\n");
@@ -314,6 +321,34 @@ const BREAKAGES: Record<string, Breakage> = {
     await scene.broker([`${connect},${another()}`]);
     match(await found(), /2 coordinators vote/);
     strictEqual(await found(configured(scene, connect)), "");
+    scene.file("myid", "1");
+    const servers = [1, 2].map((id) =>
+      `server.${id}=${another()}:${freePorts()}`
+    );
+    match(await found(zooCfg(scene, ...servers)), /2 coordinators vote/);
+  },
+  "open-coordinators": async (scene, found) => {
+    // Whatever the name, it leads to loopback.
+    const net = altered(real.net, {
+      connect: ({ port }, options) =>
+        real.net.connect({ host: "127.0.0.1", port }, options),
+    });
+    const of = (connect: string) =>
+      found(
+        configured(scene, connect.replace("127.0.0.1", "far")),
+        altered(real, { net }),
+      );
+    match(
+      await of(await scene.coordinator()),
+      /far:\d+ answers without a login/,
+    );
+    const closed = await scene.coordinator(
+      "enforce.auth.enabled=true",
+      "enforce.auth.schemes=x509",
+    );
+    strictEqual(await of(closed), "");
+    match(await found(zooCfg(scene)), /port 2181 is open to the network/);
+    strictEqual(await found(zooCfg(scene, "clientPortAddress=127.0.0.1")), "");
   },
 };
 

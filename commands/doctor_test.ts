@@ -12,12 +12,12 @@ Deno.test("doctor tells well, unwell, wrong usage and no cluster apart", async (
     (await scene.run([...DOCTOR, ...words])).exitCode;
   strictEqual(await code("--timeout=100ms"), 7);
   strictEqual(await code(`${scene.directory}/none`), 2);
-  strictEqual(await code("--only=keys"), 2);
   strictEqual(
     await code(scene.file("a", `listeners=PLAINTEXT://${scene.address}`)),
     0,
   );
   await scene.broker();
+  strictEqual(await code("--only=keys"), 2);
   const well = await scene.run(DOCTOR);
   deepStrictEqual([well.exitCode, well.stdout], [0, ""]);
   match(well.stderr, /checks: \d+ well, 0 not, 0 skipped/);

@@ -32,7 +32,7 @@ import { StandaloneReplica } from "./server/standalone_replica.ts";
 import { wordGate } from "./server/word_gate.ts";
 import { ZnodeStore } from "./znode_store.ts";
 import type { QuorumLogins } from "./quorum/quorum_login.ts";
-import { openPorts, requiredSchemes } from "./open_ports.ts";
+import { openPorts, type Ports, requiredSchemes } from "./open_ports.ts";
 
 export interface CoordinatorOptions {
   readonly host: Host;
@@ -134,19 +134,14 @@ class Starting {
       });
     }
     this.#closes.push(() => this.#service.close());
-    const address = clientAddressOf(config, membership);
-    const secureAddress = secureAddressOf(config);
+    const ports = portsOf(config, membership);
+    const { clients: address, clientsWithTls: secureAddress } = ports;
     if (address === null && secureAddress === null && membership === null) {
       throw new ConfigError("clientPort: expected a port, got none", {
         key: "clientPort",
       });
     }
-    const open = openPorts(config, {
-      clients: address,
-      clientsWithTls: secureAddress,
-      servers: membership?.members.members.get(membership.selfId)?.quorum ??
-        null,
-    });
+    const open = openPorts(config, ports);
     this.#closes.push(() => this.#tls.close());
     const clientAddress = address === null ? null : await this.#service.listen(
       address,
@@ -458,4 +453,16 @@ function clientAddressOf(
   const client = own?.client ?? null;
   if (client === null) return null;
   return { ...client, host: client.host === "0.0.0.0" ? "" : client.host };
+}
+
+/** Where a server of this configuration listens. */
+export function portsOf(
+  config: CoordinatorConfig,
+  membership: Membership | null,
+): Ports {
+  return {
+    clients: clientAddressOf(config, membership),
+    clientsWithTls: secureAddressOf(config),
+    servers: membership?.members.members.get(membership.selfId)?.quorum ?? null,
+  };
 }

@@ -28,9 +28,9 @@ export class DoctorScene {
   }
 
   /** @returns The key by which brokers join it. */
-  async coordinator(): Promise<string> {
+  async coordinator(...keys: string[]): Promise<string> {
     const port = freePorts();
-    const flags = [`-p${port}`, `--data=${this.directory}/coordinator`];
+    const flags = [`-p${port}`, `--data=${this.directory}/${port}`, ...keys];
     await this.#start(["coordinator", "start", ...flags], denoHost());
     return `zookeeper.connect=127.0.0.1:${port}`;
   }
