@@ -1,12 +1,12 @@
 import { deepEqual, equal, ok, throws } from "node:assert/strict";
 import fc from "fast-check";
 import { systemHost } from "../host/system_host.ts";
-import { ODD_TEXT, smallTable } from "../testing/monitor_fixture.ts";
+import { ODD_TEXT, smallTable, textOf } from "../testing/monitor_fixture.ts";
 import { samplesOf } from "../testing/samples.ts";
 import { strimzi } from "./kafka_names.ts";
 import { fits, MalformedNameError, parseName } from "./object_name.ts";
 import { Pace } from "./pace.ts";
-import { mbeanSeries, metricsText } from "./prometheus.ts";
+import { mbeanSeries, metricsAnswer, metricsText } from "./prometheus.ts";
 
 const pace = new Pace(systemHost.clock);
 
@@ -60,8 +60,12 @@ Deno.test("whatever a client is called, it has one MBean by its name, and one sa
         const table = smallTable([text]);
         const [{ name }] = await table.query(parseName("kafka.log:*"), pace);
         equal(table.find(parseName(name))?.name, name);
-        const lines = [...metricsText(mbeanSeries(table.rows, strimzi.naming))]
-          .join("");
+        const lines = await textOf(
+          metricsAnswer(
+            metricsText(mbeanSeries(table.rows, strimzi.naming)),
+            pace,
+          ),
+        );
         deepEqual([...samplesOf(lines).values()], [text.length]);
       },
     ),
@@ -73,7 +77,6 @@ Deno.test("of an answer that is not read, no more is made", async () => {
   );
   const [series] = mbeanSeries(table.rows, strimzi.naming);
   let readCount = 0;
-  await pace.pieces(metricsText([{ ...series, read: () => readCount++ }]))
-    .next();
+  await metricsText([{ ...series, read: () => readCount++ }])(pace).next();
   ok(readCount > 0 && readCount < 2000, `${readCount} were read`);
 });

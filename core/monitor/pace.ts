@@ -3,9 +3,9 @@
 
 import { type Clock, giveWay } from "../host/host.ts";
 
-const TURN_MS = 0.5;
+const TURN_MS = 1;
 /** What is held at most for a reader who does not read. */
-const PIECE_LENGTH = 64 * 1024;
+export const PIECE_LENGTH = 64 * 1024;
 
 /** The turns of one piece of work: `if (pace.isDue) await pace.rest()`. */
 export class Pace {

@@ -2,10 +2,12 @@
 //
 // Source: Prometheus documentation, "Exposition formats".
 
+import { encodeUtf8 } from "../base/bytes.ts";
 import type { HttpAnswer } from "../http/http_answer.ts";
 import type { Attribute, MbeanRow, Subjects } from "./mbean.ts";
 import { type Keys, keysText } from "./object_name.ts";
-import type { Pace } from "./pace.ts";
+import { type Pace, PIECE_LENGTH } from "./pace.ts";
+import { escaped, TextBytes } from "./text_bytes.ts";
 
 /** What samples are called. */
 export interface SeriesName {
@@ -38,7 +40,7 @@ export type LabelOf = (tag: string, seriesName: string) => string;
 const METRICS_TYPE = "text/plain; version=0.0.4; charset=utf-8";
 const NUMBERS: ReadonlySet<string> = new Set(["byte", "int", "long", "double"]);
 /** After so many the clock is looked at. */
-const SUBJECTS_AT_ONCE = 64;
+const SUBJECTS_AT_ONCE = 128;
 
 /** The series of MBeans; their help says where each is from. */
 export function mbeanSeries(
@@ -82,88 +84,123 @@ export function kindOf(name: string): SeriesName["kind"] {
   return name.endsWith("_total") ? "counter" : "gauge";
 }
 
-/** The answer to a scrape. */
-export function metricsAnswer(texts: Iterable<string>, pace: Pace): HttpAnswer {
-  return { status: 200, type: METRICS_TYPE, body: pace.pieces(texts) };
-}
+/** A text that is made only as it is read. */
+export type MetricsText = (pace: Pace) => AsyncGenerator<Uint8Array>;
 
-/** The text, in short parts; samples of one name stand together, as the format wants it. */
-export function* metricsText(
+export function metricsText(
   all: readonly Series[],
   labelOf: LabelOf = (tag) => tag,
-): Generator<string> {
-  const lists = new Map<Subjects, Labelled[]>();
+): MetricsText {
+  return (pace) => pieces(all, pace, labelOf);
+}
+
+/** The answer to a scrape. */
+export function metricsAnswer(text: MetricsText, pace: Pace): HttpAnswer {
+  return { status: 200, type: METRICS_TYPE, body: text(pace) };
+}
+
+/** Samples of one name stand together, as the format wants it. A piece holds until the next is asked for. */
+async function* pieces(
+  all: readonly Series[],
+  pace: Pace,
+  labelOf: LabelOf,
+): AsyncGenerator<Uint8Array> {
+  const out = new TextBytes();
+  const lists = new Map<Subjects, Labelled>();
   for (const [name, same] of Map.groupBy(all, ({ name }) => name)) {
     let head = `# HELP ${name} ${same[0].help}\n# TYPE ${name} ${
       same[0].kind
     }\n`;
     for (const series of same) {
       const list = lists.get(series.subjects) ??
-        (yield* labelled(series, labelOf));
+        await labelled(series, pace, labelOf);
       lists.set(series.subjects, list);
-      for (let at = 0; at < list.length; at += SUBJECTS_AT_ONCE) {
-        const lines = linesOf(series, list.slice(at, at + SUBJECTS_AT_ONCE));
-        if (lines === "") continue;
-        yield head + lines;
+      for (let at = 0; at < list.subjects.length; at += SUBJECTS_AT_ONCE) {
+        out.addAscii(head);
         head = "";
+        addLines(out, series, list, at);
+        if (out.length >= PIECE_LENGTH) yield out.take();
+        if (pace.isDue) await pace.rest();
       }
     }
   }
+  yield out.take();
 }
 
+/** Subjects as of one scrape. */
 interface Labelled {
-  readonly subject: unknown;
-  /** Without braces. */
-  readonly labels: string;
+  readonly subjects: unknown[];
+  /** Of one after the other, without braces. */
+  readonly labels: TextBytes;
+  /** Where those of each begin, and where the last end. */
+  readonly starts: number[];
 }
 
-/** Yields empty texts meanwhile, so that others get their turn. */
-function* labelled(
+async function labelled(
   { subjects, name }: Series,
+  pace: Pace,
   labelOf: LabelOf,
-): Generator<string, Labelled[]> {
-  const names = subjects.tags.map((tag) => labelOf(tag, name));
-  const list: Labelled[] = [];
+): Promise<Labelled> {
+  const leads = subjects.tags.map((tag, at) =>
+    `${at > 0 ? "," : ""}${labelOf(tag, name)}="`
+  );
+  const list: Labelled = { subjects: [], labels: new TextBytes(), starts: [0] };
   for (const subject of subjects.all()) {
-    list.push({
-      subject,
-      labels: labelText(names, subjects.valuesOf(subject)),
-    });
-    if (list.length % SUBJECTS_AT_ONCE === 0) yield "";
+    addLabels(list.labels, leads, subjects.valuesOf(subject));
+    list.starts.push(list.labels.length);
+    const count = list.subjects.push(subject);
+    if (count % SUBJECTS_AT_ONCE === 0 && pace.isDue) await pace.rest();
   }
   return list;
 }
 
-function linesOf(series: Series, list: readonly Labelled[]): string {
-  const { name, suffix = "", labels: common = {}, subjects } = series;
-  const last = labelText(Object.keys(common), Object.values(common));
-  const hasTags = subjects.tags.length > 0;
-  const hasBraces = hasTags || last !== "";
-  // Joined, they are flat: what `+` makes would be walked again for each line.
-  const start = [name, suffix, hasBraces ? "{" : ""].join("");
-  const end = [hasTags && last ? "," : "", last, hasBraces ? "} " : " "].join(
-    "",
-  );
-  let lines = "";
-  for (const { subject, labels } of list) {
-    const value = series.read(subject);
-    if (value !== null) {
-      lines += start + labels + (end + valueText(value) + "\n");
-    }
-  }
-  return lines;
-}
-
-function labelText(
-  names: readonly string[],
+function addLabels(
+  out: TextBytes,
+  leads: readonly string[],
   values: readonly string[],
-): string {
-  return names.map((name, at) => `${name}="${escaped(values[at])}"`).join();
+): void {
+  for (let at = 0; at < leads.length; at++) {
+    out.addAscii(leads[at]);
+    out.addEscaped(values[at]);
+    out.addAscii('"');
+  }
 }
 
-function escaped(value: string): string {
-  if (!/[\\"\n]/.test(value)) return value;
-  return value.replace(/[\\"]/g, "\\$&").replaceAll("\n", "\\n");
+function addLines(
+  out: TextBytes,
+  series: Series,
+  { subjects, labels, starts }: Labelled,
+  from: number,
+): void {
+  const [before, after] = aroundLabels(series);
+  const to = Math.min(subjects.length, from + SUBJECTS_AT_ONCE);
+  for (let at = from; at < to; at++) {
+    const value = series.read(subjects[at]);
+    if (value === null) continue;
+    out.add(before);
+    out.addPart(labels, starts[at], starts[at + 1]);
+    out.add(after);
+    out.addAscii(valueText(value));
+    out.addAscii("\n");
+  }
+}
+
+const arounds = new WeakMap<Series, Uint8Array[]>();
+
+/** What all lines of a series have before their subjects' labels, and after them. */
+function aroundLabels(series: Series): Uint8Array[] {
+  if (!arounds.has(series)) {
+    const { name, suffix = "", labels = {}, subjects } = series;
+    const last = Object.entries(labels).map(([label, value]) =>
+      `${label}="${escaped(value)}"`
+    );
+    if (subjects.tags.length > 0) last.unshift("");
+    const texts = last.length === 0
+      ? [name + suffix, " "]
+      : [`${name}${suffix}{`, `${last.join()}} `];
+    arounds.set(series, texts.map(encodeUtf8));
+  }
+  return arounds.get(series)!;
 }
 
 function valueText(value: number): string {

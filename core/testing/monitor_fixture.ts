@@ -1,6 +1,7 @@
 // A small table of MBeans, and how routes are asked without a network.
 
-import { encodeUtf8 } from "../base/bytes.ts";
+import { decodeUtf8, encodeUtf8 } from "../base/bytes.ts";
+import type { HttpAnswer, HttpPiece } from "../http/http_answer.ts";
 import type { HttpRequest } from "../http/http_request.ts";
 import type { HttpRoute } from "../http/http_server.ts";
 import { only, Rows, subjects } from "../monitor/mbean.ts";
@@ -43,6 +44,13 @@ export async function textAt(
   target: string,
   body?: string,
 ): Promise<string> {
-  const answer = await route(requestFor(target, body));
-  return (await Array.fromAsync(answer.body as AsyncIterable<string>)).join("");
+  return await textOf(await route(requestFor(target, body)));
+}
+
+export async function textOf({ body }: HttpAnswer): Promise<string> {
+  const texts = await Array.fromAsync(
+    body as AsyncIterable<HttpPiece>,
+    (piece) => typeof piece === "string" ? piece : decodeUtf8(piece),
+  );
+  return texts.join("");
 }

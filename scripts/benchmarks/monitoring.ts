@@ -7,22 +7,18 @@
 //
 // short: KQ_BENCH_ROUNDS=1 scripts/bench monitoring
 
-import { createAdmin } from "../../core/client/admin.ts";
-import { denoHost } from "../../core/host/deno_host.ts";
 import { freePorts } from "../../core/testing/free_ports.ts";
 import { kafkaClassPath, toolArgs } from "../conformance/apache_kafka.ts";
 import { startBrowser, Tab } from "../console/browser.ts";
 import { KilledProcess, pause } from "../kills/kq_process.ts";
 import { startKq, stop } from "./brokers.ts";
 import { ask, checkAnswer, encodeProduce } from "./fsync_load.ts";
+import { fill, PARTITIONS, TOPICS } from "./large_broker.ts";
 import { cpuSeconds, timed } from "./probe.ts";
 import { middle, ROUNDS } from "./table.ts";
 
-const TOPICS = Array.from({ length: 100 }, (_, index) => `t${index}`);
-const PARTITIONS = Array.from({ length: 20 }, (_, index) => index);
-const GROUP_COUNT = 1000;
 const CONNECTIONS = 8;
-const SCRAPES = 20;
+const SCRAPES = 10;
 /** Holds one look of each watcher. */
 const TURN_MS = 5000;
 
@@ -31,28 +27,6 @@ const url = `http://127.0.0.1:${port + 1}`;
 const frames = TOPICS.flatMap((topic) =>
   PARTITIONS.map((index) => encodeProduce(topic, index, 100))
 );
-
-/** Each group has offsets in ten partitions. */
-async function fill(): Promise<void> {
-  const admin = createAdmin(denoHost(), {
-    "bootstrap.servers": `127.0.0.1:${port}`,
-  });
-  await admin.createTopics(
-    TOPICS.map((name) => ({ name, partitionCount: PARTITIONS.length })),
-  );
-  for (let index = 0; index < GROUP_COUNT; index++) {
-    const topic = TOPICS[index % TOPICS.length];
-    await admin.alterGroupOffsets(
-      `g${index}`,
-      PARTITIONS.slice(10).map((partition) => ({
-        topic,
-        partition,
-        offset: 0,
-      })),
-    );
-  }
-  admin.close();
-}
 
 async function measureScrapes(pid: number): Promise<void> {
   console.log(
@@ -168,7 +142,7 @@ const broker = ending.adopt(
   await startKq(Deno.args[0] ?? "dist/kq", port, `${work}/data`, keys),
   stop,
 );
-await fill();
+await fill(port);
 await load();
 await measureScrapes(broker.process.pid);
 await measureLoad(

@@ -2,6 +2,7 @@
 
 import { deepEqual, equal, ok, rejects } from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
+import { decodeUtf8 } from "../../base/bytes.ts";
 import { createAdmin } from "../../client/admin.ts";
 import { sleep } from "../../host/host.ts";
 import type { Span } from "../../host/spans.ts";
@@ -277,7 +278,7 @@ Deno.test("a scrape outlives a topic that is deleted meanwhile", () =>
     for await (
       const piece of (await routeOf(one)(requestFor("/metrics"))).body
     ) {
-      text += piece;
+      text += decodeUtf8(piece as Uint8Array);
       if (
         !text.includes("log_size{") || !one.broker.cluster.hasTopic(name)
       ) continue;

@@ -17,6 +17,8 @@ export interface Position {
   readonly topic: string;
   readonly partition: number;
   readonly offset: number;
+  /** Of the partition, shared by all its readers; `null` where nobody says. */
+  readonly end: { offset: number | null };
 }
 
 export interface ClusterShare {
@@ -29,8 +31,6 @@ export interface ClusterShare {
   }[];
   /** Each list is of one group and topic. */
   readonly positions: readonly (readonly Position[])[];
-  /** `null` where nobody says where the partition ends. */
-  lagOf(position: Position): number | null;
 }
 
 /** Series with a sample for each of many. */
@@ -46,22 +46,24 @@ export async function clusterShare(
 ): Promise<ClusterShare> {
   const groups = [];
   const positions: Position[][] = [];
-  const wanted = new Map<string, Set<number>>();
+  const wanted = new Map<string, Map<number, Position["end"]>>();
   for (const { group, offsets } of coordinatedGroups(broker)) {
     const { groupId } = group;
     for (const [topic, committed] of offsets.of(groupId)) {
-      const indexes = wanted.get(topic) ?? new Set();
+      const indexes = wanted.get(topic) ?? new Map();
       wanted.set(topic, indexes);
       const inTopic: Position[] = [];
       for (const [partition, kept] of committed) {
         // What a client commits to say that it has no place.
         if (kept.offset < 0) continue;
-        indexes.add(partition);
+        let end = indexes.get(partition);
+        if (end === undefined) indexes.set(partition, end = { offset: null });
         inTopic.push({
           groupId,
           topic,
           partition,
           offset: Number(kept.offset),
+          end,
         });
       }
       if (inTopic.length > 0) positions.push(inTopic);
@@ -70,16 +72,15 @@ export async function clusterShare(
     if (pace.isDue) await pace.rest();
   }
   await ends.refresh(wanted);
-  await pace.rest();
+  for (const [topic, indexes] of wanted) {
+    if (pace.isDue) await pace.rest();
+    for (const [index, end] of indexes) end.offset = ends.of(topic, index);
+  }
   return {
     partitions: [...broker.partitions].filter(({ isLeader }) => isLeader),
     topics: ownTopics(broker),
     groups,
     positions,
-    lagOf: ({ topic, partition, offset }) => {
-      const end = ends.of(topic, partition);
-      return end === null ? null : Math.max(0, end - offset);
-    },
   };
 }
 
@@ -91,20 +92,21 @@ function ownTopics({ cluster: { image }, brokerId }: Broker): TopicImage[] {
   );
 }
 
-/** What both exporters tell of a group and a topic. */
-export function positionSums({ lagOf }: ClusterShare) {
-  type All = readonly Position[];
-  return {
-    offset: [
-      "Sum of the committed offsets.",
-      (all: All) => sumOf(all, ({ offset }) => offset),
-    ],
-    lag: [
-      "Records not yet read, in all partitions.",
-      (all: All) => sumOf(all, (each) => lagOf(each) ?? 0),
-    ],
-  } as const;
+export function lagOf({ offset, end }: Position): number | null {
+  return end.offset === null ? null : Math.max(0, end.offset - offset);
 }
+
+/** What both exporters tell of a group and a topic. */
+export const POSITION_SUMS = {
+  offset: [
+    "Sum of the committed offsets.",
+    (all: readonly Position[]) => sumOf(all, ({ offset }) => offset),
+  ],
+  lag: [
+    "Records not yet read, in all partitions.",
+    (all: readonly Position[]) => sumOf(all, (each) => lagOf(each) ?? 0),
+  ],
+} as const;
 
 /** The details that fit, in their order, and one series that says how much did not. */
 export function withinLimit(

@@ -21,7 +21,7 @@ const LATEST = -1;
 const NOT_A_REPLICA = -1;
 
 /** Partitions by topic. */
-export type WantedEnds = ReadonlyMap<string, ReadonlySet<number>>;
+export type WantedEnds = ReadonlyMap<string, { keys(): Iterable<number> }>;
 
 /** See the file's header. */
 export class EndOffsets {
@@ -65,7 +65,7 @@ export class EndOffsets {
     const { cluster, brokerId } = this.#broker;
     const byLeader = new Map<number, Map<string, number[]>>();
     for (const [topic, partitions] of wanted) {
-      for (const index of partitions) {
+      for (const index of partitions.keys()) {
         const leader = cluster.image.topics.get(topic)?.partitions[index]
           ?.leader ?? brokerId;
         if (leader === brokerId || !cluster.image.brokers.has(leader)) continue;

@@ -9,8 +9,9 @@ import type { Partition } from "../partition.ts";
 import {
   type ClusterShare,
   type Detail,
+  lagOf,
   type Position,
-  positionSums,
+  POSITION_SUMS,
   withinLimit,
 } from "./cluster_share.ts";
 import { isUnderReplicated, PARTITION_TAGS } from "./replica_mbeans.ts";
@@ -37,7 +38,6 @@ export function exporterSeries(
     consumergroup: ([first]) => first.groupId,
     topic: ([first]) => first.topic,
   });
-  const sums = positionSums(share);
   return [
     ...seriesOf("kafka_", only(null), {
       brokers: ["Brokers that are registered.", () => brokers.size],
@@ -55,14 +55,14 @@ export function exporterSeries(
       members: ["How many a group has.", ({ group }) => group.members.size],
     }),
     ...seriesOf("kafka_consumergroup_", readings, {
-      current_offset_sum: sums.offset,
-      lag_sum: sums.lag,
+      current_offset_sum: POSITION_SUMS.offset,
+      lag_sum: POSITION_SUMS.lag,
     }),
     ...withinLimit([positionDetail(share), partitionDetail(share)], samplesMax),
   ];
 }
 
-function positionDetail({ positions, lagOf }: ClusterShare): Detail {
+function positionDetail({ positions }: ClusterShare): Detail {
   const each = subjects<Position>(
     () => positions.values().flatMap((all) => all),
     {

@@ -13,8 +13,9 @@ import type { Partition } from "../partition.ts";
 import {
   type ClusterShare,
   type Detail,
+  lagOf,
   type Position,
-  positionSums,
+  POSITION_SUMS,
   withinLimit,
 } from "./cluster_share.ts";
 import { PARTITION_TAGS } from "./replica_mbeans.ts";
@@ -149,7 +150,6 @@ function groupSeries(broker: Broker, share: ClusterShare): Series[] {
     group_id: ([first]) => first.groupId,
     topic_name: ([first]) => first.topic,
   });
-  const sums = positionSums(share);
   return [
     ...seriesOf(GROUP, described, {
       info: [
@@ -170,8 +170,8 @@ function groupSeries(broker: Broker, share: ClusterShare): Series[] {
       ],
     }),
     ...seriesOf(GROUP, readings, {
-      topic_offset_sum: sums.offset,
-      topic_lag: sums.lag,
+      topic_offset_sum: POSITION_SUMS.offset,
+      topic_lag: POSITION_SUMS.lag,
     }),
   ];
 }
@@ -226,7 +226,7 @@ function assignments(
   }
 }
 
-function details({ positions, partitions, lagOf }: ClusterShare): Detail[] {
+function details({ positions, partitions }: ClusterShare): Detail[] {
   const each = subjects<Position>(
     () => positions.values().flatMap((all) => all),
     {
