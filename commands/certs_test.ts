@@ -46,6 +46,19 @@ Deno.test("certificates of kq certs create say who may do what", async () => {
       equal(unverified.exitCode, 0, unverified.stderr);
       const bob = await create("prices", as("bob"));
       match(bob.stderr, /AUTHORIZATION_FAILED|not authorized|may not/i);
+      await broker.kq([
+        "acl",
+        "add",
+        "bob",
+        "describe",
+        "--topic",
+        "orders",
+        ...as("alice"),
+      ]);
+      const written = await broker.kq(["produce", "orders", ...as("bob")], {
+        stdin: "x\n",
+      });
+      match(written.stderr, /Cannot get a producer id: No permission/);
       const nobody = await create("prices", [
         ...["-X", "security.protocol=SSL"],
         ...["-X", `ssl.truststore.location=${certs}/ca.crt`],

@@ -14,6 +14,8 @@ async function withBroker(
   const broker = await startTestBroker(`${directory}/data`, [
     "--override",
     "broker.id=1",
+    "--override",
+    "password.encoder.secret=s",
   ]);
   try {
     equal((await broker.kq(["topic", "create", "t"])).exitCode, 0);

@@ -169,6 +169,7 @@ export class Sender {
       for (const batch of [...this.#parts.accumulator.undone]) {
         this.#finish(batch, () => batch.fail(() => error));
       }
+      this.#parts.onProgress();
     } else if (!identity.isRenewing) {
       identity.ensure();
     }

@@ -24,7 +24,7 @@ export const LOGINS = "logins";
 /** What clients say, each in its own words. */
 const Said = {
   written: new RegExp(`^${WRITTEN}$`),
-  noRight: /topic.?authorization|not authorized|no permission for this topic/i,
+  noRight: /topic.?authorization|not authorized|no permission/i,
   noLogin:
     /invalid (username or password|credentials)|invalid_token|current SASL state/i,
   noTrust: /certificate|PKIX|handshake failed/i,

@@ -30,7 +30,8 @@ const flags = numberFlags(Deno.args, {
 });
 const TOPIC = "kept";
 const REPLICA_COUNT = 3;
-const SESSION_TIMEOUT_MS = 6000;
+/** A third of it is all that a JVM has for its first handshake. */
+const SESSION_TIMEOUT_MS = flags.secure === 1 ? 30_000 : 6000;
 
 const classPath = await kafkaClassPath();
 if (classPath === null) {
