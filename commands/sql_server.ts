@@ -28,6 +28,7 @@ const DEFAULT_PORT = 8088;
 
 /** So often, the commands of other servers are looked for. */
 const FOLLOW_MS = 1000;
+const CLOSE_MS = 10_000;
 
 const FLAGS = {
   listen: {
@@ -111,7 +112,10 @@ export default command({
           random: () => host.random(),
         }),
       );
-      undo.push(() => lock.release(), () => engine.close());
+      undo.push(
+        () => lock.release(),
+        () => closeInTime(engine, flags.timeout ?? CLOSE_MS),
+      );
       await checkRelease(topics.admin);
       await engine.start();
       const routes = new Routes(engine, {
@@ -143,6 +147,19 @@ export default command({
     }
   },
 });
+
+/** Queries commit once more, unless the cluster is gone. */
+async function closeInTime(engine: Engine, limitMs: number): Promise<void> {
+  const { clock, note } = engine.world;
+  const late = Promise.withResolvers<void>();
+  const cancel = clock.after(limitMs, () => {
+    note(
+      `queries have not stopped within ${limitMs} ms; they will go on from their last commit`,
+    );
+    late.resolve();
+  });
+  await Promise.race([engine.close(), late.promise]).finally(cancel);
+}
 
 /** Until somebody interrupts. */
 async function follow(context: CommandContext, engine: Engine): Promise<void> {

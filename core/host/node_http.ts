@@ -16,7 +16,7 @@ type Response = ServerResponse | Http2ServerResponse;
 const PREFACE = "PRI";
 const WEBSOCKET = /^GET [^]*^upgrade: *websocket/im;
 /** A connection that says nothing for so long is closed. */
-const FIRST_BYTES_MS = 30_000;
+const IDLE_MS = 120_000;
 
 export const serveHttp: ServeHttp = ({ host, port }, answer, tls = null) => {
   const net = process.getBuiltinModule("node:net");
@@ -26,7 +26,12 @@ export const serveHttp: ServeHttp = ({ host, port }, answer, tls = null) => {
     const exchange = exchangeOf(request, response);
     answer(exchange).catch(() => response.destroy());
   };
-  const first = http.createServer({ requestTimeout: 0 }, take);
+  const first = http.createServer({
+    requestTimeout: 0,
+    keepAliveTimeout: IDLE_MS,
+  }, take);
+  // The runtime closes each connection after one answer where a server does not listen itself.
+  Object.defineProperty(first, "listening", { value: true });
   const second = http2.createServer(take);
   // A server of its own: one that listens for upgrades would get those to h2c, too.
   const third = http.createServer(take).on(
@@ -46,21 +51,21 @@ export const serveHttp: ServeHttp = ({ host, port }, answer, tls = null) => {
     },
   );
   const sort = (socket: Socket) => {
-    const timer = setTimeout(() => socket.destroy(), FIRST_BYTES_MS);
+    const timer = setTimeout(() => socket.destroy(), IDLE_MS);
     socket.on("close", () => clearTimeout(timer));
     socket.on("error", () => socket.destroy());
     socket.once("data", (bytes: Uint8Array) => {
       clearTimeout(timer);
       const text = new TextDecoder().decode(bytes);
-      socket.pause();
-      socket.unshift(bytes);
-      const server = text.startsWith(PREFACE)
-        ? second
-        : WEBSOCKET.test(text)
-        ? third
-        : first;
-      server.emit("connection", socket);
-      socket.resume();
+      if (text.startsWith(PREFACE)) {
+        socket.pause().unshift(bytes);
+        second.emit("connection", socket);
+        socket.resume();
+      } else {
+        (WEBSOCKET.test(text) ? third : first).emit("connection", socket);
+        // At once: its parser reads on by itself, ahead of what is put back.
+        socket.emit("data", bytes);
+      }
     });
   };
   const listener = tls === null

@@ -38,3 +38,24 @@ Deno.test("HTTP/1.1 and HTTP/2 are served on one port, piece by piece", async ()
   await new Promise<void>((done) => session.close(() => done()));
   await server.close();
 });
+
+Deno.test("a connection of HTTP/1.1 takes one request after another", async () => {
+  const server = await serveHttp({ host: "127.0.0.1", port: 0 }, (exchange) => {
+    exchange.begin(204, {});
+    return Promise.resolve(exchange.end());
+  });
+  const connection = await Deno.connect({
+    hostname: "127.0.0.1",
+    port: server.address.port,
+  });
+  for (let round = 0; round < 3; round++) {
+    await connection.write(
+      new TextEncoder().encode("GET / HTTP/1.1\r\nhost: x\r\n\r\n"),
+    );
+    const answer = new Uint8Array(1000);
+    await connection.read(answer);
+    equal(new TextDecoder().decode(answer.subarray(0, 12)), "HTTP/1.1 204");
+  }
+  connection.close();
+  await server.close();
+});
