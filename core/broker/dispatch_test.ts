@@ -47,11 +47,9 @@ class Bench {
   } as unknown as ServerConnection;
   readonly #handler;
 
-  /** @param kinds Which of the cluster's brokers are of kq. */
-  constructor(apis: readonly ServedApi[], kinds: readonly boolean[] = [true]) {
-    const brokers = new Map(kinds.map((isKq, id) => [id, { isKq }]));
+  constructor(apis: readonly ServedApi[], isMixed = false) {
     const broker = {
-      cluster: { image: { brokers } },
+      cluster: { isMixed },
       metrics: this.metrics,
       host: { clock: { monotonicMs: () => 0 } },
       log: { tells: () => false },
@@ -344,7 +342,7 @@ Deno.test("ApiVersions lists what is served, and the features that are turned on
 Deno.test("ApiVersions has no features to use beside a broker that has none", () => {
   const apis: ServedApi[] = [];
   apis.push(apiVersions(() => apis));
-  const bench = new Bench(apis, [true, false]);
+  const bench = new Bench(apis, true);
   const answer = bench.send(encodeRequestFrame(apiVersionsRequest, {
     version: 3,
     correlationId: 77,
