@@ -25,6 +25,7 @@ export type Lane = "main" | "fetch" | "group";
 
 interface Slot {
   readonly address: Address;
+  readonly lane: Lane;
   connection: KafkaConnection | null;
   connecting: Promise<KafkaConnection> | null;
   failureCount: number;
@@ -92,6 +93,7 @@ export class BrokerPool {
     if (slot === undefined) {
       slot = {
         address: { host: address.host, port: address.port },
+        lane,
         connection: null,
         connecting: null,
         failureCount: 0,
@@ -126,6 +128,10 @@ export class BrokerPool {
         requestTimeoutMs: this.#settings.requestTimeoutMs,
         idleMs: this.#settings.connectionsMaxIdleMs,
         login: this.#login,
+        memory: slot.lane === "fetch"
+          ? this.#settings.memory?.fetched ?? null
+          : null,
+        requestMemory: this.#settings.memory?.sent ?? null,
         tls: await this.#tls?.get(),
       });
       if (this.#isClosed) {

@@ -10,6 +10,7 @@ import { type ConfigRows } from "../config/row.ts";
 import { ConfigError } from "../config/config_error.ts";
 import type { AdminConfig } from "../config/client_config.ts";
 import type { Address } from "../host/host.ts";
+import type { FrameMemory } from "../rpc/frame_memory.ts";
 import type { OwnLogin } from "../security/sasl/own_login.ts";
 import { clientLogin, type LoginConfig } from "./client_login.ts";
 import type { SslConfig } from "../security/tls/ssl_config.ts";
@@ -41,6 +42,11 @@ export type CommonClientConfig =
 
 /** How a client reaches its cluster. */
 export interface ClientSettings {
+  /** For the answers of long polls, which the reader gives back, and for requests with records. */
+  readonly memory?: {
+    readonly fetched: FrameMemory;
+    readonly sent: FrameMemory;
+  };
   /** How TLS is spoken; `null` for not at all. */
   readonly ssl: SslConfig | null;
   readonly bootstrap: readonly Address[];

@@ -83,6 +83,9 @@ export class Copier<T extends Track = Track> {
       this.#verifiedMs = beganMs;
       this.#meet(await this.#sink.verify([...this.#topics.values()].flat()));
     });
+    for (const { batches: [first] } of pieces) {
+      if (first !== undefined) this.#link.memory.fetched.give(first);
+    }
     const restMs = beganMs + this.#sink.gatherMs - clock.monotonicMs();
     if (pieces.length > 0 && !isBehind && restMs > 0 && !this.isClosed) {
       await this.#alarm.sleep(restMs);

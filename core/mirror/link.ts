@@ -1,6 +1,8 @@
 // The connections of a flow to its two clusters, and what all parts of a mirror ask there.
 
-import { type Admin, createAdmin } from "../client/admin.ts";
+import { Admin } from "../client/admin.ts";
+import { clientSettings, readClientConfig } from "../client/client_settings.ts";
+import { Cluster } from "../client/cluster.ts";
 import type { PartitionResult } from "../client/leader_calls.ts";
 import { type IsolationLevel, OffsetAt } from "../client/list_offsets.ts";
 import {
@@ -8,7 +10,9 @@ import {
   type TopicMetadata,
   type TopicPartition,
 } from "../client/metadata.ts";
+import { adminConfig } from "../config/client_config.ts";
 import type { ClientHost } from "../host/host.ts";
+import { FrameMemory } from "../rpc/frame_memory.ts";
 import type { Flow, Site } from "./flows.ts";
 
 const TIMEOUT_MS = 10_000;
@@ -21,19 +25,22 @@ export class Link {
     readonly host: ClientHost,
     readonly flow: Flow,
     readonly timeoutMs = TIMEOUT_MS,
+    /** Records pass through the same few buffers: garbage would be half of a mirror's memory. */
+    readonly memory = { fetched: new FrameMemory(), sent: new FrameMemory() },
   ) {
-    const connect = ({ client }: Site) =>
-      createAdmin(
-        host,
-        new Map([["default.api.timeout.ms", String(timeoutMs)], ...client]),
-      );
+    const connect = ({ client }: Site) => {
+      const settings = clientSettings(readClientConfig(adminConfig, client), {
+        apiTimeoutMs: timeoutMs,
+      });
+      return new Admin(new Cluster(host, { ...settings, memory }));
+    };
     this.source = connect(flow.source);
     this.target = connect(flow.target);
   }
 
   /** The same, with connections of its own. */
   another(): Link {
-    return new Link(this.host, this.flow, this.timeoutMs);
+    return new Link(this.host, this.flow, this.timeoutMs, this.memory);
   }
 
   get isClosed(): boolean {

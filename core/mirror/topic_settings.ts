@@ -5,7 +5,7 @@ import { ConfigResourceType, ConfigSource } from "../client/admin_types.ts";
 import { isUnsupported } from "../client/client_error.ts";
 import { formatAddress } from "../rpc/client.ts";
 import type { Flow } from "./flows.ts";
-import { inSlices, throwFirst } from "./link.ts";
+import { inSlices } from "./link.ts";
 import { explained } from "./trouble.ts";
 
 export const TOPICS_PER_REQUEST = 50;
@@ -38,10 +38,9 @@ export function readSettings(
     });
     return described.map(({ error, entries }, index) => {
       if (error !== null && !isUnsupported(error)) {
-        const where = formatAddress(admin.cluster.settings.bootstrap[0]);
         return explained(
           error,
-          `cannot read the settings of ${slice[index]} at ${where}`,
+          `cannot read the settings of ${slice[index]} at ${addressOf(admin)}`,
         );
       }
       const all = new Map<string, string>(), own = new Set<string>();
@@ -66,16 +65,20 @@ export async function changeSettings(
   changes: ReadonlyMap<string, string | null>,
 ): Promise<void> {
   if (changes.size === 0) return;
-  throwFirst(
-    await admin.incrementalAlterConfigs([{
-      resource: { type: ConfigResourceType.topic, name },
-      changes: [...changes].map(([name, value]) => ({
-        name,
-        value,
-        operation: value === null ? "delete" : "set",
-      })),
-    }]),
-  );
+  const [{ error }] = await admin.incrementalAlterConfigs([{
+    resource: { type: ConfigResourceType.topic, name },
+    changes: [...changes].map(([name, value]) => ({
+      name,
+      value,
+      operation: value === null ? "delete" : "set",
+    })),
+  }]);
+  if (error !== null) {
+    throw explained(
+      error,
+      `cannot change the settings of ${name} at ${addressOf(admin)}`,
+    );
+  }
 }
 
 export function maxBatchBytes({ all }: Settings): number {
@@ -109,4 +112,8 @@ export function settingChanges(
     } else if (copy.own.has(key)) changes.set(key, null);
   }
   return changes;
+}
+
+function addressOf({ cluster }: Admin): string {
+  return formatAddress(cluster.settings.bootstrap[0]);
 }

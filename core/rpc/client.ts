@@ -56,6 +56,8 @@ export interface ConnectionOptions {
   readonly responseMaxBytes?: number;
   /** Where large answers lie, for a caller that gives them back. */
   readonly memory?: FrameMemory | null;
+  /** Where requests with records lie until they are answered. */
+  readonly requestMemory?: FrameMemory | null;
   /** Proves to the broker who this is; `null` where it does not ask. */
   readonly login?: ConnectionLogin | null;
 }
@@ -157,6 +159,7 @@ export class KafkaConnection {
       responseMaxBytes: 2 ** 31 - 1,
       login: null,
       memory: null,
+      requestMemory: null,
       tls: null,
       ...options,
     };
@@ -261,11 +264,15 @@ export class KafkaConnection {
       if (this.#closedBecause !== null) return reject(this.#lost(api));
       const correlationId = this.#nextCorrelationId();
       const frame = this.#encode(api, { version, correlationId }, request);
+      const memory = this.#options.requestMemory;
+      const done = memory === null
+        ? resolve
+        : thenGiving(resolve, memory, frame);
       this.#await(frame, {
         api: api as unknown as Exchange,
         version,
         correlationId,
-        resolve: resolve as (response: unknown) => void,
+        resolve: done as (response: unknown) => void,
         reject,
         cancelTimer: () => {},
       }, timeoutMs);
@@ -372,7 +379,14 @@ export class KafkaConnection {
   ): Uint8Array {
     const codec = codecFor(api.request, version);
     const sizeBytes = OVERHEAD_BYTES + codec.recordBytes(request);
-    const writer = new Writer(new Uint8Array(sizeBytes));
+    const lent = sizeBytes > OVERHEAD_BYTES
+      ? this.#options.requestMemory?.take(sizeBytes).buffer as
+        | ArrayBuffer
+        | undefined
+      : undefined;
+    const writer = new Writer(
+      lent === undefined ? new Uint8Array(sizeBytes) : new Uint8Array(lent),
+    );
     writer.int32(0);
     encodeRequestHeader(writer, {
       apiKey: api.key,
@@ -538,4 +552,16 @@ const UNSUPPORTED_VERSION_CODE = 35;
 /** `host:port`, with brackets around an IPv6 address. */
 export function formatAddress({ host, port }: Address): string {
   return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
+}
+
+/** A request that is answered has left in full. */
+function thenGiving<T>(
+  resolve: (response: T) => void,
+  memory: FrameMemory,
+  frame: Uint8Array,
+) {
+  return (response: T) => {
+    memory.give(frame);
+    resolve(response);
+  };
 }

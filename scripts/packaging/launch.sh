@@ -7,6 +7,10 @@ case "${1:-} ${2:-}" in
   export DENO_V8_FLAGS="--max-semi-space-size=8,--heap-growing-percent=50${DENO_V8_FLAGS:+,$DENO_V8_FLAGS}" MALLOC_ARENA_MAX=1
   [ "$1" = streams ] || export MALLOC_MMAP_THRESHOLD_=65536 MALLOC_TRIM_THRESHOLD_=1048576
   ;;
+"mirror start")
+  # Records pass through buffers, and what else it makes is garbage at once.
+  export DENO_V8_FLAGS="--max-semi-space-size=2,--heap-growing-percent=50${DENO_V8_FLAGS:+,$DENO_V8_FLAGS}" MALLOC_ARENA_MAX=1
+  ;;
 esac
 export DENO_NO_UPDATE_CHECK=1
 exec "$deno" run --quiet --no-prompt --no-config --no-lock --no-remote --no-npm -A "$program" "$@"
