@@ -202,3 +202,32 @@ testBothWays("half a cluster holds up neither other topics nor a fail-over", {
   );
   deepEqual(await b.read("t"), ["waits"]);
 });
+
+Deno.test("a copy whose open transaction ended among deleted records stops", () =>
+  withSites({}, async (world) => {
+    const open = await world.a.begin("x", "t", ["undecided"]);
+    const first = world.start();
+    await world.caughtUp();
+    await first.stop();
+    await open.abortTransaction();
+    await world.a.kq("topic purge t --all --yes");
+    await (await world.a.begin("x", "t", ["next"])).commitTransaction();
+    await world.start().says(
+      /t is stopped: the source has deleted how a transaction in partition 0 ended/,
+    );
+    deepEqual(await world.b.read("t"), []);
+  }));
+
+Deno.test("it goes on behind MirrorMaker 2's last record, not where that has noted", () =>
+  withSites({}, async (world) => {
+    const { a, b } = world;
+    await a.write("t", values("v", 6));
+    await b.write("t", await a.read("t", "-n 4 -o ndjson"), "-i ndjson");
+    const key =
+      '["MirrorSourceConnector",{"cluster":"a","partition":0,"topic":"t"}]';
+    await b.write("mm2-offsets.a.internal", [`${key}={"offset":1}`], "-k =");
+    world.start();
+    await world.caughtUp();
+    deepEqual(await b.read("t"), values("v", 6));
+    equal((await world.mirror("check")).rows[0].records, 6);
+  }));
