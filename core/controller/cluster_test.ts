@@ -379,9 +379,9 @@ Deno.test("a cluster that a KRaft controller has taken over is left alone", asyn
   await withCoordinator(async (_sim, coordinator, join) => {
     const znodes = await coordinator.connect();
     const content =
-      '{"version":2,"brokerid":3000,"timestamp":"1","kraftControllerEpoch":7}';
+      '{"version":2,"brokerid":3000,"timestamp":"1","kraftControllerEpoch":0}';
     await znodes.create("/controller", encodeUtf8(content), "persistent");
-    await rejects(join(1), /KRaft controller leads .* kraftControllerEpoch 7/);
+    await rejects(join(1), /KRaft controller leads .* kraftControllerEpoch 0/);
     equal(await text(znodes, "/controller"), content);
     equal(await znodes.exists("/brokers"), null, "nothing is made there");
   });

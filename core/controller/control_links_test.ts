@@ -348,5 +348,7 @@ Deno.test("brokers of kq hear that a topic ends where others have a say in that"
     deepStrictEqual(heard(1), ["metadata", "stop"]);
     links.tell(1, mixed, ["b"]);
     await pause();
+    links.tell(1, { ...mixed }, ["b"]);
+    await pause();
     deepStrictEqual(heard(1), []);
   }));

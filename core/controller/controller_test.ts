@@ -9,7 +9,15 @@ import {
   settled,
   withCoordinator,
 } from "../testing/cluster_fixture.ts";
-import { CONTROLLER_EPOCH, encodeEpoch, topicPath } from "./znode_layout.ts";
+import { ErrorCode } from "../wire/kafka/errors.ts";
+import { ZkError } from "../wire/zookeeper/errors.ts";
+import { partitionOf } from "./cluster_image.ts";
+import {
+  CONTROLLER_EPOCH,
+  deleteTopicPath,
+  encodeEpoch,
+  topicPath,
+} from "./znode_layout.ts";
 
 const ON_ONE = { name: "t", assignments: new Map([[0, [1]]]) };
 const TO_TWO = [{ index: 0, replicas: [2] }];
@@ -144,4 +152,126 @@ Deno.test("a broker registers anew in a new session, and only then", () =>
     equal(cluster.isFenced, false);
     equal(first.image.brokers.get(2)?.epoch, cluster.brokerEpoch);
     deepEqual(lines, ["Broker 2 is registered anew"]);
+  }));
+
+Deno.test("leaders go back to their first replicas at the next look, with nothing else going on", () =>
+  withCoordinator(async (sim, _coordinator, join) => {
+    let isEnabled = false;
+    const balance = () => ({ isEnabled, everyMs: 5000, percentage: 10 });
+    const { cluster } = await join(1, { balance });
+    await join(0);
+    await cluster.createTopic({
+      name: "t",
+      assignments: new Map([[0, [1, 0]]]),
+    });
+    deepEqual(await moveIn(cluster, "t", [{ index: 0, replicas: [0, 1] }]), [
+      null,
+    ]);
+    await sleep(sim.host.clock, 1000);
+    equal(partitionOf(cluster.image, "t", 0)?.leader, 1);
+    isEnabled = true;
+    await sleep(sim.host.clock, 5000);
+    equal(partitionOf(cluster.image, "t", 0)?.leader, 0);
+  }));
+
+Deno.test("a controller that was deposed unawares learns it from an election", () =>
+  withCoordinator(async (sim, coordinator, join) => {
+    const { cluster, znodes } = await join(2);
+    const first = await join(1);
+    await cluster.createTopic(ON_ONE);
+    await znodes.set(CONTROLLER_EPOCH, encodeEpoch(2), -1);
+    await coordinator.expireSession(first.znodes.sessionId);
+    await sleep(sim.host.clock, 100);
+    equal(cluster.isController, false);
+  }));
+
+Deno.test("a fault that is no refusal of the coordinator ends a controller's part in its cluster", () =>
+  withCoordinator(async (sim, coordinator, join) => {
+    const real = await coordinator.connect();
+    let fault: Error | null = null;
+    const znodes = sessionWith(real, {
+      multi: (operations) =>
+        fault ? Promise.reject(fault) : real.multi(operations),
+    });
+    const { cluster } = await join(2, { znodes });
+    const first = await join(1);
+    await cluster.createTopic(ON_ONE);
+    fault = new ZkError("NO_AUTH", "/");
+    await rejects(moveIn(cluster, "t", TO_TWO), { errorName: "NO_AUTH" });
+    equal(cluster.isController, true);
+    fault = new Error("unforeseen");
+    await coordinator.expireSession(first.znodes.sessionId);
+    await sleep(sim.host.clock, 100);
+    equal(cluster.isFenced, true);
+  }));
+
+Deno.test("0 is an epoch of brokers as any other", () =>
+  withCoordinator(async (_sim, _coordinator, join) => {
+    const { cluster } = await join(1);
+    await join(2);
+    await rejects(cluster.leaveLeaders(2, 0), {
+      errorName: "STALE_BROKER_EPOCH",
+    });
+    await cluster.createTopic(ON_ONE);
+    await moveIn(cluster, "t", [{ index: 0, replicas: [1, 2] }]);
+    const { leaderEpoch, partitionEpoch } = partitionOf(cluster.image, "t", 0)!;
+    const isr = [{ brokerId: 1, brokerEpoch: -1 }, {
+      brokerId: 2,
+      brokerEpoch: 0,
+    }];
+    const [{ errorCode }] = await cluster.changeIsrs([{
+      topic: "t",
+      index: 0,
+      leaderEpoch,
+      partitionEpoch,
+      isr,
+    }]);
+    equal(errorCode, ErrorCode.INELIGIBLE_REPLICA);
+  }));
+
+Deno.test("a broker that starts waits neither for its own former life nor for partitions of others", () =>
+  withCoordinator(async ({ host: { clock } }, coordinator, join) => {
+    const { cluster } = await join(2);
+    const first = await join(1);
+    const { cluster: former } = await join(3);
+    await cluster.createTopic({
+      name: "t",
+      assignments: new Map([[0, [1]], [1, [3]]]),
+    });
+    await coordinator.expireSession(first.znodes.sessionId);
+    await settled(
+      cluster,
+      (image) => partitionOf(image, "t", 0)?.leader === -1,
+    );
+    const startMs = clock.monotonicMs();
+    await join(3, { endedEpoch: () => former.brokerEpoch });
+    equal(clock.monotonicMs() - startMs < 1000, true);
+  }));
+
+Deno.test("a topic that cannot go keeps no other from it, and is named", () =>
+  withCoordinator(async (sim, _coordinator, join) => {
+    const lines: string[] = [];
+    const { cluster, znodes } = await join(1, {
+      trace: (line) => lines.push(line),
+    });
+    const ask = async (...names: string[]) => {
+      await znodes.multi(
+        names.map((name) => ({
+          kind: "create",
+          path: deleteTopicPath(name),
+          data: null,
+          mode: "persistent",
+        })),
+      );
+      await sleep(sim.host.clock, 100);
+    };
+    await ask("unknown");
+    equal(cluster.isFenced, false);
+    for (const name of ["a", "b"]) {
+      await cluster.createTopic({ ...ON_ONE, name });
+    }
+    await znodes.create(`${topicPath("a")}/foreign`, null, "persistent");
+    await ask("a", "b");
+    deepEqual([...cluster.image.topics.keys()], ["a"]);
+    match(lines[0], /^Controller: /);
   }));

@@ -1,4 +1,5 @@
 import { deepEqual, equal } from "node:assert/strict";
+import { encodeUtf8 } from "../base/bytes.ts";
 import type {
   ZnodeClient,
   ZnodeWatcher,
@@ -6,7 +7,7 @@ import type {
 import { sleep } from "../host/host.ts";
 import { sessionWith, withCoordinator } from "../testing/cluster_fixture.ts";
 import { MetadataFollower } from "./metadata_follower.ts";
-import { statePath } from "./znode_layout.ts";
+import { CONFIG_CHANGES, statePath, topicPath } from "./znode_layout.ts";
 
 const ONE = { partitionCount: 1, replicationFactor: 1 };
 
@@ -99,4 +100,39 @@ Deno.test("a topic that goes while another comes is forgotten", () =>
     await cluster.createTopic({ name: "b", ...ONE });
     await follower.look([]);
     deepEqual([follower.hasTopic("a"), follower.hasTopic("b")], [false, true]);
+  }));
+
+Deno.test("each note of a changed configuration is read once", () =>
+  withCoordinator(async (sim, coordinator, join) => {
+    const { cluster } = await join(1);
+    await cluster.createTopic({ name: "t", ...ONE });
+    const real = await coordinator.connect();
+    let readCount = 0;
+    await following(sessionWith(real, {
+      get: (path, watch) => {
+        if (path.startsWith(CONFIG_CHANGES)) readCount++;
+        return real.get(path, watch);
+      },
+    }));
+    for (const value of ["1", "2", "3"]) {
+      await cluster.setTopicConfig("t", new Map([["retention.ms", value]]));
+      await sleep(sim.host.clock, 100);
+    }
+    equal(readCount, 3);
+  }));
+
+Deno.test("a topic keeps its id where a tool writes its znode without", () =>
+  withCoordinator(async (sim, coordinator, join) => {
+    const { cluster, znodes } = await join(1);
+    const { topicId } = await cluster.createTopic({ name: "t", ...ONE });
+    await cluster.close();
+    const { follower } = await following(await coordinator.connect());
+    await znodes.set(
+      topicPath("t"),
+      encodeUtf8('{"version":1,"partitions":{"0":[1]}}'),
+      -1,
+    );
+    await sleep(sim.host.clock, 100);
+    const topic = follower.image.topics.get("t")!;
+    deepEqual([topic.topicId, topic.isIdLost], [topicId, true]);
   }));

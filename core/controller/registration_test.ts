@@ -4,7 +4,8 @@ import {
   type EmbeddedCoordinator,
   openEmbeddedCoordinator,
 } from "../ensemble/embedded.ts";
-import type { Host } from "../host/host.ts";
+import { type Host, sleep } from "../host/host.ts";
+import { sessionWith } from "../testing/cluster_fixture.ts";
 import { simHost } from "../testing/sim_host.ts";
 import { ensureCluster, registerBroker } from "./registration.ts";
 import { CONTROLLER } from "./znode_layout.ts";
@@ -103,4 +104,28 @@ Deno.test("a broker that lives keeps its id, and who waits for it says so once",
     host.clock.after(300, () => void znodes.close());
     await register(700);
     strictEqual(waits.length, 2);
+  }));
+
+Deno.test("another registration of the id is waited for just so long, and only while it is there", () =>
+  withCoordinator(async (host, coordinator, znodes) => {
+    await ensureCluster(host, znodes, null);
+    const waits: string[] = [];
+    const register = (znodes: ZnodeClient, endedEpoch?: number) =>
+      registerBroker({ host, znodes }, 1, REGISTRATION, {
+        timeoutMs: 1000,
+        endedEpoch,
+        onWait: (address) => waits.push(address),
+      });
+    const second = await coordinator.connect();
+    await register(second, await register(znodes));
+    await register(sessionWith(znodes, {
+      exists: (path) => second.close().then(() => znodes.exists(path)),
+    }));
+    strictEqual(waits.length, 0);
+    await sleep(host.clock, 5000);
+    const startMs = host.clock.monotonicMs();
+    await rejects(register(await coordinator.connect()), {
+      errorName: "DUPLICATE_BROKER_REGISTRATION",
+    });
+    ok(host.clock.monotonicMs() - startMs < 1100);
   }));
