@@ -18,6 +18,13 @@ export const corrections: { readonly [loss: string]: string } = {
       "stopped$ kq log verify {data} -o json: [0].rebuildBytes: 0",
     ],
   ),
+  ...causedBy(
+    "these were without effect, and were listed without ZooKeeper's defaults",
+    [
+      "coordinator key metricsProvider.httpHost: default null",
+      "coordinator key metricsProvider.httpPort: default null",
+    ],
+  ),
 };
 
 function causedBy(

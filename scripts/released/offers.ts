@@ -95,7 +95,7 @@ function factsOf(row: ReturnType<typeof brokerConfig.row> & object): string[] {
   return [
     row.type,
     ...limitsOf(row),
-    ...row.oneOf ?? [],
+    ...row.oneOf ?? (row.type === "boolean" ? ["true", "false"] : []),
     ...row.dynamic === "cluster-wide" ? ["per-broker", "cluster-wide"] : [],
     ...row.dynamic === "per-broker" ? ["per-broker"] : [],
     ...(row.synonyms ?? []).map((key) => `also ${key}`),
