@@ -15,6 +15,7 @@ function world(): TestWorld {
 }
 
 for (const { name } of Deno.readDirSync(FOLDER)) {
+  if (!name.endsWith(".sql")) continue;
   Deno.test(`the queries in testdata/sql/${name} give what they say`, () => {
     const tests = readTests(Deno.readTextFileSync(new URL(name, FOLDER)));
     ok(tests.length > 3);
