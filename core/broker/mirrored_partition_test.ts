@@ -27,7 +27,10 @@ async function copyIn(world: BrokerWorld, state = "copy") {
     replicationFactor: world.brokers.length,
     config,
   });
-  await world.untilAll(({ broker }) => !!broker.partitions.find(state, 0)?.log);
+  await world.untilAll(({ broker }) => {
+    const found = broker.partitions.find(state, 0);
+    return !!found?.log && found.leadership.leaderId >= 0;
+  });
   const client = await world.brokers.find(({ broker }) =>
     broker.partitions.get(state, 0).isLeader
   )!.connect();

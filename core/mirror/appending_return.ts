@@ -93,8 +93,8 @@ export class AppendingReturn implements WayBack {
 
   async copyBack(): Promise<void> {
     const { back } = this.#parts, { topic, ledger } = this.mirrored;
-    await ledger.setReturning(topic, { starts: this.#starts, tail: this.tail });
     await ensureLedger(back);
+    await ledger.setReturning(topic, { starts: this.#starts, tail: this.tail });
     this.#pair = {
       ...await pairBack(back, this.mirrored, NO_MARK),
       startAt: this.#starts,

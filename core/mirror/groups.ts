@@ -3,8 +3,10 @@
 import { HOUR_MS } from "../base/units.ts";
 import type { Admin } from "../client/admin.ts";
 import { partitionKey, type TopicPartition } from "../client/metadata.ts";
+import { apiKeys } from "../wire/kafka/api_keys.ts";
 import { type Link, mapAtOnce, throwFirst } from "./link.ts";
 import { type Checkpoint, encodeCheckpoint } from "./mm2_records.ts";
+import type { Names } from "./names.ts";
 import { emit } from "./producing.ts";
 import type { Track } from "./track.ts";
 
@@ -20,6 +22,13 @@ export interface GroupOffset extends TopicPartition {
   readonly offset: number;
   readonly metadata: string;
 }
+
+type GroupChoice = Pick<Names, "choosesGroup" | "namedGroups">;
+
+export const ALL_GROUPS: GroupChoice = {
+  choosesGroup: () => true,
+  namedGroups: [],
+};
 
 export function groupKey(
   each: TopicPartition & { readonly group: string },
@@ -47,21 +56,37 @@ async function offsetsOf(admin: Admin, groups: readonly string[]) {
 
 async function chosenGroups(
   admin: Admin,
-  chooses: (group: string) => boolean,
+  choice: GroupChoice,
 ): Promise<string[]> {
-  return (await admin.listGroups()).map(({ group }) => group).filter(chooses);
+  const listed = (await admin.listGroups()).map(({ group }) => group);
+  return [...new Set([...listed, ...choice.namedGroups])].filter(
+    choice.choosesGroup,
+  );
 }
 
 export async function readOffsets(
   admin: Admin,
-  chooses: (group: string) => boolean,
+  choice: GroupChoice,
 ): Promise<GroupOffset[]> {
   const { offsets, failed } = await offsetsOf(
     admin,
-    await chosenGroups(admin, chooses),
+    await chosenGroups(admin, choice),
   );
   throwFirst(failed);
   return offsets;
+}
+
+/** What to say of a source whose groups cannot all be found; `null` for others. */
+export async function unlistedGroups(
+  { source, flow }: Link,
+): Promise<string | null> {
+  const isOld = (await source.apiVersions()).some(({ error, apis }) =>
+    error === null && !apis.some(({ key }) => key === apiKeys.CreateTopics)
+  );
+  if (!isOld || flow.names.namedGroups.length === flow.config.groups.length) {
+    return null;
+  }
+  return `${flow.source.alias} cannot list groups without members (it takes Kafka 0.10.1 or later): name them in groups, without patterns`;
 }
 
 /** Those of the groups that have members. */
@@ -168,7 +193,7 @@ export class GroupFollower {
     const { source, flow } = this.#link;
     const { offsets, failed } = await offsetsOf(
       source,
-      await chosenGroups(source, flow.names.choosesGroup),
+      await chosenGroups(source, flow.names),
     );
     await handOn(offsets.flatMap((each) => {
       const track = topics.get(each.topic)?.[each.partition];

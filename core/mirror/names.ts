@@ -29,6 +29,8 @@ export class Names {
   readonly group: string;
   readonly ledger: string;
   readonly choosesGroup: (group: string) => boolean;
+  /** Those that are asked for by name, whether a cluster lists them or not. */
+  readonly namedGroups: readonly string[];
   readonly choosesSetting: (key: string) => boolean;
   readonly #isWanted: (topic: string) => boolean;
   readonly #source: string;
@@ -60,6 +62,7 @@ export class Names {
     const isGroup = filterOf(config, "groups");
     this.choosesGroup = (group) =>
       isGroup(group) && !group.startsWith(OWN_PREFIX);
+    this.namedGroups = config.groups.filter((text) => /^[\w.-]+$/.test(text));
     const isOwn = matcherOf(config, "config.properties.exclude");
     this.choosesSetting = (key) => !isOwn(key) && !key.startsWith("mirror.");
   }

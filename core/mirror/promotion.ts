@@ -162,7 +162,7 @@ export class Promotion {
     const copies = new Set(this.#topics.map(({ copyName }) => copyName));
     const isMeant = ({ topic, group }: GroupOffset) =>
       copies.has(topic) && names.choosesGroup(group);
-    const present = (await readOffsets(target, names.choosesGroup)).filter(
+    const present = (await readOffsets(target, names)).filter(
       isMeant,
     );
     const places = new Map<string, GroupPlace>(
@@ -209,7 +209,7 @@ export class Promotion {
     const { source, flow: { names } } = this.#link;
     const topics = this.#topics.filter((each) => each.hasOriginal);
     if (topics.length === 0) return [];
-    const offsets = await readOffsets(source, names.choosesGroup);
+    const offsets = await readOffsets(source, names);
     const active = await activeGroups(source, offsets);
     const byTopic = Map.groupBy(offsets, ({ topic }) => topic);
     return (await mapAtOnce(topics, async (mirrored) => {

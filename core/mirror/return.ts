@@ -6,6 +6,7 @@ import { canKeepOffsets } from "./copy_calls.ts";
 import { CuttingReturn, isReturning } from "./cutting_return.ts";
 import {
   activeGroups,
+  ALL_GROUPS,
   commitOffsets,
   groupKey,
   type GroupOffset,
@@ -57,10 +58,8 @@ export class Return {
       ),
     );
     // At the source every group is concerned by a cut, whether it is mirrored or not.
-    const chooses = side === "source"
-      ? () => true
-      : this.#link.flow.names.choosesGroup;
-    return (await readOffsets(this.#link[side], chooses)).filter(({ topic }) =>
+    const choice = side === "source" ? ALL_GROUPS : this.#link.flow.names;
+    return (await readOffsets(this.#link[side], choice)).filter(({ topic }) =>
       names.has(topic)
     );
   }

@@ -14,7 +14,7 @@ import { copyAcls } from "./acls.ts";
 import { Alarm } from "./alarm.ts";
 import { copySettings } from "./described.ts";
 import { type FlowConfig, intervalMs } from "./flow_config.ts";
-import { GroupFollower } from "./groups.ts";
+import { GroupFollower, unlistedGroups } from "./groups.ts";
 import { ensureLedger, SHARE_COUNT, shareOf } from "./ledger.ts";
 import { knownNames, type Link, refresh } from "./link.ts";
 import { encodeHeartbeat } from "./mm2_records.ts";
@@ -104,6 +104,8 @@ export class RunningFlow {
       let subject = `cluster ${flow.source.alias}`;
       try {
         await refresh(source, []);
+        const limit = await unlistedGroups(this.#link);
+        if (limit !== null) this.#voice.sayOnce(limit);
         subject = `cluster ${flow.target.alias}`;
         return await ensureLedger(this.#link);
       } catch (error) {
