@@ -118,6 +118,7 @@ class SqliteDatabase implements Database {
       db.exec(`PRAGMA locking_mode=EXCLUSIVE;
         PRAGMA journal_mode=WAL;
         PRAGMA synchronous=NORMAL;
+        PRAGMA temp_store=MEMORY;
         PRAGMA cache_size=-${PAGE_CACHE_KIB};`);
       // A reader that changes nothing would not take the lock.
       db.exec("BEGIN IMMEDIATE; COMMIT");

@@ -46,6 +46,16 @@ export class Clients {
     this.admin = new Admin(this.consumer.cluster);
   }
 
+  /** Tells the producer of topics ahead: one by one, each costs it a pause. */
+  lookUp(topics: readonly string[]): void {
+    const { cluster } = this.producer;
+    cluster.fetchMetadata(topics, { deadlineMs: cluster.deadline() }).catch(
+      () => {
+        // It asks again with their first records.
+      },
+    );
+  }
+
   /** Has the others take over at once, but where the application named this member. */
   async leave(): Promise<void> {
     const { settings, memberName } = this.#parts;

@@ -19,7 +19,7 @@ import type { TaskName } from "./task_name.ts";
 import type { Place } from "./work_plan.ts";
 
 export interface LocalTasksParts
-  extends Pick<TaskBeginningsParts, "plan" | "admin"> {
+  extends Pick<TaskBeginningsParts, "plan" | "admin" | "settings"> {
   readonly plan: TopologyPlan;
   readonly taskHost: Omit<TaskHost, "stores">;
   readonly instance: InstanceState;
@@ -48,7 +48,6 @@ export class LocalTasks {
     this.#dormant = new DormantStates(parts.instance, parts.nowMs);
     this.#beginnings = new TaskBeginnings({
       ...parts,
-      applicationId: parts.taskHost.applicationId,
       isHere: (task) => this.#tasks.get(task.name) === task,
       renew: (task) => this.#renew(task),
     });

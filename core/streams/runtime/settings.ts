@@ -95,7 +95,12 @@ export function readStreamsSettings(texts: ConfigTexts): StreamsSettings {
     topicConfig: Object.fromEntries(withPrefix(given, "topic.")),
     consumer: forClient(
       "consumer",
-      { "auto.offset.reset": "earliest", ...FETCHES },
+      {
+        "auto.offset.reset": "earliest",
+        // A task that begins, or has room again, waits for the fetch under way.
+        "fetch.max.wait.ms": "100",
+        ...FETCHES,
+      },
       ["consumer.", "main.consumer."],
       {
         "group.id": applicationId,

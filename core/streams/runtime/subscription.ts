@@ -1,4 +1,4 @@
-// What an application subscribes to: the topics of all its sources.
+// The topics that an application reads and writes, by their names on the cluster.
 
 import {
   internalTopicName,
@@ -50,4 +50,21 @@ export function sourcesOf(
         )
     ),
   );
+}
+
+/** The topics that a topology writes, as far as their names are fixed. */
+export function topicsToWrite(
+  plan: TopologyPlan,
+  applicationId: string,
+): string[] {
+  const own = (topic: string) => internalTopicName(applicationId, topic);
+  const topics = plan.subtopologies.flatMap(({ nodes, stores }) => [
+    ...nodes.flatMap((node) =>
+      node.kind === "sink" && typeof node.topic === "string" ? node.topic : []
+    ).map((topic) => plan.repartitions.has(topic) ? own(topic) : topic),
+    ...stores.flatMap(({ changelog }) =>
+      changelog?.isSource === false ? own(changelog.topic) : []
+    ),
+  ]);
+  return [...new Set(topics)];
 }

@@ -11,10 +11,12 @@ import { topicIds } from "./internal_topics.ts";
 import type { LocalTask } from "./local_task.ts";
 import { resetOf } from "./resets.ts";
 import type { Restorer } from "./restorer.ts";
+import type { StreamsSettings } from "./settings.ts";
+import type { Place } from "./work_plan.ts";
 
 export interface TaskBeginningsParts {
   readonly plan: TopologyPlan;
-  readonly applicationId: string;
+  readonly settings: StreamsSettings;
   readonly consumer: GroupConsumer;
   readonly admin: Admin;
   readonly restorer: Restorer;
@@ -56,6 +58,7 @@ export class TaskBeginnings {
       admin.cluster,
       all.flatMap((task) => task.changelogs),
     );
+    const starts = await this.#withFirstOffsets(committed);
     for (const copy of copies) {
       // It may have been given the task itself meanwhile.
       if (!isHere(copy) || copy.inputs !== null) continue;
@@ -65,7 +68,7 @@ export class TaskBeginnings {
       tasks.filter(isHere).map(async (given) => {
         const task = this.#sound(given, ends, ids);
         await restorer.restore(task, ends);
-        this.#restored.set(task, committed);
+        this.#restored.set(task, starts);
         consumer.wakeup();
       }),
     );
@@ -82,18 +85,50 @@ export class TaskBeginnings {
   }
 
   #run(task: LocalTask, committed: readonly CommittedOffset[]): void {
-    const { plan, applicationId, consumer } = this.#parts;
+    const { consumer } = this.#parts;
     const inputs = task.inputs!;
     const keys = new Set(inputs.map(partitionKey));
     const own = committed.filter((offset) => keys.has(partitionKey(offset)));
     task.start(own.filter(({ offset }) => offset >= 0));
     for (const place of own) {
-      const reset = resetOf(plan, applicationId, place.topic);
       if (place.offset >= 0) consumer.seek(place, place.offset);
-      else if (reset === "latest") consumer.seekToEnd([place]);
-      else if (reset === "earliest") consumer.seekToBeginning([place]);
+      else if (this.#resetOf(place) === "latest") consumer.seekToEnd([place]);
     }
     consumer.resume(inputs);
+  }
+
+  #resetOf({ topic }: CommittedOffset): string | undefined {
+    const { plan, settings } = this.#parts;
+    return resetOf(plan, settings.applicationId, topic) ??
+      settings.consumer.get("auto.offset.reset");
+  }
+
+  /** A partition whose beginning is found later would wait for the others' fetch to end. */
+  async #withFirstOffsets(
+    committed: readonly CommittedOffset[],
+  ): Promise<readonly CommittedOffset[]> {
+    const open = committed.filter((place) =>
+      place.offset < 0 && this.#resetOf(place) === "earliest"
+    );
+    if (open.length === 0) return committed;
+    const firsts = await this.#offsetsAt(open, OffsetAt.earliest);
+    return committed.map((place) => ({
+      ...place,
+      offset: firsts.get(partitionKey(place)) ?? place.offset,
+    }));
+  }
+
+  async #offsetsAt(
+    places: readonly Place[],
+    timestampMs: number,
+  ): Promise<Map<string, number>> {
+    const found = await this.#parts.admin.listOffsets(
+      places.map(({ topic, partition }) => ({ topic, partition, timestampMs })),
+    );
+    return new Map(found.map((place) => {
+      if (place.error !== null) throw place.error;
+      return [partitionKey(place), place.value!.offset];
+    }));
   }
 
   /** Where the changelogs of tasks end, by `partitionKey`. */
@@ -102,20 +137,9 @@ export class TaskBeginnings {
     committed: readonly CommittedOffset[],
   ): Promise<Map<string, number>> {
     const changelogs = tasks.flatMap((task) => task.changelogs);
-    const ends = new Map<string, number>();
-    if (changelogs.length === 0) return ends;
+    if (changelogs.length === 0) return new Map();
     // Past open transactions: committed records may lie behind one that a dead instance left.
-    const found = await this.#parts.admin.listOffsets(
-      changelogs.map(({ topic, partition }) => ({
-        topic,
-        partition,
-        timestampMs: OffsetAt.latest,
-      })),
-    );
-    for (const { topic, partition, error, value } of found) {
-      if (error !== null) throw error;
-      ends.set(partitionKey({ topic, partition }), value!.offset);
-    }
+    const ends = await this.#offsetsAt(changelogs, OffsetAt.latest);
     // A table that is restored from its own input has what was processed, no more.
     const isSource = new Set(
       changelogs.filter(({ store }) => store.changelog!.isSource)

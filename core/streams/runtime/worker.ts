@@ -26,7 +26,7 @@ import { Outbox } from "./outbox.ts";
 import { Purge } from "./purge.ts";
 import { type RestoreHook, Restorer } from "./restorer.ts";
 import { StreamsAssignor } from "./streams_assignor.ts";
-import { topicsToRead } from "./subscription.ts";
+import { topicsToRead, topicsToWrite } from "./subscription.ts";
 import { TaskTurns } from "./task_turns.ts";
 import type { Place } from "./work_plan.ts";
 
@@ -167,6 +167,7 @@ export class Worker {
         onAssigned: async () => {
           await this.#giveUp(this.#tasks.outdatedInputs());
           this.#tasks.take();
+          this.#clients.lookUp(topicsToWrite(plan, settings.applicationId));
         },
         onRevoked: (partitions) => this.#giveUp(partitions),
         onLost: () => this.#fail(new LostPlace()),
