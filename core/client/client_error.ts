@@ -26,7 +26,10 @@ export class ClusterUnreachableError extends HostError {
 
 /** True where the same call may succeed later, or on another broker. */
 export function isRetriable(error: unknown): boolean {
-  if (error instanceof KafkaError) return error.retriable;
+  if (error instanceof KafkaError) {
+    // Metadata may name a leader that it does not list among the brokers yet.
+    return error.retriable || error.errorName === "BROKER_NOT_AVAILABLE";
+  }
   return error instanceof HostError;
 }
 
