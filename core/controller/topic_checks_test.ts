@@ -82,3 +82,19 @@ Deno.test("added partitions have as many replicas as the first", () => {
     /partition 0 has 2 while partitions \[2\] have replication factors \[1\]/,
   );
 });
+
+Deno.test("an empty assignment is none, and the first added one is checked as the others", () => {
+  const wanted = {
+    name: "t",
+    partitionCount: 1,
+    replicationFactor: 1,
+    assignments: new Map(),
+  };
+  deepStrictEqual(assignNewTopic(wanted, IMAGE, START), [[10]]);
+  const topic = testTopic("t", [testPartition(0, [10])]);
+  const added = { name: "t", totalCount: 2, assignments: [[10, 20]] };
+  throws(
+    () => assignAddedPartitions(topic, added, IMAGE),
+    /Inconsistent replication factor/,
+  );
+});

@@ -29,6 +29,7 @@ Deno.test("collidingNames() takes . and _ for the same", () => {
   deepEqual(collidingNames("a_b", existing), ["a.b"]);
   deepEqual(collidingNames("a.b", existing), [], "itself does not collide");
   deepEqual(collidingNames("a.b.c", existing), ["a_b_c"]);
+  deepEqual(collidingNames("z_b", existing), []);
   deepEqual(collidingNames("x", existing), []);
 });
 
