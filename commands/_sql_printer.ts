@@ -17,6 +17,7 @@ import {
 export const SQL_OUTPUTS = [
   "table",
   "csv",
+  "raw-csv",
   "ndjson",
   "json",
   "TABULAR",
@@ -62,7 +63,9 @@ export function rowPrinter(
     case "json":
       return jsonPrinter(out, columns);
     case "csv":
-      return csvPrinter(out, columns);
+      return csvPrinter(out, columns, withoutFormula);
+    case "raw-csv":
+      return csvPrinter(out, columns, (text) => text);
     case "table":
       return tablePrinter(out, columns);
   }
@@ -108,11 +111,21 @@ function cellWriters(
   );
 }
 
-function csvPrinter(out: Paper, columns: readonly Field[]): RowPrinter {
+/** What a spreadsheet would compute is text to it behind an apostrophe. */
+function withoutFormula(text: string): string {
+  return /^\s*[=+@-]/.test(text) && !/^-\d+(\.\d+)?$/.test(text)
+    ? `'${text}`
+    : text;
+}
+
+function csvPrinter(
+  out: Paper,
+  columns: readonly Field[],
+  guarded: (text: string) => string,
+): RowPrinter {
   const writers = cellWriters(columns);
-  const cell = out.width < Infinity
-    ? (text: string) => csvCell(printable(text))
-    : csvCell;
+  const cell = (text: string) =>
+    csvCell(guarded(out.width < Infinity ? printable(text) : text));
   const isPlain = columns.map(({ type }) => isNumber(type));
   let hasHeader = false;
   const header = async () => {

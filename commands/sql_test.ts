@@ -73,9 +73,10 @@ Deno.test("rows come as a table, CSV, JSON, and stay text", () =>
       return stdout;
     };
     equal(
-      await shown("csv"),
+      await shown("raw-csv"),
       'NOTE,WHO\n=1+1,\'; DROP STREAM x; --\n\x1b[31mred,"a,""b""\nc"\n',
     );
+    match(await shown("csv"), /^NOTE,WHO\n'=1\+1,'; DROP/);
     deepEqual(JSON.parse(await shown("json")), [
       { NOTE: "=1+1", WHO: "'; DROP STREAM x; --" },
       { NOTE: "\x1b[31mred", WHO: 'a,"b"\nc' },
