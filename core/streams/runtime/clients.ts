@@ -47,13 +47,19 @@ export class Clients {
   }
 
   /** Tells the producer of topics ahead: one by one, each costs it a pause. */
-  lookUp(topics: readonly string[]): void {
-    const { cluster } = this.producer;
-    cluster.fetchMetadata(topics, { deadlineMs: cluster.deadline() }).catch(
-      () => {
-        // It asks again with their first records.
-      },
-    );
+  async lookUp(topics: readonly string[]): Promise<void> {
+    const { producer } = this;
+    const { cluster } = producer;
+    try {
+      await cluster.fetchMetadata(topics, { deadlineMs: cluster.deadline() });
+      // It keeps those that it is asked for, and would create the others.
+      const there = topics.filter((topic) =>
+        cluster.metadata.topics.get(topic)?.error === null
+      );
+      await Promise.all(there.map((topic) => producer.partitionsFor(topic)));
+    } catch {
+      // It asks again with their first records.
+    }
   }
 
   /** Has the others take over at once, but where the application named this member. */

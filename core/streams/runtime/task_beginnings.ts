@@ -81,6 +81,9 @@ export class TaskBeginnings {
     );
     this.#restored.clear();
     for (const [task, committed] of ready) this.#run(task, committed);
+    // All at once, so that the first fetch is for all.
+    const inputs = ready.flatMap(([task]) => task.inputs!);
+    if (inputs.length > 0) this.#parts.consumer.resume(inputs);
     return ready.map(([task]) => task);
   }
 
@@ -94,7 +97,6 @@ export class TaskBeginnings {
       if (place.offset >= 0) consumer.seek(place, place.offset);
       else if (this.#resetOf(place) === "latest") consumer.seekToEnd([place]);
     }
-    consumer.resume(inputs);
   }
 
   #resetOf({ topic }: CommittedOffset): string | undefined {

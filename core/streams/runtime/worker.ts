@@ -167,7 +167,9 @@ export class Worker {
         onAssigned: async () => {
           await this.#giveUp(this.#tasks.outdatedInputs());
           this.#tasks.take();
-          this.#clients.lookUp(topicsToWrite(plan, settings.applicationId));
+          void this.#clients.lookUp(
+            topicsToWrite(plan, settings.applicationId),
+          );
         },
         onRevoked: (partitions) => this.#giveUp(partitions),
         onLost: () => this.#fail(new LostPlace()),

@@ -158,3 +158,18 @@ Deno.test("an instance whose transaction has timed out goes on from its last com
     match(instance.warnings[0], /going on from the last commit/);
     await instance.streams!.close();
   }));
+
+Deno.test("a start waits for no fetch and no pause between questions for topics", () =>
+  withWords(async (scene, world) => {
+    await scene.feed(3);
+    const streams = new StreamsInstance(world, "app1", 1).create({
+      "processing.guarantee": "at_least_once",
+    });
+    await streams.start();
+    const { clock } = world.zk.host;
+    const startMs = clock.monotonicMs();
+    await scene.output(9);
+    const tookMs = clock.monotonicMs() - startMs;
+    ok(tookMs < 90, `${tookMs} simulated ms`);
+    await streams.close();
+  }));
