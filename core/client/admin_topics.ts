@@ -72,8 +72,7 @@ export async function createTopics(
   let defaults: TopicDefaults | null = null;
   const lacksNumbers = topics.some((topic) =>
     topic.assignments === undefined &&
-    (topic.partitionCount === undefined ||
-      topic.replicationFactor === undefined)
+    [topic.partitionCount, topic.replicationFactor].some(isLeftToBroker)
   );
   const answers = await changeTopics(cluster, topics, {
     api: CREATE_TOPICS,
@@ -179,15 +178,19 @@ async function topicDefaults(
   return { partitionCount, replicationFactor };
 }
 
+function isLeftToBroker(count = -1): boolean {
+  return count === -1;
+}
+
 function createTopicRequest(topic: NewTopic, defaults: TopicDefaults | null) {
   const assignments = topic.assignments ?? [];
   const isAssigned = assignments.length > 0;
-  const { partitionCount = defaults?.partitionCount ?? -1 } = topic;
-  const { replicationFactor = defaults?.replicationFactor ?? -1 } = topic;
+  const numberOf = (key: keyof TopicDefaults) =>
+    (isLeftToBroker(topic[key]) ? defaults?.[key] : topic[key]) ?? -1;
   return {
     name: topic.name,
-    numPartitions: isAssigned ? -1 : partitionCount,
-    replicationFactor: isAssigned ? -1 : replicationFactor,
+    numPartitions: isAssigned ? -1 : numberOf("partitionCount"),
+    replicationFactor: isAssigned ? -1 : numberOf("replicationFactor"),
     assignments: assignments.map((brokerIds, partitionIndex) => ({
       partitionIndex,
       brokerIds,

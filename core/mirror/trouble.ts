@@ -30,8 +30,7 @@ export type Troubles = Map<string, Error>;
 
 /** Whether it may pass without anybody's doing. */
 export function isPassing(error: Error): boolean {
-  return error instanceof Outdated || isRetriable(error) ||
-    (error instanceof KafkaError && error.errorName === "BROKER_NOT_AVAILABLE");
+  return error instanceof Outdated || isRetriable(error);
 }
 
 /** Says of a broker's refusal what was tried, and where. */
