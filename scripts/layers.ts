@@ -133,7 +133,7 @@ export const layers: readonly Layer[] = [
   },
   {
     name: "console",
-    is: "the page for browsers, its logins, and the commands that it runs",
+    is: "the console's server: logins, and the commands that it runs",
     mayImport: ["host", "config", "http", "security", "cli"],
   },
   {
@@ -205,6 +205,12 @@ export const layers: readonly Layer[] = [
     name: "library",
     is: "what programs import: the clients, each with its host, and streams",
     mayImport: ["host", "config", "wire", "client", "streams"],
+  },
+  {
+    // A member of the workspace: inside core/, it would be all that `deno test core` finds.
+    name: "page",
+    is: "the console in the browser",
+    mayImport: ["console"],
   },
   {
     name: "examples",
@@ -293,7 +299,7 @@ function isPrivateOfAnother(from: string, to: string): boolean {
 export function formatMap(exists: (path: string) => boolean): string {
   const above: string[] = [];
   const rows = layers.flatMap(({ name, is, mayImport }) => {
-    const path = ["commands", "examples", "scripts"].includes(name)
+    const path = ["commands", "page", "examples", "scripts"].includes(name)
       ? `${name}/`
       : FILES.has(`${name}.ts`)
       ? `${name}.ts`

@@ -178,7 +178,7 @@ const ringsRule: Deno.lint.Rule = {
 
 const worldRule = ruleForCode((context, path) => {
   // The world of the console's page is a browser.
-  if (path.startsWith("core/console/page/")) return {};
+  if (path.startsWith("page/")) return {};
   const report = (node: Deno.lint.Node, name: string) => {
     const ban = Object.hasOwn(BANNED, name)
       ? BANNED[name]

@@ -23,7 +23,7 @@ export function builtPage(): Promise<Page> {
 }
 
 async function build(): Promise<Page> {
-  const folder = new URL("../console/page/", import.meta.url);
+  const folder = new URL("../../page/", import.meta.url);
   const read = (name: string) => Deno.readFile(new URL(name, folder));
   const { gzipSync } = process.getBuiltinModule("node:zlib");
   const file = (type: string, bytes: Uint8Array) => ({

@@ -41,7 +41,7 @@ export async function putProgram(root: string, kind: string): Promise<void> {
   const program = `${root}${home}/kq.js`;
   const libraries = new Set([
     // The program has the page minified, where its libraries have no names.
-    ...await bundle("core/console/page/page.tsx", program),
+    ...await bundle("page/page.tsx", program),
     ...await bundleProgram(kind, program),
   ]);
   const start = `#!/bin/sh\ndeno=${home}/deno program=${home}/kq.js\n`;

@@ -1,6 +1,6 @@
 // What to read of a topic: the form, and the call of `kq consume` that it stands for.
 
-import type { Call, CallFlags } from "../../call.ts";
+import type { Call, CallFlags } from "../../core/console/call.ts";
 import { Check, Choice, Field, Form, useFields } from "../parts/form.tsx";
 import { link, type Params } from "../place.ts";
 

@@ -1,6 +1,6 @@
 // Figures and names as people read them. What is not known is a dash.
 
-import { UNSEEN } from "../call.ts";
+import { UNSEEN } from "../core/console/call.ts";
 
 export type Figure = number | null | undefined;
 

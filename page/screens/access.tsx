@@ -1,7 +1,7 @@
 // Users, their rights and quotas; and whether somebody may do something, by which rule.
 
 import { useState } from "preact/hooks";
-import type { Call } from "../../call.ts";
+import type { Call } from "../../core/console/call.ts";
 import { byteRate, visible } from "../format.ts";
 import { Badge, Heading } from "../parts/basics.tsx";
 import { Card } from "../parts/card.tsx";

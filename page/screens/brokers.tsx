@@ -1,6 +1,10 @@
 // The brokers with their load, disks and certificates; one broker with its keys, too.
 
-import type { BrokerRow, CertificateRow, DirectoryRow } from "../../rows.ts";
+import type {
+  BrokerRow,
+  CertificateRow,
+  DirectoryRow,
+} from "../../core/console/rows.ts";
 import {
   byteRate,
   bytes,

@@ -2,7 +2,7 @@
 
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
-import { type Call, commandLine } from "../../call.ts";
+import { type Call, commandLine } from "../../core/console/call.ts";
 import { sentence, visible } from "../format.ts";
 import type { Called } from "../use_call.ts";
 import { useVisit } from "../visit.ts";
