@@ -21,6 +21,8 @@ function termsOf(folder: string): string {
   const { name, version, license } = JSON.parse(read("package.json"));
   const texts = [...Deno.readDirSync(folder)]
     .filter(({ name, isFile }) => isFile && /^licen[cs]e/i.test(name))
-    .map(({ name }) => read(name).replaceAll("\r", ""));
+    .map(({ name }) => read(name).replaceAll("\r", ""))
+    // Debian has that one once for all packages.
+    .filter((text) => !/^\s*Apache License\s+Version 2\.0/.test(text));
   return [`== ${name} ${version}: ${license}\n`, ...texts].join("\n");
 }
