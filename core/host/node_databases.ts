@@ -57,11 +57,30 @@ export function nodeDatabases(): Databases | null {
 function installedSqlite(): Sqlite | null {
   const { createRequire } = process.getBuiltinModule("node:module");
   try {
-    return createRequire(import.meta.url)("@photostructure/sqlite");
+    return withPromptClose(
+      createRequire(import.meta.url)("@photostructure/sqlite"),
+    );
   } catch (error) {
     if ((error as { code?: string }).code === "MODULE_NOT_FOUND") return null;
     throw error;
   }
+}
+
+/** The package keeps a closed file locked until its statements are collected. */
+function withPromptClose(sqlite: Sqlite): Sqlite {
+  class DatabaseSync extends sqlite.DatabaseSync {
+    override close = () => {
+      try {
+        if (this.isTransaction) this.exec("ROLLBACK");
+        this.exec(`PRAGMA journal_mode=DELETE;
+          PRAGMA locking_mode=NORMAL;
+          SELECT count(*) FROM sqlite_master;`);
+      } finally {
+        super.close();
+      }
+    };
+  }
+  return { ...sqlite, DatabaseSync };
 }
 
 /** Node takes no bytes for NULL where no memory is behind them. */
