@@ -103,6 +103,9 @@ export function recordBodySize(
   return size;
 }
 
+/** Up to here a loop copies faster than a call into the runtime. */
+const LOOPED_MAX_BYTES = 24;
+
 function writeBytesField(
   target: Uint8Array,
   position: number,
@@ -113,7 +116,8 @@ function writeBytesField(
     return position + 1;
   }
   position = writeVarint(target, position, bytes.length);
-  target.set(bytes, position);
+  if (bytes.length > LOOPED_MAX_BYTES) target.set(bytes, position);
+  else for (let i = 0; i < bytes.length; i++) target[position + i] = bytes[i];
   return position + bytes.length;
 }
 

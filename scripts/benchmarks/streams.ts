@@ -143,7 +143,7 @@ async function firstRecord(start: Start): Promise<Row> {
   };
 }
 
-await withPrograms(async (start) => {
+await withPrograms(Deno.args[0] ?? "dist/kq", async (start) => {
   const taken = new Map<string, Figures[]>();
   for (let round = 0; round < ROUNDS; round++) {
     for (const guarantee of GUARANTEES) {

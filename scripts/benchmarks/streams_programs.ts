@@ -22,9 +22,9 @@ export type Start = (
 
 /** Runs a job with a broker, and ends all that it has started. */
 export async function withPrograms(
+  kq: string,
   job: (start: Start) => Promise<void>,
 ): Promise<void> {
-  const kq = Deno.args[0] ?? "dist/kq";
   const classPath = await kafkaClassPath();
   if (classPath === null) {
     console.error(

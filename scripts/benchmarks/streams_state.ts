@@ -122,7 +122,7 @@ async function recovery(start: Start): Promise<Row[]> {
   ];
 }
 
-await withPrograms(async (start) => {
+await withPrograms(Deno.args[0] ?? "dist/kq", async (start) => {
   printTable([
     ...KEYS > 0 ? await memory(start) : [],
     ...MB > 0 ? await recovery(start) : [],

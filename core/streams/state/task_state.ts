@@ -167,7 +167,7 @@ class StateTable implements ByteTable {
   readonly #name: string;
   readonly #onBytes: (bytes: number) => void;
   /** By keys as latin1. */
-  #waiting = new Map<string, EntryChange>();
+  #waiting = new Map<string, [...EntryChange]>();
 
   constructor(
     database: Database,
@@ -235,10 +235,11 @@ class StateTable implements ByteTable {
   #change(key: Uint8Array, value: Uint8Array | null): void {
     const id = decodeLatin1(key);
     const before = this.#waiting.get(id);
-    this.#waiting.set(id, [key, value]);
     const more = before === undefined
       ? key.length + CHANGE_OVERHEAD_BYTES
       : -(before[1]?.length ?? 0);
+    if (before === undefined) this.#waiting.set(id, [key, value]);
+    else before[1] = value;
     this.#onBytes((value?.length ?? 0) + more);
   }
 }
