@@ -6,6 +6,7 @@
 import { type Admin, ConfigResourceType } from "../core/client/admin.ts";
 import type { DescribedPartition } from "../core/client/admin_types.ts";
 import { isUnsupported } from "../core/client/client_error.ts";
+import { isInternalTopic } from "../core/controller/topic_name.ts";
 import { KafkaError } from "../core/wire/kafka/errors.ts";
 
 export type Trouble =
@@ -91,7 +92,11 @@ export function troublesOf(
   const added = adding.get(`${topic}:${partition.partition}`) ?? 0;
   if (isr.length < replicas.length - added) troubles.add("underReplicated");
   if (!liveBrokers.has(leader)) troubles.add("unavailable");
-  const least = minInSync.get(topic) ?? 0;
+  const wanted = minInSync.get(topic) ?? 0;
+  // The brokers' own topics make do with fewer replicas while there are fewer brokers.
+  const least = isInternalTopic(topic)
+    ? Math.min(wanted, replicas.length - added)
+    : wanted;
   if (leader < 0 || isr.length < least) troubles.add("underMinIsr");
   if (isr.length === least) troubles.add("atMinIsr");
   return troubles;

@@ -31,7 +31,10 @@ export default command({
   run: (context, { flags, args: [application] }) =>
     withAdmin(context, flags, async (admin) => {
       const { state, members } = await applicationStatus(admin, application);
-      const others = members.filter(({ info }) => info === null);
+      // Nothing is told during a rebalance, and by Kafka 2.3 the assignments alone.
+      const others = members.filter(({ info, assignment }) =>
+        state === "Stable" && info === null && assignment === null
+      );
       if (state === "Dead" || others.length > 0) {
         throw new ExitError(
           ExitCode.FAILED,
@@ -80,11 +83,11 @@ function rowsOf(
   lags: ReadonlyMap<string, number>,
 ): Row[] {
   const { assignment, info, host, memberId, instanceId } = member;
-  if (assignment === null || info === null) return [];
+  if (assignment === null) return [];
   const common = {
     instance: instanceId ?? memberId,
     host,
-    endpoint: info.endpoint || null,
+    endpoint: info?.endpoint || null,
   };
   const active = [...new Set(assignment.active)].map((task) => {
     const { partition } = partsOf(task);
@@ -103,7 +106,7 @@ function rowsOf(
     };
   });
   const standby = [...assignment.standby].map(([task, places]) => {
-    const offsets = info.offsetSums.get(task) ?? 0;
+    const offsets = info?.offsetSums.get(task) ?? 0;
     return {
       task,
       role: "standby",

@@ -96,7 +96,10 @@ export async function describeGroups(
         if (open.length === 0 || connection.versionOf(request) < 0) continue;
         const call = { nodeId, asked: open, deadlineMs };
         for (const answer of await describe(cluster, call)) {
-          found.set(answer.group, answer);
+          // Kafka 3.9 answers once for each of its shards, of which one knows the group.
+          if (isOfOtherKind(found.get(answer.group))) {
+            found.set(answer.group, answer);
+          }
         }
         open = open.filter((group) => isOfOtherKind(found.get(group)));
       }

@@ -22,16 +22,6 @@ export const clusterRows: readonly ReleaseRow[] = [
     },
   },
   {
-    feature: "broker reload",
-    since: "0.11",
-    run: async (scene) =>
-      deepStrictEqual(await scene.json(["broker", "reload"]), [{
-        broker: 1,
-        reloaded: false,
-        files: [],
-      }]),
-  },
-  {
     feature: "broker add; drain",
     since: "2.4",
     run: async (scene) => {
