@@ -12,6 +12,7 @@ import {
 import { ErrorCode } from "../wire/kafka/errors.ts";
 import { ZkError } from "../wire/zookeeper/errors.ts";
 import { partitionOf } from "./cluster_image.ts";
+import { encodeReassignment, REASSIGN_PARTITIONS } from "./tool_note_layout.ts";
 import {
   CONTROLLER_EPOCH,
   deleteTopicPath,
@@ -274,4 +275,33 @@ Deno.test("a topic that cannot go keeps no other from it, and is named", () =>
     await ask("a", "b");
     deepEqual([...cluster.image.topics.keys()], ["a"]);
     match(lines[0], /^Controller: /);
+  }));
+
+Deno.test("a tool's note keeps the moves that are under way, and no others", () =>
+  withCoordinator(async (sim, _coordinator, join) => {
+    const { cluster, znodes } = await join(1);
+    await join(2);
+    await cluster.createTopic(ON_ONE);
+    const move = (topic: string) => ({ topic, partition: 0, replicas: [2] });
+    const note = async (topic: string) => {
+      await znodes.create(
+        REASSIGN_PARTITIONS,
+        encodeReassignment([move(topic)]),
+        "persistent",
+      );
+      await sleep(sim.host.clock, 100);
+      return await znodes.exists(REASSIGN_PARTITIONS) !== null;
+    };
+    deepEqual([await note("unknown"), await note("t")], [false, true]);
+  }));
+
+Deno.test("a name that is taken is refused without a wait", () =>
+  withCoordinator(async ({ host: { clock } }, _coordinator, join) => {
+    const { cluster } = await join(1);
+    await cluster.createTopic(ON_ONE);
+    const startMs = clock.monotonicMs();
+    await rejects(cluster.createTopic(ON_ONE), {
+      errorName: "TOPIC_ALREADY_EXISTS",
+    });
+    equal(clock.monotonicMs() - startMs < 100, true);
   }));

@@ -12,6 +12,13 @@ import { settled, withCoordinator } from "../testing/cluster_fixture.ts";
 import { simHost } from "../testing/sim_host.ts";
 import { ErrorCode } from "../wire/kafka/errors.ts";
 import type { ZnodeClient } from "../coordination/znode_client.ts";
+import {
+  testBroker,
+  testImage,
+  testPartition,
+  testTopic,
+} from "../testing/image_fixture.ts";
+import { assignTopicIds } from "./topic_ids.ts";
 import { ZERO_UUID } from "./uuid.ts";
 import { encodeTopic, parseTopic, topicPath } from "./znode_layout.ts";
 
@@ -138,3 +145,30 @@ Deno.test("a topic of a cluster that had no ids gets one, and keeps its records"
     await broker.stop();
   });
 });
+
+Deno.test("beside brokers of other kinds only topics that were never led get an id", () =>
+  withCoordinator(async ({ host }, _coordinator, join) => {
+    const { cluster, znodes } = await join(1);
+    await cluster.close();
+    const topics = Object.entries({ fresh: -1, led: 0 }).map((
+      [name, partitionEpoch],
+    ) =>
+      testTopic(name, [testPartition(0, [1], { partitionEpoch })], ZERO_UUID)
+    );
+    for (const { name } of topics) {
+      await znodes.create(topicPath(name), WITHOUT_ID, "persistent");
+    }
+    const named = await assignTopicIds(
+      znodes,
+      topics,
+      testImage([testBroker(1)], topics),
+      {
+        term: { epoch: 1, epochVersion: -1 },
+        randomBytes: (count) => host.randomBytes(count),
+      },
+    );
+    deepStrictEqual([[...named], await storedId(znodes, "led")], [
+      ["fresh"],
+      null,
+    ]);
+  }));
