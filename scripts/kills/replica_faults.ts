@@ -19,6 +19,8 @@ interface Draw {
   readonly random: SimRandom;
   /** How long anything may last at most, beside the start of a broker. */
   readonly longestMs: number;
+  /** True where single brokers are killed or ended, and nothing else happens. */
+  readonly endsOnly?: boolean;
 }
 
 /** How long what was ended stays away, at most. */
@@ -29,10 +31,12 @@ const AILING_MAX_MS = 15_000;
 
 type Kind = (draw: Draw) => Fault | Promise<Fault>;
 
+const oneKilled: Kind = (draw) => killed("kill -9", [anyOf(draw)], draw);
+
 /** Each as often as the others. */
 const KINDS: readonly Kind[] = [
-  (draw) => killed("kill -9", [anyOf(draw)], draw),
-  (draw) => killed("kill -9", [anyOf(draw)], draw),
+  oneKilled,
+  oneKilled,
   async (draw) => {
     const controller = await draw.cluster.controller() ?? anyOf(draw);
     return killed("kill -9 of the controller", [controller], draw);
@@ -49,6 +53,7 @@ const OWN_KINDS: readonly Kind[] = [cut, cut, slowed, filled, failed];
 
 /** The next fault. */
 export async function drawFault(draw: Draw): Promise<Fault> {
+  if (draw.endsOnly) return await draw.random.pick([oneKilled, ended])(draw);
   const isApart = draw.cluster.network !== null;
   const kinds = isApart ? [...KINDS, ...OWN_KINDS] : KINDS;
   return await draw.random.pick(kinds)(draw);

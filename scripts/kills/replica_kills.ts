@@ -28,6 +28,8 @@ const flags = numberFlags(Deno.args, {
   every: 5,
   /** Seconds that a fault may last at most. */
   longest: 30,
+  /** 1 for kill -9 and SIGTERM of single brokers alone. */
+  ends: 0,
   partitions: 6,
   brokers: 3,
   /** How many of them are Apache Kafka's. */
@@ -142,6 +144,7 @@ async function strike(): Promise<void> {
     cluster,
     random,
     longestMs: flags.longest * 1000,
+    endsOnly: flags.ends === 1,
   });
   const ids = victims.map(({ id }) => id);
   const states = await cluster.statesOf(KEPT, flags.partitions);
