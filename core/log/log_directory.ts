@@ -34,6 +34,7 @@ import {
   hasKernelLivedOn,
   noteKernelLife,
 } from "./kernel_life.ts";
+import { removeFolder } from "./remove_folder.ts";
 import { createLog, loadLog } from "./load_log.ts";
 import {
   type FailureListener,
@@ -500,11 +501,11 @@ export class LogDirectory {
     }
   }
 
-  #remove(log: PartitionLog): void {
+  async #remove(log: PartitionLog): Promise<void> {
     log.abandon();
     if (!this.state.isOnline) return;
     try {
-      this.#options.host.disk.removeTree(log.place.path);
+      await removeFolder(this.#options.host.disk, log.place.path);
     } catch (error) {
       this.state.taken(error);
     }
