@@ -302,6 +302,14 @@ export class Cluster {
     return answer;
   }
 
+  /** A broker has said where leaders listen, which may have just come back. */
+  noteNodes(nodes: readonly ClusterNode[]): void {
+    if (nodes.length === 0) return;
+    const all = new Map(this.#metadata.nodes);
+    for (const node of nodes) all.set(node.id, node);
+    this.#metadata = { ...this.#metadata, nodes: all };
+  }
+
   /** A broker has said who leads a partition in its place. */
   noteLeader(partition: TopicPartition, leader: CurrentLeader): void {
     this.#metadata = withLeader(this.#metadata, partition, leader);

@@ -340,6 +340,14 @@ export class Sender {
     if (answer.throttleTimeMs > 0) {
       lane.restUntilMs = this.#nowMs() + answer.throttleTimeMs;
     }
+    this.#parts.cluster.noteNodes(
+      answer.nodeEndpoints.map(({ nodeId, host, port, rack }) => ({
+        id: nodeId,
+        host,
+        port,
+        rack,
+      })),
+    );
     const byPartition = new Map<string, PartitionAnswer>();
     for (const { name, partitionResponses } of answer.responses) {
       for (const partition of partitionResponses) {
