@@ -10,8 +10,8 @@ export interface Fault {
   /** In words. */
   readonly kind: string;
   readonly victims: readonly ClusterBroker[];
-  /** Resolves once it is over. */
-  readonly strike: () => Promise<void>;
+  /** Resolves once it is over; tells where a broker that has left in order comes back. */
+  readonly strike: (onReturn?: () => void) => Promise<void>;
 }
 
 interface Draw {
@@ -94,9 +94,10 @@ function ended(draw: Draw): Fault {
   return {
     kind: "SIGTERM",
     victims: [victim],
-    strike: async () => {
+    strike: async (onReturn) => {
       await victim.end("SIGTERM");
       await pause(awayMs);
+      onReturn?.();
       await victim.start();
     },
   };

@@ -158,7 +158,10 @@ async function strike(): Promise<void> {
   if (isSettled) standstills.begin({ kind, led });
   const beganMs = performance.now();
   if (random.chance(COPIER_CHANCE)) await clients.killCopier();
-  await strike();
+  await strike(() => {
+    say(`  writes stood still: ${standstills.end()}`);
+    if (isSettled) standstills.begin({ kind: `return after ${kind}`, led });
+  });
   const overMs = performance.now();
   const lasted = `  over after ${Math.round(overMs - beganMs)} ms`;
   isSettled = !random.chance(UNSETTLED_CHANCE);
