@@ -46,7 +46,7 @@ export const accessRows: readonly ReleaseRow[] = [
     },
   },
   {
-    feature: "broker reload, without TLS",
+    feature: "broker reload",
     since: "0.11",
     run: async (scene) =>
       match(
