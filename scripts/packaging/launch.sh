@@ -1,15 +1,11 @@
 # How every package starts kq, once $deno and $program are known.
 case "${1:-} ${2:-}" in
-"coordinator start")
-  # It stands beside others for months: it gives memory back rather than keep it for the next burst. Not less than 8 MB
+"coordinator start" | "streams run")
+  # They stand beside others for months: they give memory back rather than keep it for the next burst. Not less than 8 MB
   # for what is new, though: work under way would be taken for old, and all state looked through again and again.
-  # By the environment, which the processes that it starts have too.
+  # By the environment, which the processes that they start have too.
   export DENO_V8_FLAGS="--max-semi-space-size=8,--heap-growing-percent=50${DENO_V8_FLAGS:+,$DENO_V8_FLAGS}" MALLOC_ARENA_MAX=1
-  export MALLOC_MMAP_THRESHOLD_=65536 MALLOC_TRIM_THRESHOLD_=1048576
-  ;;
-"streams run")
-  # Most of what it makes lives until the next commit, and an instance is meant for one core.
-  export DENO_V8_FLAGS="--max-semi-space-size=16,--heap-growing-percent=50,--single-threaded-gc,--no-allocation-site-pretenuring${DENO_V8_FLAGS:+,$DENO_V8_FLAGS}" MALLOC_ARENA_MAX=1
+  [ "$1" = streams ] || export MALLOC_MMAP_THRESHOLD_=65536 MALLOC_TRIM_THRESHOLD_=1048576
   ;;
 "mirror start")
   # Records pass through buffers, and what else it makes is garbage at once.
