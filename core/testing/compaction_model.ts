@@ -137,12 +137,14 @@ export class CompactionModel {
       : null;
     const lastOffset = log.logEndOffset - 1;
     const batch = { lastOffset, transaction, horizonMs: null };
+    // Only compression holds messages of the old formats together.
+    const areApart = magic < 2 && (compression ?? "none") === "none";
     inputs.forEach((input, i) =>
       this.records.push({
         ...input,
         offset: baseOffset + i,
         timestampMs: magic === 0 ? -1 : stampedMs ?? records[i].timestampMs,
-        batch,
+        batch: areApart ? { ...batch, lastOffset: baseOffset + i } : batch,
       })
     );
   }

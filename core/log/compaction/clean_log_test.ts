@@ -118,6 +118,23 @@ Deno.test("a log holds what the model says after any number of runs", async () =
   );
 });
 
+Deno.test("of old messages without keys at a log's end, the last one stays", async () => {
+  const keyless = { key: null, value: "" };
+  const sim = simHost(1);
+  await sim.run(() =>
+    new Life(sim).live([
+      {
+        kind: "old",
+        records: [keyless, keyless],
+        compression: "none",
+        magic: 0,
+      },
+      { kind: "roll" },
+      { kind: "clean", keysMax: 1000 },
+    ])
+  );
+});
+
 /** A log and its model, through all steps. */
 class Life {
   readonly #sim: SimHost;
