@@ -37,6 +37,7 @@ import type { Partition } from "./partition.ts";
 import type { PeerBrokers } from "./peer_brokers.ts";
 import type { ReplicaHolds } from "./replica_holds.ts";
 import type { ReplicationThrottle } from "./replication_throttle.ts";
+import { WriteBehind } from "./write_behind.ts";
 
 const FETCH = exchange(fetchRequest, fetchResponse);
 const LIST_OFFSETS = exchange(listOffsetsRequest, listOffsetsResponse);
@@ -73,12 +74,14 @@ export class ReplicaFetcher {
   readonly #upToDate = new WeakSet<Partition>();
   /** On logs of partitions that are left out meanwhile. */
   readonly #works = new Set<Promise<void>>();
+  readonly #behind: WriteBehind;
   #isClosed = false;
   #isRunning = false;
 
   constructor(leaderId: number, options: ReplicaFetcherOptions) {
     this.leaderId = leaderId;
     this.#options = options;
+    this.#behind = new WriteBehind(options.host.disk);
   }
 
   get size(): number {
@@ -255,6 +258,7 @@ export class ReplicaFetcher {
     { records, highWatermark, logStartOffset }: PartitionData,
   ): void {
     const { metrics, brokerId } = this.#options;
+    const isAdded = partition.leadership.adding?.includes(brokerId);
     if (records !== null && records.length > 0) {
       log.appendFollowing(records, {
         leaderEpoch: partition.leadership.leaderEpoch,
@@ -264,7 +268,7 @@ export class ReplicaFetcher {
       metrics.copied(
         "In",
         records.length,
-        partition.leadership.adding?.includes(brokerId),
+        isAdded,
       );
     }
     metrics.lags.set(partition, highWatermark - log.logEndOffset);
@@ -272,7 +276,11 @@ export class ReplicaFetcher {
     else this.#upToDate.delete(partition);
     partition.followHighWatermark(Math.min(highWatermark, log.logEndOffset));
     log.followStart(logStartOffset);
-    this.#goOn(partition);
+    const written = isAdded && log.logEndOffset < highWatermark
+      ? this.#behind.copied(log, records?.length ?? 0)
+      : null;
+    if (written === null) this.#goOn(partition);
+    else this.#work(partition, written);
   }
 
   #meet(partition: Partition, { errorCode }: PartitionData): void {

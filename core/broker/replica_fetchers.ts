@@ -1,5 +1,6 @@
 // Which partitions this broker copies, and from whom: for each leader as many fetchers
-// as the configuration says, each on a connection of its own.
+// as the configuration says, each on a connection of its own. Replicas that are being
+// added have as many again: what producers wait for does not queue behind their megabytes.
 
 import type { Partition } from "./partition.ts";
 import type { PeerBrokers } from "./peer_brokers.ts";
@@ -76,12 +77,15 @@ export class ReplicaFetchers {
   }
 
   /** Partitions of a topic are next to each other, and with different fetchers so. */
-  #numberOf({ topic, partition }: Partition): number {
+  #numberOf({ topic, partition, leadership }: Partition): number {
+    const { config, brokerId } = this.#options;
     let hash = 0;
     for (let i = 0; i < topic.length; i++) {
       hash = (hash * 31 + topic.charCodeAt(i)) % HASH_LIMIT;
     }
-    return (hash + partition) % this.#options.config()["num.replica.fetchers"];
+    const count = config()["num.replica.fetchers"];
+    const first = leadership.adding?.includes(brokerId) ? count : 0;
+    return first + (hash + partition) % count;
   }
 
   #fetcherAt(place: Place): ReplicaFetcher {

@@ -7,6 +7,7 @@
 // seek. Only `space` loads node:fs, when first asked.
 
 import { hostError } from "./deno_error.ts";
+import { uncache } from "./deno_page_cache.ts";
 import {
   type Disk,
   type File,
@@ -121,6 +122,8 @@ class DenoFile implements File {
 
 /** The disk of the operating system. */
 export class DenoDisk implements Disk {
+  readonly uncache = uncache;
+
   open(path: string, mode: OpenMode): File {
     return new DenoFile(
       path,

@@ -1,9 +1,15 @@
 // TCP of this machine, through Deno's own sockets (node:net would add tens of
 // milliseconds to the start).
 
+import { BulkWatch } from "./deno_bulk.ts";
 import { hostError } from "./deno_error.ts";
 import { denoNames } from "./deno_names.ts";
-import { descriptorToSendBy, sendPieces } from "./deno_send_file.ts";
+import {
+  descriptorToSendBy,
+  sendAtOnce,
+  sendPieces,
+  sendUnpaced,
+} from "./deno_send_file.ts";
 import {
   type Address,
   type Connection,
@@ -28,20 +34,31 @@ const ACCEPT_PAUSE_MS = 100;
 /** Connections that the kernel keeps until they are accepted, as far as it allows. */
 const BACKLOG = 4096;
 
+/** Of all connections that this thread has accepted. */
+const accepted = new BulkWatch();
+
+const WRITTEN = Promise.resolve();
+
 class DenoConnection implements Connection {
   readonly peer: string;
   readonly local: string;
   readonly certificate = null;
   readonly writePieces?: Connection["writePieces"];
   readonly #socket: Deno.TcpConn;
+  readonly #descriptor: number | null;
+  readonly #bulk: BulkWatch | null;
   #isOpen = true;
 
-  constructor(socket: Deno.TcpConn) {
+  constructor(socket: Deno.TcpConn, bulk: BulkWatch | null = null) {
+    this.#bulk = bulk;
     this.#socket = socket;
     this.peer = formatAddress(socket.remoteAddr);
     this.local = formatAddress(socket.localAddr);
-    const descriptor = descriptorToSendBy(socket);
+    const descriptor = this.#descriptor = descriptorToSendBy(socket);
     if (descriptor === null) return;
+    if (socket.remoteAddr.hostname === socket.localAddr.hostname) {
+      sendUnpaced(descriptor);
+    }
     const sending = {
       descriptor: () => {
         if (!this.#isOpen) throw this.#closed("write to");
@@ -55,21 +72,20 @@ class DenoConnection implements Connection {
   // Without `async`: thousands of small requests a second feel each promise.
   read(target: Uint8Array): Promise<number | null> {
     if (!this.#isOpen) return Promise.reject(this.#closed("read from"));
-    return this.#socket.read(target).then(null, (error) => {
+    return this.#socket.read(target).then((count) => {
+      this.#bulk?.received(count ?? 0);
+      return count;
+    }, (error) => {
       throw this.#failure("read from", error);
     });
   }
 
   write(source: Uint8Array): Promise<void> {
     if (!this.#isOpen) return Promise.reject(this.#closed("write to"));
-    return this.#socket.write(source).then(
-      (count) => {
-        if (count < source.length) return this.#writeRest(source, count);
-      },
-      (error) => {
-        throw this.#failure("write to", error);
-      },
-    );
+    const count = this.#descriptor === null
+      ? 0
+      : sendAtOnce(this.#descriptor, source);
+    return count === source.length ? WRITTEN : this.#writeRest(source, count);
   }
 
   async #writeRest(source: Uint8Array, from: number): Promise<void> {
@@ -142,7 +158,7 @@ class DenoListener implements Listener {
       let connection: DenoConnection;
       try {
         socket.setNoDelay(true);
-        connection = new DenoConnection(socket);
+        connection = new DenoConnection(socket, accepted);
       } catch {
         socket.close(); // The peer reset it before its turn.
         continue;

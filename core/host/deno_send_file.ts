@@ -9,26 +9,23 @@
 // Source: sendfile(2), send(2), open(2).
 
 import type { FileRange } from "../base/file_range.ts";
+import { MIB } from "../base/units.ts";
+import { linux, openDescriptor } from "./deno_linux.ts";
+import { bringIn, isOnDeviceOnly } from "./deno_page_cache.ts";
 import { HostError } from "./host.ts";
 
-const SYSTEM = {
-  open: { parameters: ["buffer", "i32"], result: "i32" },
-  close: { parameters: ["i32"], result: "i32" },
-  pread: { parameters: ["i32", "buffer", "usize", "i64"], result: "isize" },
-  send: { parameters: ["i32", "buffer", "usize", "i32"], result: "isize" },
-  sendfile: { parameters: ["i32", "i32", "buffer", "usize"], result: "isize" },
-} as const;
-
-/** O_RDONLY and O_CLOEXEC. */
-const TO_READ = 0o2000000;
 /** MSG_DONTWAIT and MSG_NOSIGNAL. */
 const AT_ONCE = 0x40 | 0x4000;
 /** MSG_MORE: what follows may go in the same packet, so the kernel waits for it. */
 const MORE_FOLLOWS = 0x8000;
 /** Sent by an ordinary write where the socket is full. */
 const WAITING_BYTES = 4096;
-
-type System = Deno.DynamicLibrary<typeof SYSTEM>["symbols"];
+/** Who reads what is on the device only will want what follows. */
+const AHEAD_BYTES = 4 * MIB;
+const IPPROTO_TCP = 6;
+const TCP_CONGESTION = 13;
+/** The one congestion control that every kernel has and allows. */
+const RENO = new TextEncoder().encode("reno");
 
 /** A socket of this process, by its descriptor. */
 export interface Sending {
@@ -38,13 +35,9 @@ export interface Sending {
   write(bytes: Uint8Array): Promise<void>;
 }
 
-let system: System | null | undefined;
-const utf8 = new TextEncoder();
-
 /** The descriptor of a socket that can send files; `null` where it cannot. */
 export function descriptorToSendBy(socket: Deno.TcpConn): number | null {
-  if (system === undefined) system = load();
-  if (system === null) return null;
+  if (linux() === null) return null;
   const name = Object.getOwnPropertySymbols(socket).find(({ description }) =>
     description === "Deno.internal.fd"
   );
@@ -52,13 +45,32 @@ export function descriptorToSendBy(socket: Deno.TcpConn): number | null {
   return typeof descriptor === "number" ? descriptor : null;
 }
 
-function load(): System | null {
-  if (Deno.build.os !== "linux") return null;
-  try {
-    return Deno.dlopen("libc.so.6", SYSTEM).symbols;
-  } catch {
-    return null; // Another C library, or no right to call it.
-  }
+/** For a peer on this machine: there is no link to spare, and BBR's pacing costs a timer for each packet. */
+export function sendUnpaced(descriptor: number): void {
+  linux()!.setsockopt(
+    descriptor,
+    IPPROTO_TCP,
+    TCP_CONGESTION,
+    RENO,
+    RENO.length,
+  );
+}
+
+/** @returns How many bytes the socket has taken without waiting; 0 also where it has failed. */
+export function sendAtOnce(
+  descriptor: number,
+  bytes: Uint8Array,
+  isLast = true,
+): number {
+  return Math.max(
+    0,
+    linux()!.send(
+      descriptor,
+      bytes as Uint8Array<ArrayBuffer>,
+      BigInt(bytes.length),
+      isLast ? AT_ONCE : AT_ONCE | MORE_FOLLOWS,
+    ),
+  );
 }
 
 /**
@@ -71,20 +83,13 @@ export async function sendPieces(
   socket: Sending,
   pieces: readonly (Uint8Array | FileRange)[],
 ): Promise<void> {
-  for (const [index, piece] of pieces.entries()) {
+  for (let index = 0; index < pieces.length; index++) {
+    const piece = pieces[index];
     if (!(piece instanceof Uint8Array)) await sendFile(socket, piece);
     else {
-      const bytes = piece as Uint8Array<ArrayBuffer>;
-      const length = BigInt(bytes.length);
-      const flags = index < pieces.length - 1
-        ? AT_ONCE | MORE_FOLLOWS
-        : AT_ONCE;
-      const sent = Number(
-        system!.send(socket.descriptor(), bytes, length, flags),
-      );
-      if (sent < piece.length) {
-        await socket.write(piece.subarray(Math.max(0, sent)));
-      }
+      const isLast = index === pieces.length - 1;
+      const sent = sendAtOnce(socket.descriptor(), piece, isLast);
+      if (sent < piece.length) await socket.write(piece.subarray(sent));
     }
   }
 }
@@ -93,26 +98,30 @@ async function sendFile(
   socket: Sending,
   { path, position, sizeBytes }: FileRange,
 ): Promise<void> {
-  const file = system!.open(utf8.encode(`${path}\0`), TO_READ);
+  const system = linux()!;
+  const file = openDescriptor(system, path, "read");
   if (file < 0) {
     throw new HostError("notFound", `Cannot open "${path}" to send`);
   }
   try {
+    if (isOnDeviceOnly(system, file, position + sizeBytes - 1)) {
+      await bringIn(system, file, position, sizeBytes + AHEAD_BYTES);
+    }
     const place = BigInt64Array.of(BigInt(position));
     const end = place[0] + BigInt(sizeBytes);
     while (place[0] < end) {
       // Moves the place by what it has sent.
-      const sent = system!.sendfile(
+      const sent = system.sendfile(
         socket.descriptor(),
         file,
         place,
         end - place[0],
       );
-      if (sent > 0n) continue;
+      if (sent > 0) continue;
       const left = Number(end - place[0]);
       const bytes = new Uint8Array(Math.min(left, WAITING_BYTES));
       const length = BigInt(bytes.length);
-      const count = Number(system!.pread(file, bytes, length, place[0]));
+      const count = system.pread(file, bytes, length, place[0]);
       if (count <= 0) {
         throw new HostError(
           "other",
@@ -123,6 +132,6 @@ async function sendFile(
       place[0] += BigInt(count);
     }
   } finally {
-    system!.close(file);
+    system.close(file);
   }
 }

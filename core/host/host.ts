@@ -110,6 +110,8 @@ export interface Disk {
   remove(path: string): void;
   /** Removes a file, off the event loop: to free a large one takes long. */
   unlink(path: string): Promise<void>;
+  /** Lets the page cache go of a file's first bytes, which are synced. Never fails; missing where there is no such cache. */
+  uncache?(path: string, sizeBytes: number): Promise<void>;
   /** Removes a directory with all that is in it; nothing there is fine. */
   removeTree(path: string): void;
   /** Names in a directory, sorted. */

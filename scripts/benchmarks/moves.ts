@@ -27,6 +27,7 @@ const BESIDE = "beside";
 /** Of the producer beside the moves: far from what the brokers can take. */
 const RECORDS_PER_SECOND = 1000;
 const USUAL_SECONDS = 10;
+const DELETED_MS = 5000;
 const MOVE = exchange(
   alterPartitionReassignmentsRequest,
   alterPartitionReassignmentsResponse,
@@ -62,11 +63,15 @@ async function produce(
     readonly sizeBytes: number;
   },
 ): Promise<number> {
+  // It takes longer to draw new letters for each record than to send them.
+  const payload = `${work}/payload`;
+  const letters = crypto.getRandomValues(new Uint8Array(sizeBytes)).toBase64();
+  await Deno.writeTextFile(payload, letters.slice(0, sizeBytes));
   const { stdout } = await timed(
     "java",
     toolArgs(classPath, "org.apache.kafka.tools.ProducerPerformance", [
       ...["--topic", topic, "--num-records", `${records}`],
-      ...["--record-size", `${sizeBytes}`, "--throughput", `${throughput}`],
+      ...["--payload-file", payload, "--throughput", `${throughput}`],
       "--producer-props",
       `bootstrap.servers=${cluster.addresses}`,
       "acks=all",
@@ -110,11 +115,19 @@ async function move(
   };
 }
 
+/** No figure is to be of gigabytes that the step before has left to write or to delete. */
+async function settle(): Promise<void> {
+  await pause(DELETED_MS);
+  await timed("sync", []);
+}
+
 async function measure(cluster: BrokerCluster, admin: Admin): Promise<Round> {
-  const alone = await move(admin, cluster, 2);
+  await settle();
   const load = { throughput: RECORDS_PER_SECOND, sizeBytes: 100 };
   const usual = { ...load, records: USUAL_SECONDS * RECORDS_PER_SECOND };
   const usualP99 = await produce(cluster, BESIDE, usual);
+  const alone = await move(admin, cluster, 2);
+  await settle();
   // It writes for as long as the move may take, and is as well beside what follows.
   const seconds = Math.max(USUAL_SECONDS, alone.seconds);
   const beside = { ...load, records: seconds * RECORDS_PER_SECOND | 0 };

@@ -7,6 +7,11 @@ case "${1:-} ${2:-}" in
   export DENO_V8_FLAGS="--max-semi-space-size=8,--heap-growing-percent=50${DENO_V8_FLAGS:+,$DENO_V8_FLAGS}" MALLOC_ARENA_MAX=1
   [ "$1" = streams ] || export MALLOC_MMAP_THRESHOLD_=65536 MALLOC_TRIM_THRESHOLD_=1048576
   ;;
+"broker start" | "cluster start")
+  # Little outlives a request, so helpers of the collector cost more than they do. A request passes through hundreds of
+  # functions once each: the quick compiler soon pays for itself there, the thorough one late.
+  export DENO_V8_FLAGS="--no-parallel-scavenge,--invocation-count-for-maglev=100,--invocation-count-for-turbofan=30000${DENO_V8_FLAGS:+,$DENO_V8_FLAGS}"
+  ;;
 "mirror start")
   # Records pass through buffers, and what else it makes is garbage at once.
   export DENO_V8_FLAGS="--max-semi-space-size=2,--heap-growing-percent=50${DENO_V8_FLAGS:+,$DENO_V8_FLAGS}" MALLOC_ARENA_MAX=1

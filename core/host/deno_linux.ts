@@ -1,0 +1,64 @@
+// The calls of Linux that Deno does not offer, by way of the C library.
+
+const CALLS = {
+  __errno_location: { parameters: [], result: "pointer" },
+  open: { parameters: ["buffer", "i32"], result: "i32" },
+  close: { parameters: ["i32"], result: "i32" },
+  pread: { parameters: ["i32", "buffer", "usize", "i64"], result: "i32" },
+  preadv2: {
+    parameters: ["i32", "buffer", "i32", "i64", "i32"],
+    result: "i32",
+  },
+  // Linux moves less than 2 GiB in a call, and small numbers are the cheaper ones.
+  send: { parameters: ["i32", "buffer", "usize", "i32"], result: "i32" },
+  sendfile: { parameters: ["i32", "i32", "buffer", "usize"], result: "i32" },
+  setsockopt: {
+    parameters: ["i32", "i32", "i32", "buffer", "u32"],
+    result: "i32",
+  },
+  sched_getscheduler: { parameters: ["i32"], result: "i32" },
+  sched_setscheduler: { parameters: ["i32", "i32", "buffer"], result: "i32" },
+  sendfileOffLoop: {
+    name: "sendfile",
+    parameters: ["i32", "i32", "buffer", "usize"],
+    result: "i32",
+    nonblocking: true,
+  },
+  fadviseOffLoop: {
+    name: "posix_fadvise",
+    parameters: ["i32", "i64", "i64", "i32"],
+    result: "i32",
+    nonblocking: true,
+  },
+} as const;
+
+export type Linux = Deno.DynamicLibrary<typeof CALLS>["symbols"];
+
+const O_CLOEXEC = 0o2000000;
+const ACCESS = { read: 0, write: 1 };
+const utf8 = new TextEncoder();
+
+let loaded: Linux | null | undefined;
+
+/** `null` on other systems, with another C library, or without the right to call it. */
+export function linux(): Linux | null {
+  return loaded === undefined ? loaded = load() : loaded;
+}
+
+function load(): Linux | null {
+  if (Deno.build.os !== "linux") return null;
+  try {
+    return Deno.dlopen("libc.so.6", CALLS).symbols;
+  } catch {
+    return null;
+  }
+}
+
+/** @returns Below 0 where the file cannot be opened. */
+export function openDescriptor(
+  system: Linux,
+  path: string,
+  to: keyof typeof ACCESS,
+): number {
+  return system.open(utf8.encode(`${path}\0`), ACCESS[to] | O_CLOEXEC);
+}
