@@ -10,6 +10,7 @@
 //
 // Source: Kafka protocol guide (Fetch); KIP-227, KIP-595, KIP-903.
 
+import { LogSlice } from "../log/log_slice.ts";
 import type { Followed } from "../replication/follower_session.ts";
 import { ErrorCode } from "../wire/kafka/errors.ts";
 import type {
@@ -233,11 +234,13 @@ class FollowerFetch {
       const { partition } = followed;
       if (partition !== null) {
         broker.followerReads.throttle.copied(partition, each.bytes);
-        broker.metrics.replication.copied(
-          "Out",
-          each.bytes,
-          partition.leadership.adding?.includes(this.#follower.brokerId),
+        const isAdded = partition.leadership.adding?.includes(
+          this.#follower.brokerId,
         );
+        broker.metrics.replication.copied("Out", each.bytes, isAdded);
+        if (isAdded && fields.records instanceof LogSlice) {
+          fields.records.isReadOnce = true;
+        }
       }
       partitions.push({
         ...fields,

@@ -10,6 +10,10 @@
 // Source: KIP-98, KIP-360; Kafka documentation, "enable.idempotence".
 
 import type { KafkaError } from "../wire/kafka/errors.ts";
+import { BUSY_PAUSE_MS } from "./transaction_calls.ts";
+
+/** About how long brokers differ on who leads; it doubles with each attempt. */
+const NEWS_MS = 4;
 
 export type ProduceOutcome =
   /** Written, by this or an earlier attempt. */
@@ -66,6 +70,29 @@ export function decideOutcome(batch: RefusedBatch): ProduceOutcome {
     }
   }
   return error.retriable ? "retry" : "fail";
+}
+
+/**
+ * How long a batch waits until it is sent again.
+ *
+ * @param usualMs By `retry.backoff.ms`.
+ */
+export function decidePause(
+  batch: Pick<RefusedBatch, "error" | "attemptCount" | "hasEarlier"> & {
+    /** Whether the refusal says who leads: then somebody does, who may not know it yet. */
+    readonly namesLeader: boolean;
+  },
+  usualMs: number,
+): number {
+  const { errorName } = batch.error;
+  if (errorName === "CONCURRENT_TRANSACTIONS") return BUSY_PAUSE_MS;
+  // It waits for that one anyway.
+  if (errorName === "OUT_OF_ORDER_SEQUENCE_NUMBER" && batch.hasEarlier) {
+    return 0;
+  }
+  return batch.namesLeader
+    ? Math.min(usualMs, NEWS_MS * 2 ** batch.attemptCount)
+    : usualMs;
 }
 
 /** True where the error says that what is known of the partition's leader is wrong. */

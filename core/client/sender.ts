@@ -25,6 +25,7 @@ import {
 } from "./produce_call.ts";
 import {
   decideOutcome,
+  decidePause,
   isStaleLeader,
   type ProduceOutcome,
 } from "./produce_outcome.ts";
@@ -36,7 +37,6 @@ import {
 } from "./producer_batch.ts";
 import type { Numbering } from "./producer_identity.ts";
 import type { TopicWatch } from "./topic_watch.ts";
-import { BUSY_PAUSE_MS } from "./transaction_calls.ts";
 import type { Transactions } from "./transactions.ts";
 
 /** What a request takes besides its batches, roughly. */
@@ -406,14 +406,19 @@ export class Sender {
       isTransactional: this.#parts.transactions !== null,
       hasEarlier: queue.hasEarlier(batch) || (identity?.isRenewing ?? false),
     });
-    batch.retryAtMs = nowMs +
-      (error.errorName === "CONCURRENT_TRANSACTIONS"
-        ? BUSY_PAUSE_MS
-        : backoffMs(
-          cluster.settings.retryBackoff,
-          batch.attemptCount,
-          cluster.host.random,
-        ));
+    batch.retryAtMs = nowMs + decidePause(
+      {
+        error,
+        attemptCount: batch.attemptCount,
+        hasEarlier: queue.hasEarlier(batch),
+        namesLeader: (answer?.currentLeader.leaderId ?? -1) >= 0,
+      },
+      backoffMs(
+        cluster.settings.retryBackoff,
+        batch.attemptCount,
+        cluster.host.random,
+      ),
+    );
     this.#follow(outcome, batch, failureOf(error, answer));
   }
 

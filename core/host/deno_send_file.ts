@@ -11,7 +11,7 @@
 import type { FileRange } from "../base/file_range.ts";
 import { MIB } from "../base/units.ts";
 import { linux, openDescriptor } from "./deno_linux.ts";
-import { bringIn, isOnDeviceOnly } from "./deno_page_cache.ts";
+import { bringIn, isOnDeviceOnly, uncache } from "./deno_page_cache.ts";
 import { HostError } from "./host.ts";
 
 /** MSG_DONTWAIT and MSG_NOSIGNAL. */
@@ -96,7 +96,7 @@ export async function sendPieces(
 
 async function sendFile(
   socket: Sending,
-  { path, position, sizeBytes }: FileRange,
+  { path, position, sizeBytes, isReadOnce }: FileRange,
 ): Promise<void> {
   const system = linux()!;
   const file = openDescriptor(system, path, "read");
@@ -105,6 +105,7 @@ async function sendFile(
   }
   try {
     if (isOnDeviceOnly(system, file, position + sizeBytes - 1)) {
+      if (isReadOnce && position > 0) await uncache(path, position);
       await bringIn(system, file, position, sizeBytes + AHEAD_BYTES);
     }
     const place = BigInt64Array.of(BigInt(position));

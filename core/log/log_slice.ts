@@ -14,6 +14,8 @@ import type { AbortedTransaction } from "./transaction_index.ts";
 /** Batches in a file. */
 export class LogSlice implements RecordSource {
   readonly sizeBytes: number;
+  /** See `FileRange`. */
+  isReadOnce = false;
   readonly #file: PooledFile;
   readonly #position: number;
   readonly #directory: LogDirectoryState;
@@ -35,6 +37,7 @@ export class LogSlice implements RecordSource {
       path: this.#file.path,
       position: this.#position,
       sizeBytes: this.sizeBytes,
+      isReadOnce: this.isReadOnce,
     };
   }
 

@@ -20,6 +20,8 @@ if [ ! -e "$home/kq.js" ]; then
   mv "$work" "$home" 2>/dev/null && rm -rf "$home/${work##*/}" || [ -e "$home/kq.js" ] || { echo "kq: cannot unpack into $home" >&2; exit 1; }
   rm -rf "$work"
   trap - EXIT INT TERM
+  # Deno's first look at the program takes 120 MB, which a server would keep.
+  DENO_DIR="$home/dir" DENO_NO_UPDATE_CHECK=1 "$home/deno" run --no-config --no-lock --no-remote --no-npm -A "$home/kq.js" --version </dev/null >/dev/null 2>&1 || true
 fi
 deno=$home/deno program=$home/kq.js
 export DENO_DIR="$home/dir"
