@@ -1,11 +1,13 @@
 // kq streams run
 
+import { speedUpCrc32c } from "../core/base/crc32c.ts";
 import { buildInfo } from "../core/cli/build_info.ts";
 import { command, type CommandContext } from "../core/cli/command.ts";
 import { clientConfig, type ConnectionFlags } from "../core/cli/connection.ts";
 import { ExitCode } from "../core/cli/exit_code.ts";
 import { connectionFlags } from "../core/cli/flags.ts";
 import { ExitError, UsageError } from "../core/cli/usage_error.ts";
+import { processorCrc32c } from "../core/host/deno_crc32c.ts";
 import type { Address } from "../core/host/host.ts";
 import { nodeDatabases } from "../core/host/node_databases.ts";
 import { createStreams, type Hooks } from "../core/streams/runtime/streams.ts";
@@ -65,6 +67,7 @@ export default command({
     }
     const program = await loadProgram(context, file);
     const config = await configOf(context, file, program, flags, overrides);
+    speedUpCrc32c(processorCrc32c());
     const streams = createStreams(
       { ...context.host, databases: nodeDatabases() },
       program.topology,

@@ -47,11 +47,12 @@ const SHORT_TEXT = 32;
 export function encodeUtf8(text: string): Uint8Array<ArrayBuffer> {
   const size = text.length;
   if (size > SHORT_TEXT) return encoder.encode(text);
-  for (let i = 0; i < size; i++) {
-    if (text.charCodeAt(i) > 127) return encoder.encode(text);
-  }
   const bytes = newBytes(size);
-  for (let i = 0; i < size; i++) bytes[i] = text.charCodeAt(i);
+  for (let i = 0; i < size; i++) {
+    const code = text.charCodeAt(i);
+    if (code > 127) return encoder.encode(text);
+    bytes[i] = code;
+  }
   return bytes;
 }
 
@@ -61,19 +62,35 @@ export function encodeUtf8(text: string): Uint8Array<ArrayBuffer> {
  * @throws {TypeError} Where the bytes are not UTF-8.
  */
 export function decodeUtf8(bytes: Uint8Array): string {
-  if (bytes.length > SHORT_TEXT) return strictDecoder.decode(bytes);
-  return shortText(bytes, 127) ?? strictDecoder.decode(bytes);
+  return shortText(bytes, 0, bytes.length, 127) ?? strictDecoder.decode(bytes);
+}
+
+/** The same of a part of them. */
+export function decodeUtf8At(
+  bytes: Uint8Array,
+  at: number,
+  size: number,
+): string {
+  return shortText(bytes, at, size, 127) ??
+    strictDecoder.decode(bytes.subarray(at, at + size));
 }
 
 /** One for each length: a text that is made at once is flat, and leaves no garbage. */
 const codeLists: number[][] = [];
 
-/** A character for each byte; `null` where one is above a limit. */
-function shortText(bytes: Uint8Array, codeMax: number): string | null {
-  const codes = codeLists[bytes.length] ??= [...bytes];
-  for (let i = 0; i < bytes.length; i++) {
-    if (bytes[i] > codeMax) return null;
-    codes[i] = bytes[i];
+/** A character for each byte; `null` where they are many, or one is above a limit. */
+function shortText(
+  bytes: Uint8Array,
+  at: number,
+  size: number,
+  codeMax: number,
+): string | null {
+  if (size > SHORT_TEXT) return null;
+  const codes = codeLists[size] ??= [...bytes.subarray(at, at + size)];
+  for (let i = 0; i < size; i++) {
+    const code = bytes[at + i];
+    if (code > codeMax) return null;
+    codes[i] = code;
   }
   return String.fromCharCode.apply(null, codes);
 }
@@ -88,7 +105,9 @@ export function decodeUtf8Lossy(bytes: Uint8Array): string {
  * another code page.
  */
 export function decodeLatin1(bytes: Uint8Array): string {
-  if (bytes.length <= SHORT_TEXT) return shortText(bytes, 255)!;
+  if (bytes.length <= SHORT_TEXT) {
+    return shortText(bytes, 0, bytes.length, 255)!;
+  }
   const pieces: string[] = [];
   for (let start = 0; start < bytes.length; start += 8192) {
     // `apply` takes a quarter of the time of `...`.

@@ -31,6 +31,7 @@ export function varintSize(value: number): number {
 export function varlongSize(value: Int64): number {
   // Beyond 2^53 the nearest double may have a bit more than the value.
   if (typeof value === "bigint") return wideZigzag(value).length;
+  if (value === (value | 0)) return varintSize(value);
   let half = value >= 0 ? value : -value - 1;
   let size = 1;
   // The first byte has six bits beside the sign, each further one seven.

@@ -1,5 +1,6 @@
 // How a consumer behaves, out of Kafka's own configuration keys.
 
+import type { DecodeBatchOptions } from "../record/record_batch.ts";
 import {
   type ConsumerConfig,
   consumerConfig,
@@ -27,6 +28,8 @@ export interface ConsumerSettings {
   readonly isolationLevel: IsolationLevel;
   readonly offsetReset: OffsetReset;
   readonly checksCrcs: boolean;
+  /** No key sets it: for those within kq who want records in another form. */
+  readonly readRecord?: DecodeBatchOptions["read"];
   readonly rack: string;
   /** `null` where no group is named. */
   readonly group: GroupSettings | null;

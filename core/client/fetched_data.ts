@@ -21,6 +21,7 @@ import {
 import { readControlRecordType } from "../record/control_record.ts";
 import { readMessage } from "../record/message_set.ts";
 import type { Record } from "../record/record.ts";
+import type { DecodeBatchOptions } from "../record/record_batch.ts";
 import {
   batchAt,
   type BatchSpan,
@@ -49,6 +50,7 @@ export interface FetchedDataOptions {
   /** `null` reads all; a list leaves out what these transactions wrote. */
   readonly aborted: readonly AbortedTransaction[] | null;
   readonly checksCrcs: boolean;
+  readonly readRecord?: DecodeBatchOptions["read"];
 }
 
 /** Bytes of one partition out of one answer. */
@@ -59,7 +61,7 @@ export class FetchedData implements TopicPartition {
   /** Where the next fetch has to start. */
   readonly endOffset: number;
   readonly #bytes: Uint8Array;
-  readonly #checksCrcs: boolean;
+  readonly #decoding: DecodeBatchOptions;
   /** Aborted transactions still to come, by first offset; `null` reads all. */
   readonly #aborted: AbortedTransaction[] | null;
   /** Producers in whose aborted transaction the reading is. */
@@ -82,7 +84,7 @@ export class FetchedData implements TopicPartition {
     this.fetchOffset = options.fetchOffset;
     this.#nextOffset = options.fetchOffset;
     this.#bytes = bytes;
-    this.#checksCrcs = options.checksCrcs;
+    this.#decoding = { checkCrc: options.checksCrcs, read: options.readRecord };
     this.#aborted = options.aborted === null
       ? null
       : [...options.aborted].sort((a, b) => a.firstOffset - b.firstOffset);
@@ -181,7 +183,7 @@ export class FetchedData implements TopicPartition {
   }
 
   #decode(span: BatchSpan): readonly Record[] {
-    return recordsOfBatch(this.#bytes, span, { checkCrc: this.#checksCrcs });
+    return recordsOfBatch(this.#bytes, span, this.#decoding);
   }
 
   /** Follows the transactions, and tells whether a batch's records are to be seen. */

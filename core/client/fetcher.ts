@@ -296,7 +296,7 @@ export class Fetcher {
       position.preferredUntilMs = this.#nowMs() +
         this.#parts.settings.client.metadataMaxAgeMs;
     }
-    const { isolationLevel, checksCrcs } = this.#parts.settings;
+    const { isolationLevel, checksCrcs, readRecord } = this.#parts.settings;
     const isHeld = isolationLevel === "read_committed" &&
       answer.lastStableOffset === asked.fetchOffset &&
       answer.highWatermark > asked.fetchOffset;
@@ -314,6 +314,7 @@ export class Fetcher {
           ? answer.abortedTransactions ?? []
           : null,
         checksCrcs,
+        readRecord,
       }),
     );
   }

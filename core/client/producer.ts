@@ -47,7 +47,7 @@ import {
 } from "./producer_settings.ts";
 import { Sender } from "./sender.ts";
 import { SendPace } from "./send_pace.ts";
-import { TopicWatch } from "./topic_watch.ts";
+import { stateOfTopic, TopicWatch } from "./topic_watch.ts";
 import type { ConsumerGroupMetadata } from "./transaction_calls.ts";
 import { Transactions } from "./transactions.ts";
 import { WaitingSends } from "./waiting_sends.ts";
@@ -402,13 +402,14 @@ export class Producer {
    * @returns What it has to wait for instead.
    */
   #append(draft: Draft): "metadata" | "memory" | null {
-    const state = this.#watch.state(draft.topic);
+    const topic = this.#watch.topic(draft.topic);
+    const state = stateOfTopic(topic);
     if (state === "unknown") return "metadata";
     if (state !== "usable") {
       failDraft(draft, state);
       return null;
     }
-    const { partitions } = this.#watch.topic(draft.topic)!;
+    const { partitions } = topic!;
     const partition = this.#choice.choose(draft, partitions.length);
     if (partition < 0 || partition >= partitions.length) {
       failDraft(draft, noPartition(draft, partitions.length));

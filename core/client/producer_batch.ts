@@ -39,8 +39,9 @@ export class ProducerBatch implements TopicPartition {
   /** What it counts for in `buffer.memory`. */
   readonly reservedBytes: number;
   readonly #builder: BatchBuilder;
+  /** Those after its end have the last one: mostly all have the same. */
   readonly #callbacks: (DeliveryCallback | undefined)[] = [];
-  readonly #timestampsMs: number[] = [];
+  #timestampsMs = new Float64Array(8);
   #isOpen = true;
   #bytes: Uint8Array | null = null;
   #sequence: BatchProducer | null = null;
@@ -108,9 +109,25 @@ export class ProducerBatch implements TopicPartition {
     if (record.headers !== undefined && record.headers.length > 0) {
       this.hasHeaders = true;
     }
-    this.#callbacks.push(callback);
-    this.#timestampsMs.push(record.timestampMs);
+    this.#note(this.recordCount - 1, record.timestampMs, callback);
     return true;
+  }
+
+  #note(
+    index: number,
+    timestampMs: number,
+    callback: DeliveryCallback | undefined,
+  ): void {
+    if (index === this.#timestampsMs.length) {
+      const more = new Float64Array(4 * index);
+      more.set(this.#timestampsMs);
+      this.#timestampsMs = more;
+    }
+    this.#timestampsMs[index] = timestampMs;
+    const last = index === 0 ? undefined : this.callbackAt(index);
+    if (index > 0 && callback === last) return;
+    while (this.#callbacks.length < index) this.#callbacks.push(last);
+    this.#callbacks.push(callback);
   }
 
   /** Takes no more records. */
@@ -134,7 +151,7 @@ export class ProducerBatch implements TopicPartition {
 
   /** The callback of a record, for a batch that takes it over. */
   callbackAt(index: number): DeliveryCallback | undefined {
-    return this.#callbacks[index];
+    return this.#callbacks[Math.min(index, this.#callbacks.length - 1)];
   }
 
   /**
@@ -147,8 +164,9 @@ export class ProducerBatch implements TopicPartition {
     if (this.isDone) return;
     this.isDone = true;
     const { topic, partition } = this;
-    this.#callbacks.forEach((callback, i) => {
-      if (callback === undefined) return;
+    for (let i = 0; i < this.recordCount; i++) {
+      const callback = this.callbackAt(i);
+      if (callback === undefined) continue;
       tell(callback, null, {
         topic,
         partition,
@@ -157,16 +175,17 @@ export class ProducerBatch implements TopicPartition {
           ? this.#timestampsMs[i]
           : logAppendTimeMs,
       });
-    });
+    }
   }
 
   /** Tells all callbacks that the records are not written, as far as is known. */
   fail(errorOf: (index: number) => Error): void {
     if (this.isDone) return;
     this.isDone = true;
-    this.#callbacks.forEach((callback, i) => {
+    for (let i = 0; i < this.recordCount; i++) {
+      const callback = this.callbackAt(i);
       if (callback !== undefined) tell(callback, errorOf(i), null);
-    });
+    }
   }
 }
 

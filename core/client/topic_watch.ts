@@ -86,12 +86,7 @@ export class TopicWatch {
 
   /** Whether a topic can be used now, has failed for good, or is still to come. */
   state(name: string): "usable" | "unknown" | KafkaError {
-    const topic = this.topic(name);
-    if (topic === undefined) return "unknown";
-    if (topic.error === null) {
-      return topic.partitions.length > 0 ? "usable" : "unknown";
-    }
-    return mayPass(topic.error) ? "unknown" : topic.error;
+    return stateOfTopic(this.topic(name));
   }
 
   /**
@@ -229,4 +224,15 @@ export class TopicWatch {
       use.isInUse = false;
     }
   }
+}
+
+/** As `TopicWatch.state`, of what is known of a topic. */
+export function stateOfTopic(
+  topic: TopicMetadata | undefined,
+): "usable" | "unknown" | KafkaError {
+  if (topic === undefined) return "unknown";
+  if (topic.error === null) {
+    return topic.partitions.length > 0 ? "usable" : "unknown";
+  }
+  return mayPass(topic.error) ? "unknown" : topic.error;
 }

@@ -48,7 +48,7 @@ export class WaitingSends {
 
   /** What a new record of a topic has to wait for behind others; `null` for nothing. */
   causeFor(topic: string): WaitCause | null {
-    if (this.#byTopic.has(topic)) return "metadata";
+    if (this.#byTopic.size > 0 && this.#byTopic.has(topic)) return "metadata";
     return this.#forMemory.length > 0 ? "memory" : null;
   }
 

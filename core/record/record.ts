@@ -170,7 +170,7 @@ function readBytesField(cursor: VarintCursor): Uint8Array | null {
 }
 
 /** Sets `failed` where the bytes are no headers. */
-function readHeaders(cursor: VarintCursor): readonly RecordHeader[] {
+export function readHeaders(cursor: VarintCursor): readonly RecordHeader[] {
   const count = cursor.varint();
   if (count === 0) return NO_HEADERS;
   const headers: RecordHeader[] = [];

@@ -213,6 +213,8 @@ function encodeRecords(
 export interface DecodeBatchOptions {
   /** Checks the checksum first; on where left out. */
   readonly checkCrc?: boolean;
+  /** Makes each record; `readRecord` where left out. */
+  readonly read?: typeof readRecord;
   /** Most bytes that compressed records may inflate to. */
   readonly maxDecompressedBytes?: number;
   /** Gives the timestamps that the producer set, under LogAppendTime too. */
@@ -267,10 +269,11 @@ export function decodeBatch(
         ? times.maxTimestampMs
         : null,
   };
+  const { read = readRecord } = options;
   const cursor = new VarintCursor(content);
   const records: Record[] = [];
   for (let i = 0; i < header.recordCount; i++) {
-    const record = readRecord(cursor, base);
+    const record = read(cursor, base);
     if (record === null) {
       throw new KafkaError(
         "INVALID_RECORD",

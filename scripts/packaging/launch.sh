@@ -5,7 +5,10 @@ case "${1:-} ${2:-}" in
   # for what is new, though: work under way would be taken for old, and all state looked through again and again.
   # By the environment, which the processes that they start have too.
   export DENO_V8_FLAGS="--max-semi-space-size=8,--heap-growing-percent=50${DENO_V8_FLAGS:+,$DENO_V8_FLAGS}" MALLOC_ARENA_MAX=1
-  [ "$1" = streams ] || export MALLOC_MMAP_THRESHOLD_=65536 MALLOC_TRIM_THRESHOLD_=1048576
+  # Records that wait for their turn only seem to live long.
+  if [ "$1" = streams ]; then DENO_V8_FLAGS="--no-allocation-site-pretenuring,--no-parallel-scavenge,$DENO_V8_FLAGS"
+  else export MALLOC_MMAP_THRESHOLD_=65536 MALLOC_TRIM_THRESHOLD_=1048576
+  fi
   ;;
 "broker start" | "cluster start")
   # Little outlives a request, so helpers of the collector cost more than they do. A request passes through hundreds of

@@ -56,15 +56,14 @@ export class EdgeMeters {
   /** Notes a record that has passed. */
   record(
     topic: string,
-    key: Uint8Array | null,
-    value: Uint8Array | null,
+    sizeBytes: number,
     ageMs: number,
   ): void {
     let sizes = this.#topics.get(topic);
     if (sizes === undefined) {
       this.#topics.set(topic, sizes = this.#newTopic(topic));
     }
-    sizes.record((key?.length ?? 0) + (value?.length ?? 0));
+    sizes.record(sizeBytes);
     this.#ages.record(ageMs);
   }
 }

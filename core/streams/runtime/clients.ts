@@ -3,10 +3,10 @@
 import { Admin } from "../../client/admin.ts";
 import type { GroupAssignor } from "../../client/assignor.ts";
 import { type Consumer, createConsumer } from "../../client/consumer.ts";
-import {
-  createGroupConsumer,
-  type GroupConsumer,
-} from "../../client/group_consumer.ts";
+import { Cluster } from "../../client/cluster.ts";
+import { readConsumerSettings } from "../../client/consumer_settings.ts";
+import { GroupConsumer } from "../../client/group_consumer.ts";
+import { RecordInPlace } from "../../record/record_in_place.ts";
 import { createProducer, type Producer } from "../../client/producer.ts";
 import type { ClientHost } from "../../host/host.ts";
 import type { InstanceState } from "../state/instance_state.ts";
@@ -40,7 +40,15 @@ export class Clients {
       producer.set("transactional.id", id);
     }
     this.#parts = parts;
-    this.consumer = createGroupConsumer(host, consumer, [assignor]);
+    const reading = {
+      ...readConsumerSettings(consumer),
+      readRecord: RecordInPlace.read,
+    };
+    this.consumer = new GroupConsumer(
+      new Cluster(host, reading.client),
+      reading,
+      [assignor],
+    );
     this.restoreConsumer = createConsumer(host, settings.restoreConsumer);
     this.producer = createProducer(host, producer);
     this.admin = new Admin(this.consumer.cluster);

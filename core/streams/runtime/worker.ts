@@ -11,6 +11,7 @@ import { readProducerSettings } from "../../client/producer_settings.ts";
 import { giveWay } from "../../host/host.ts";
 import { KafkaError } from "../../wire/kafka/errors.ts";
 import type { InstanceMeters } from "../metrics/instance_meters.ts";
+import { plainRecord } from "../task/input_fields.ts";
 import type { GlobalState } from "../task/task_api.ts";
 import type { BadRecordHook, TaskHost } from "../task/task_host.ts";
 import type { TopologyPlan } from "../topology/plan.ts";
@@ -237,7 +238,10 @@ export class Worker {
     );
     if (this.#failure !== null) throw this.#failure;
     for (const chunk of chunks) {
-      await this.#parts.beforeRecords?.(chunk.topic, chunk.records);
+      await this.#parts.beforeRecords?.(
+        chunk.topic,
+        chunk.records.map(plainRecord),
+      );
       this.#tasks.add(chunk);
     }
     meters.polls.record(clock.monotonicMs() - startMs);

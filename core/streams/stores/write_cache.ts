@@ -12,6 +12,7 @@
 
 import { NO_HEADERS } from "../../record/record.ts";
 import type { RecordHeader } from "../message.ts";
+import { RecentEntries } from "./recent_entries.ts";
 import { SortedMap } from "./sorted_map.ts";
 import type { CacheBudget, RecordContext } from "./store_context.ts";
 
@@ -19,6 +20,7 @@ import type { CacheBudget, RecordContext } from "./store_context.ts";
 const ENTRY_OVERHEAD_BYTES = 104;
 const NUMBER_BYTES = 8;
 const UNCHANGED = 0;
+const LOW_SPAN = 2 ** 30;
 
 /** What is known of a key. */
 export interface CacheEntry<K> {
@@ -30,7 +32,6 @@ export interface CacheEntry<K> {
 
 class Entry<K> implements CacheEntry<K> {
   value: unknown = null;
-  timestampMs = -1;
   sizeBytes = 0;
   /** The cache's ticks of its last use and change. */
   usedAt = 0;
@@ -38,17 +39,31 @@ class Entry<K> implements CacheEntry<K> {
   #topic: string | null = null;
   #partition = -1;
   #offset = -1;
-  #recordMs = -1;
+  /** Times in two small numbers each: a large one would lie elsewhere in memory. */
+  #timeHigh = 0;
+  #timeLow = 0;
+  #recordHigh = 0;
+  #recordLow = 0;
   #headers: readonly RecordHeader[] = NO_HEADERS;
 
   constructor(readonly id: string, readonly key: K) {}
+
+  get timestampMs(): number {
+    return this.#timeHigh * LOW_SPAN + this.#timeLow;
+  }
+
+  set timestampMs(ms: number) {
+    this.#timeHigh = small(Math.floor(ms / LOW_SPAN));
+    this.#timeLow = small(ms - this.#timeHigh * LOW_SPAN);
+  }
 
   change(tick: number, by: RecordContext): void {
     this.changedAt = tick;
     this.#topic = by.topic;
     this.#partition = by.partition;
-    this.#offset = by.offset;
-    this.#recordMs = by.timestampMs;
+    this.#offset = small(by.offset);
+    this.#recordHigh = small(Math.floor(by.timestampMs / LOW_SPAN));
+    this.#recordLow = small(by.timestampMs - this.#recordHigh * LOW_SPAN);
     this.#headers = by.headers;
   }
 
@@ -61,10 +76,15 @@ class Entry<K> implements CacheEntry<K> {
       topic: this.#topic,
       partition: this.#partition,
       offset: this.#offset,
-      timestampMs: this.#recordMs,
+      timestampMs: this.#recordHigh * LOW_SPAN + this.#recordLow,
       headers,
     };
   }
+}
+
+/** The same number, as an integer of the machine where it is one. */
+function small(value: number): number {
+  return (value | 0) === value ? value | 0 : value;
 }
 
 /** Writes a change; `by` is the record that was the last to change it. */
@@ -75,6 +95,7 @@ export class WriteCache<K> {
   readonly #budget: CacheBudget;
   readonly #write: CacheWriter<K>;
   readonly #entries = new SortedMap<Entry<K>>();
+  readonly #recent = new RecentEntries<Entry<K>>();
   #tick = 0;
   /** What was used last is often asked for again at once. */
   #last: Entry<K> | undefined;
@@ -90,7 +111,7 @@ export class WriteCache<K> {
   }
 
   get(id: string): CacheEntry<K> | undefined {
-    const entry = this.#last = this.#entries.get(id);
+    const entry = this.#last = this.#find(id);
     if (entry !== undefined) entry.usedAt = ++this.#tick;
     return entry;
   }
@@ -107,7 +128,7 @@ export class WriteCache<K> {
     timestampMs: number,
     by: RecordContext | null,
   ): void {
-    let entry = this.#last?.id === id ? this.#last : this.#entries.get(id);
+    let entry = this.#last?.id === id ? this.#last : this.#find(id);
     if (entry === undefined) this.#entries.set(id, entry = new Entry(id, key));
     const isLong = typeof value === "string" || value instanceof Uint8Array;
     const sizeBytes = ENTRY_OVERHEAD_BYTES + id.length +
@@ -138,6 +159,14 @@ export class WriteCache<K> {
   flush(): void {
     this.#flush();
     this.#trim();
+  }
+
+  #find(id: string): Entry<K> | undefined {
+    const recent = this.#recent.get(id);
+    if (recent !== undefined) return recent;
+    const entry = this.#entries.get(id);
+    if (entry !== undefined) this.#recent.add(entry, this.#entries.size);
+    return entry;
   }
 
   #trim(): void {
@@ -188,6 +217,7 @@ export class WriteCache<K> {
     if (entry.sizeBytes === 0) return;
     if (entry === this.#last) this.#last = undefined;
     this.#entries.delete(entry.id);
+    this.#recent.delete(entry.id);
     this.#budget.bytes -= entry.sizeBytes;
     entry.sizeBytes = 0;
   }

@@ -55,7 +55,7 @@ export function forwardTo(
     record.timestampMs !== present.timestampMs || headers !== present.headers
   ) host.record = withTime(present, record.timestampMs, headers);
   for (let i = 0; i < children.length; i++) children[i].process(record);
-  host.record = present;
+  if (host.record !== present) host.record = present;
 }
 
 function withTime(

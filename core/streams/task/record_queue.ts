@@ -7,6 +7,7 @@
 import type { Message, Source } from "../message.ts";
 import { settled } from "../operators/settled.ts";
 import type { SourceNode } from "../topology/plan.ts";
+import { keyOf, valueOf } from "./input_fields.ts";
 import { ProcessingError } from "./processing_error.ts";
 import type { InputRecord } from "./task_host.ts";
 
@@ -112,10 +113,8 @@ export class RecordQueue {
     const { timestampMs, headers } = record;
     try {
       const message = {
-        key: record.key === null ? null : key.decode(record.key, this.topic),
-        value: record.value === null
-          ? null
-          : value.decode(record.value, this.topic),
+        key: keyOf(record, key, this.topic),
+        value: valueOf(record, value, this.topic),
         timestampMs,
         headers,
       };

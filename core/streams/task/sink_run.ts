@@ -89,7 +89,8 @@ export class SinkRun implements NodeRun {
 
   #emit(encoded: Encoded, partition: number | null): void {
     const { topic, key, value, timestampMs, headers } = encoded;
-    this.#meters.record(topic, key, value, this.#task.turnMs - timestampMs);
+    const sizeBytes = (key?.length ?? 0) + (value?.length ?? 0);
+    this.#meters.record(topic, sizeBytes, this.#task.turnMs - timestampMs);
     this.#host.emit(topic, partition, key, value, timestampMs, headers);
   }
 }

@@ -12,6 +12,7 @@ import {
   type Subtopology,
   type TopologyPlan,
 } from "../topology/plan.ts";
+import { plainRecord, sizeOf } from "./input_fields.ts";
 import { Inputs } from "./inputs.ts";
 import { forwardTo, type NodeHost } from "./node_run.ts";
 import { ProcessingError } from "./processing_error.ts";
@@ -127,7 +128,7 @@ class TaskRun implements Task, NodeHost {
     const from = { topic, partition, offset, timestampMs, headers };
     this.streamTimeMs = Math.max(this.streamTimeMs, timestampMs);
     this.meters.lateness.record(this.streamTimeMs - timestampMs);
-    meters.record(topic, record.key, record.value, this.turnMs - timestampMs);
+    meters.record(topic, sizeOf(record), this.turnMs - timestampMs);
     this.#raw = record;
     this.record = from;
     forwardTo(this, children, message);
@@ -242,7 +243,9 @@ class TaskRun implements Task, NodeHost {
     from: Source,
     raw: InputRecord,
   ): void {
-    if (this.host.onBadRecord?.(step, error, from, raw) !== "skip") throw error;
+    if (
+      this.host.onBadRecord?.(step, error, from, plainRecord(raw)) !== "skip"
+    ) throw error;
     this.meters.dropped.count++;
   }
 }
