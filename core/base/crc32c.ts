@@ -12,8 +12,8 @@
 /** The checksum of many bytes, going on from `seed`. */
 export type Crc32cOfMany = (bytes: Uint8Array, seed: number) => number;
 
-/** From here on the processor's own way is faster, though a call of it takes 1 µs. */
-const MANY_BYTES_MIN = 4096;
+/** From here on the processor's own way is faster, its call included. */
+const MANY_BYTES_MIN = 512;
 
 let ofMany: Crc32cOfMany | null = null;
 

@@ -14,7 +14,7 @@ const SCHED_BATCH = 3;
 /** Records pour in at so many bytes in so long, of reads that are no smaller. */
 const BULK_BYTES = MIB;
 const LOOK_MS = 200;
-const READ_MIN_BYTES = 8192;
+export const BULK_READ_BYTES = 8192;
 
 /** Tells when bytes begin and cease to pour in; without them it sets no timer. */
 export class BulkWatch {
@@ -30,7 +30,7 @@ export class BulkWatch {
   }
 
   received(count: number): void {
-    if (count < READ_MIN_BYTES) return;
+    if (count < BULK_READ_BYTES) return;
     this.#bytes += count;
     if (!this.#isLooking) this.#lookLater();
   }

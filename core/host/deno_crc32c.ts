@@ -5,16 +5,19 @@
 //
 // The function is machine code in a page that is made executable once
 // it is written. Where the processor, the system or its rules do not allow that,
-// there is none.
+// there is none. Deno calls a bare address the slow way and a library's function the quick
+// one, so it is called as what `bsearch` compares its one element by.
 //
 // Source: Intel 64 manual, "CRC32", "PCLMULQDQ"; System V ABI for AMD64, section 3.2.3:
-// arguments in edi (seed), rsi (bytes), edx (length), the result in eax.
+// rdi points to seed and length, rsi to the bytes; the result takes the seed's place.
 
 import type { Crc32cOfMany } from "../base/crc32c.ts";
 
 // deno-fmt-ignore
 const CODE = Uint8Array.of(
-  0x89, 0xf8,                                                 //    mov eax, edi
+  0x49, 0x89, 0xf9,                                           //    mov r9, rdi
+  0x8b, 0x57, 0x04,                                           //    mov edx, [rdi+4]
+  0x8b, 0x07,                                                 //    mov eax, [rdi]
   0xf7, 0xd0,                                                 //    not eax
   0x81, 0xfa, 0x00, 0x06, 0x00, 0x00,                         // 1: cmp edx, 1536
   0x72, 0x75,                                                 //    jb 3f
@@ -57,6 +60,8 @@ const CODE = Uint8Array.of(
   0xff, 0xca,                                                 //    dec edx
   0x75, 0xf4,                                                 //    jnz 6b
   0xf7, 0xd0,                                                 // 7: not eax
+  0x41, 0x89, 0x01,                                           //    mov [r9], eax
+  0x31, 0xc0,                                                 //    xor eax, eax
   0xc3,                                                       //    ret
 );
 
@@ -67,11 +72,10 @@ const MEMORY = {
   },
   mprotect: { parameters: ["pointer", "usize", "i32"], result: "i32" },
   memcpy: { parameters: ["pointer", "buffer", "usize"], result: "pointer" },
-} as const;
-
-const COMPUTE = {
-  parameters: ["u32", "buffer", "u32"],
-  result: "u32",
+  bsearch: {
+    parameters: ["buffer", "buffer", "usize", "usize", "pointer"],
+    result: "void",
+  },
 } as const;
 
 const PAGE_BYTES = 4096n;
@@ -101,10 +105,11 @@ function load(): Crc32cOfMany | null {
   }
   symbols.memcpy(page, CODE, BigInt(CODE.length));
   if (symbols.mprotect(page, PAGE_BYTES, READ_EXECUTE) !== 0) return null;
-  const compute = new Deno.UnsafeFnPointer(
-    page as Deno.PointerObject<typeof COMPUTE>,
-    COMPUTE,
-  );
-  return (bytes, seed) =>
-    compute.call(seed, bytes as Uint8Array<ArrayBuffer>, bytes.length);
+  const call = new Uint32Array(new ArrayBuffer(8));
+  return (bytes, seed) => {
+    call[0] = seed;
+    call[1] = bytes.length;
+    symbols.bsearch(call, bytes as Uint8Array<ArrayBuffer>, 1n, 1n, page);
+    return call[0];
+  };
 }

@@ -81,6 +81,9 @@ class DenoFile implements File {
 
   truncate(sizeBytes: number): void {
     this.#mustBeOpen();
+    // ext4 takes an emptied file for one that is being replaced: whoever closes it next
+    // waits until all that was written since is on its way to the device.
+    if (sizeBytes === 0 && this.size() === 0) return;
     try {
       this.#file.truncateSync(sizeBytes);
     } catch (error) {

@@ -10,6 +10,7 @@ const CALLS = {
     result: "i32",
   },
   // Linux moves less than 2 GiB in a call, and small numbers are the cheaper ones.
+  recv: { parameters: ["i32", "buffer", "usize", "i32"], result: "i32" },
   send: { parameters: ["i32", "buffer", "usize", "i32"], result: "i32" },
   sendfile: { parameters: ["i32", "i32", "buffer", "usize"], result: "i32" },
   setsockopt: {

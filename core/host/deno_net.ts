@@ -1,15 +1,16 @@
 // TCP of this machine, through Deno's own sockets (node:net would add tens of
 // milliseconds to the start).
 
-import { BulkWatch } from "./deno_bulk.ts";
+import { BULK_READ_BYTES, BulkWatch } from "./deno_bulk.ts";
 import { hostError } from "./deno_error.ts";
 import { denoNames } from "./deno_names.ts";
+import { sendPieces } from "./deno_send_file.ts";
 import {
-  descriptorToSendBy,
+  descriptorOf,
+  receiveAtOnce,
   sendAtOnce,
-  sendPieces,
   sendUnpaced,
-} from "./deno_send_file.ts";
+} from "./deno_socket.ts";
 import {
   type Address,
   type Connection,
@@ -37,6 +38,9 @@ const BACKLOG = 4096;
 /** Of all connections that this thread has accepted. */
 const accepted = new BulkWatch();
 
+/** After a large read more is likely to be there; after so many, others have their turn. */
+const READS_AT_ONCE = 4;
+
 const WRITTEN = Promise.resolve();
 
 class DenoConnection implements Connection {
@@ -47,6 +51,7 @@ class DenoConnection implements Connection {
   readonly #socket: Deno.TcpConn;
   readonly #descriptor: number | null;
   readonly #bulk: BulkWatch | null;
+  #readsAtOnce = 0;
   #isOpen = true;
 
   constructor(socket: Deno.TcpConn, bulk: BulkWatch | null = null) {
@@ -54,7 +59,7 @@ class DenoConnection implements Connection {
     this.#socket = socket;
     this.peer = formatAddress(socket.remoteAddr);
     this.local = formatAddress(socket.localAddr);
-    const descriptor = this.#descriptor = descriptorToSendBy(socket);
+    const descriptor = this.#descriptor = descriptorOf(socket);
     if (descriptor === null) return;
     if (socket.remoteAddr.hostname === socket.localAddr.hostname) {
       sendUnpaced(descriptor);
@@ -72,13 +77,23 @@ class DenoConnection implements Connection {
   // Without `async`: thousands of small requests a second feel each promise.
   read(target: Uint8Array): Promise<number | null> {
     if (!this.#isOpen) return Promise.reject(this.#closed("read from"));
-    return this.#socket.read(target).then((count) => {
-      this.#bulk?.received(count ?? 0);
-      return count;
-    }, (error) => {
-      throw this.#failure("read from", error);
-    });
+    if (this.#readsAtOnce-- > 0 && this.#descriptor !== null) {
+      const count = receiveAtOnce(this.#descriptor, target);
+      this.#bulk?.received(count);
+      if (count > 0) return Promise.resolve(count);
+    }
+    return this.#socket.read(target).then(this.#onRead, this.#onReadError);
   }
+
+  readonly #onRead = (count: number | null) => {
+    this.#readsAtOnce = (count ?? 0) < BULK_READ_BYTES ? 0 : READS_AT_ONCE;
+    this.#bulk?.received(count ?? 0);
+    return count;
+  };
+
+  readonly #onReadError = (error: unknown): never => {
+    throw this.#failure("read from", error);
+  };
 
   write(source: Uint8Array): Promise<void> {
     if (!this.#isOpen) return Promise.reject(this.#closed("write to"));

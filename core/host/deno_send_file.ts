@@ -12,20 +12,13 @@ import type { FileRange } from "../base/file_range.ts";
 import { MIB } from "../base/units.ts";
 import { linux, openDescriptor } from "./deno_linux.ts";
 import { bringIn, isOnDeviceOnly, uncache } from "./deno_page_cache.ts";
+import { sendAtOnce } from "./deno_socket.ts";
 import { HostError } from "./host.ts";
 
-/** MSG_DONTWAIT and MSG_NOSIGNAL. */
-const AT_ONCE = 0x40 | 0x4000;
-/** MSG_MORE: what follows may go in the same packet, so the kernel waits for it. */
-const MORE_FOLLOWS = 0x8000;
 /** Sent by an ordinary write where the socket is full. */
 const WAITING_BYTES = 4096;
 /** Who reads what is on the device only will want what follows. */
 const AHEAD_BYTES = 4 * MIB;
-const IPPROTO_TCP = 6;
-const TCP_CONGESTION = 13;
-/** The one congestion control that every kernel has and allows. */
-const RENO = new TextEncoder().encode("reno");
 
 /** A socket of this process, by its descriptor. */
 export interface Sending {
@@ -33,44 +26,6 @@ export interface Sending {
   descriptor(): number;
   /** The socket's own way, which waits for room. */
   write(bytes: Uint8Array): Promise<void>;
-}
-
-/** The descriptor of a socket that can send files; `null` where it cannot. */
-export function descriptorToSendBy(socket: Deno.TcpConn): number | null {
-  if (linux() === null) return null;
-  const name = Object.getOwnPropertySymbols(socket).find(({ description }) =>
-    description === "Deno.internal.fd"
-  );
-  const descriptor = name === undefined ? null : Reflect.get(socket, name);
-  return typeof descriptor === "number" ? descriptor : null;
-}
-
-/** For a peer on this machine: there is no link to spare, and BBR's pacing costs a timer for each packet. */
-export function sendUnpaced(descriptor: number): void {
-  linux()!.setsockopt(
-    descriptor,
-    IPPROTO_TCP,
-    TCP_CONGESTION,
-    RENO,
-    RENO.length,
-  );
-}
-
-/** @returns How many bytes the socket has taken without waiting; 0 also where it has failed. */
-export function sendAtOnce(
-  descriptor: number,
-  bytes: Uint8Array,
-  isLast = true,
-): number {
-  return Math.max(
-    0,
-    linux()!.send(
-      descriptor,
-      bytes as Uint8Array<ArrayBuffer>,
-      BigInt(bytes.length),
-      isLast ? AT_ONCE : AT_ONCE | MORE_FOLLOWS,
-    ),
-  );
 }
 
 /**
