@@ -1,7 +1,7 @@
 // Those who watch a server must not hold up those who use it: long answers are made in
 // short turns.
 
-import { type Clock, giveWay } from "../host/host.ts";
+import { type Clock, sleep } from "../host/host.ts";
 
 const TURN_MS = 1;
 /** What is held at most for a reader who does not read. */
@@ -22,7 +22,8 @@ export class Pace {
   }
 
   async rest(): Promise<void> {
-    await giveWay(this.#clock);
+    // A timer takes longer than `giveWay`, and less processor time.
+    await sleep(this.#clock, TURN_MS);
     this.#beganMs = this.#clock.monotonicMs();
   }
 
