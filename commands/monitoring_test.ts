@@ -110,8 +110,15 @@ Deno.test("a broker that is watched", async ({ step }) => {
     for (const dialect of ["strimzi", "confluent", "kminion"]) {
       expectNames(await scrape(port, `names=${dialect}`), DASHBOARDS[dialect]);
     }
+    const kept = await scrape(port, "case=keep");
+    expectNames(kept, DASHBOARDS.kudo);
+    ok(
+      kept.get(
+        "kafka_controller_ControllerStats_LeaderElectionRateAndTimeMs_count",
+      )! > 0,
+    );
     equal(
-      (await scrape(port, "case=keep")).get(
+      kept.get(
         'kafka_server_BrokerTopicMetrics_MessagesIn_total{topic="t"}',
       ),
       2,

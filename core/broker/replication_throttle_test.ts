@@ -93,3 +93,32 @@ Deno.test("partitions go on being copied when the number of fetchers changes", (
     }
     client.io.close();
   }));
+
+for (const side of ["leader", "follower"] as const) {
+  Deno.test(`a throttle at the ${side} holds no replica back that is in sync (KAFKA-4313)`, () =>
+    withBrokers(2, async (world) => {
+      const { cluster } = world.broker(1).broker;
+      const { clock } = world.zk.host;
+      await world.createTopic("t", [1, 2]);
+      await cluster.setBrokerConfig(
+        null,
+        new Map([[`${side}.replication.throttled.rate`, "1000"]]),
+      );
+      await cluster.setTopicConfig(
+        "t",
+        new Map([[`${side}.replication.throttled.replicas`, "*"]]),
+      );
+      await world.untilAll(({ broker }) =>
+        broker.cluster.image.topics.get("t")!.config.size === 1
+      );
+      const client = await world.broker(1).connect();
+      const startMs = clock.monotonicMs();
+      for (let i = 0; i < BATCH_COUNT; i++) {
+        const batch = batchOf(["x".repeat(BATCH_BYTES)]);
+        equal((await produceOne(client, "t", batch)).errorCode, ErrorCode.NONE);
+      }
+      ok(clock.monotonicMs() - startMs < 1000);
+      equal(cluster.image.topics.get("t")!.partitions[0].isr.length, 2);
+      client.io.close();
+    }));
+}

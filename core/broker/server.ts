@@ -14,10 +14,8 @@ import { type BrokerListener, brokerListeners } from "../config/listeners.ts";
 import { BrokerLogger, logLevels } from "../config/log_levels.ts";
 import { topicConfigFromBroker } from "../config/topic_defaults.ts";
 import type { Cluster } from "../controller/cluster.ts";
-import type { BalanceSettings } from "../controller/leader_balance.ts";
 import { openCluster } from "../controller/cluster_member.ts";
 import type { ZnodeClient } from "../coordination/znode_client.ts";
-import { OFFSETS_TOPIC } from "../groups/group_coordinator.ts";
 import type { Host, Listener } from "../host/host.ts";
 import type { SendSpan } from "../host/spans.ts";
 import type { Program } from "../monitor/process_mbeans.ts";
@@ -28,18 +26,14 @@ import { dataDirectories, superUsersOf } from "../config/broker_checks.ts";
 import { wantedReplicas } from "./internal_topic.ts";
 import type { FilePool } from "../log/file_pool.ts";
 import { LogDirs, type LogDirsOptions } from "../log/log_dirs.ts";
-import { readMetaProperties } from "../log/meta_properties.ts";
 import { sharedFiles } from "../log/open_files.ts";
 import { BrokerMetrics } from "../metrics/broker_metrics.ts";
 import { AclStore } from "../security/acl/acl_store.ts";
 import { type LinkSecurity, UNSECURED } from "../rpc/client.ts";
 import { ClientQuotas } from "../security/quotas/client_quotas.ts";
-import type { QuotaWindows } from "../security/quotas/quota_rate.ts";
 import { RpcServer } from "../rpc/server.ts";
 import type { JaasSections } from "../security/sasl/jaas_logins.ts";
 import { type FrameHandler, PendingAnswer } from "../rpc/server_connection.ts";
-import { TRANSACTIONS_TOPIC } from "../transactions/transaction_coordinator.ts";
-import { startAdvertising } from "./advertising.ts";
 import { servedApis } from "./apis.ts";
 import {
   bindListeners,
@@ -48,43 +42,26 @@ import {
   ownNameOf,
 } from "./bound_listeners.ts";
 import { type Broker, makeBroker, type Trace } from "./broker.ts";
-import { ClusterMarkers } from "./cluster_markers.ts";
 import { Configuration } from "./configuration.ts";
 import { dispatcher } from "./dispatch.ts";
-import { followDeletedTopics } from "./deleted_topics.ts";
 import { withholdDamaged } from "./damaged_replicas.ts";
-import { DelegationTokens } from "./delegation_tokens.ts";
 import { describe } from "./failure.ts";
 import { FetchSessions } from "./fetch_sessions.ts";
-import {
-  newGroupCoordinator,
-  newTransactionCoordinator,
-} from "./coordinators.ts";
 import { Monitoring } from "./monitor/monitoring.ts";
 import { requestTraces } from "./monitor/request_traces.ts";
 import { timedZnodes } from "./monitor/timed_znodes.ts";
 import type { Access } from "./rights.ts";
-import { FollowerReads } from "./follower_reads.ts";
-import { ImageFollower } from "./image_follower.ts";
 import { leaveLeaders } from "./leave_leaders.ts";
 import { ListenerTls } from "./listener_tls.ts";
 import { linkSecurity } from "./link_security.ts";
 import { Logins } from "./logins.ts";
 import { ScramAccounts } from "./scram_accounts.ts";
 import { BrokerLimits } from "./limits.ts";
-import { Partitions } from "./partitions.ts";
-import { Replication } from "./replication.ts";
 import { followQuotas } from "./quota_follower.ts";
-import { ReplicationThrottle } from "./replication_throttle.ts";
 import { endedRegistration, noteRegistration } from "./own_registration.ts";
-import { endpointBetweenBrokers, PeerBrokers } from "./peer_brokers.ts";
-import { PeerWatch } from "./peer_watch.ts";
-import { ProducerIds } from "./producer_ids.ts";
-import { Purgatory } from "./purgatory.ts";
-import { RemoteCoordinators } from "./remote_coordinators.ts";
-import { RemoteMarkers } from "./remote_markers.ts";
-import { TopicShards } from "./topic_shards.ts";
-import { LocalMarkers } from "./transaction_markers.ts";
+import { endpointBetweenBrokers } from "./peer_brokers.ts";
+import { Serving } from "./serving.ts";
+import { balanceSettings, knownIdentity, windowsOf } from "./start_settings.ts";
 import { keptOverrides } from "./listener_overrides.ts";
 
 export interface BrokerOptions {
@@ -178,19 +155,12 @@ class Start {
   readonly #quotas: ClientQuotas;
   #stopQuotas: () => void = () => {};
   #logDirs: LogDirs | null = null;
-  #follower: ImageFollower | null = null;
-  /** Of groups, and of transactions. */
-  #shards: readonly TopicShards[] = [];
+  #serving: Serving | null = null;
   #broker: Broker | null = null;
-  #peers: PeerBrokers | null = null;
-  #peerWatch: PeerWatch | null = null;
-  #replication: Replication | null = null;
-  #tokens: DelegationTokens | null = null;
   #links: LinkSecurity = UNSECURED;
   /** What answers over HTTP. */
   readonly #http: MonitorServer;
   #jmx: Listener | null = null;
-  #stopFollowing: () => void = () => {};
   #stopped: Promise<boolean> | null = null;
   #isBroken = false;
 
@@ -291,6 +261,7 @@ class Start {
         this.#configuration.config["unclean.leader.election.enable"],
       balance: () => balanceSettings(this.#configuration.config),
       wantedReplicas: () => wantedReplicas(this.#configuration.config),
+      onElected: (tookMs) => this.#metrics.elections.add(tookMs),
       isReplicaLost: (topic, index) =>
         this.#logDirs?.isOffline(topic, index) ?? false,
       endedEpoch: () =>
@@ -417,15 +388,7 @@ class Start {
     this.#http.close();
     this.#listenerTls.close();
     await this.#server.close(0);
-    this.#access?.store.close();
-    this.#stopQuotas();
-    this.#stopFollowing();
-    this.#replication?.close();
-    this.#peerWatch?.close();
-    this.#tokens?.close();
-    this.#monitoring.close();
-    this.#jmx?.close();
-    this.#peers?.close();
+    this.#closeParts();
     this.#logDirs?.abandon();
     await this.#cluster?.close().catch(() => {});
     await this.#znodes?.close().catch(() => {});
@@ -449,10 +412,7 @@ class Start {
       topicId: (topic) => cluster.image.topics.get(topic)?.topicId,
       report: this.#traceOf("logs"),
       onLoading: this.#options.onLoading,
-      onLogMoved: () => {
-        this.#follower?.refresh();
-        this.#refreshShards();
-      },
+      onLogMoved: () => this.#serving?.refresh(),
       onDirectoryFailure: (path, error) => this.#loseDirectory(path, error),
       activity: () => this.#metrics.bytesReceived + this.#metrics.bytesSent,
     });
@@ -469,7 +429,8 @@ class Start {
       jaas,
       trace,
       metrics: this.#metrics,
-      findToken: (id, mechanism) => this.#tokens!.account(id, mechanism),
+      findToken: (id, mechanism) =>
+        this.#broker!.delegationTokens.account(id, mechanism),
       findAccount: (user, mechanism) => {
         accounts ??= new ScramAccounts(this.#cluster!);
         return accounts.find(user, mechanism);
@@ -484,143 +445,20 @@ class Start {
   ): Broker {
     const { host, config, trace } = this.#options;
     assert(this.#logDirs !== null, "Logs are opened before they are served");
-    const partitions = new Partitions();
-    const purgatory = new Purgatory(host.clock);
-    const followerReads = new FollowerReads({
-      clock: host.clock,
-      partitions,
-      randomBytes: (count) => host.randomBytes(count),
-      throttle: new ReplicationThrottle({
-        side: "leader",
-        clock: host.clock,
-        brokerId: cluster.brokerId,
-        config: () => this.#configuration.config,
-      }),
-    });
-    const replication = this.#replication = new Replication({
+    const serving = this.#serving = new Serving(this.#configuration, {
       host,
       cluster,
-      partitions,
-      followerReads,
-      config: () => this.#configuration.config,
-      security: this.#links,
-      metrics: this.#metrics.replication,
-      trace: this.#traceOf("replication"),
-    });
-    this.#tokens = new DelegationTokens({
-      host,
-      znodes: this.#znodes!,
-      config: () => this.#configuration.config,
       trace,
-    });
-    const producerIds = new ProducerIds(cluster);
-    const asCoordinator = {
-      host,
-      cluster,
-      config: () => this.#configuration.config,
-    };
-    const groups = newGroupCoordinator({
-      ...asCoordinator,
-      trace: this.#traceOf("groups"),
-    });
-    const markers = new LocalMarkers({
-      host,
-      partitions,
-      purgatory,
-      timeoutMs: () => this.#configuration.config["request.timeout.ms"],
-      onOffsetsDecided: (partition, producerId, isCommit) =>
-        groups.endTransaction(partition, producerId, isCommit),
-    });
-    const peers = this.#peers = new PeerBrokers({
-      host,
-      cluster,
-      security: this.#links,
-      config: () => this.#configuration.config,
-    });
-    this.#peerWatch = new PeerWatch({
-      host,
-      cluster,
-      security: this.#links,
-      addressOf: (broker) =>
-        endpointBetweenBrokers(broker, this.#configuration.config),
-      isTrusted: () =>
-        this.#configuration.config["controller.fast.failover.enable"],
-      onEnded: ({ id, epoch }) => {
-        trace(`The process of broker ${id} has ended, as its machine says`);
-        cluster.brokerEnded(id, epoch);
-      },
-    });
-    const transactions = newTransactionCoordinator({
-      ...asCoordinator,
-      trace: this.#traceOf("transactions"),
-      producerIds,
-      markers: new ClusterMarkers({
-        cluster,
-        local: markers,
-        remote: new RemoteMarkers(host.clock, peers),
-      }),
-    });
-    const follower = this.#follower = new ImageFollower({
-      clock: host.clock,
-      cluster,
       logDirs: this.#logDirs,
-      partitions,
-      configuration: this.#configuration,
-      surroundings: replication.surroundings,
-      onUpdated: (partition) => replication.updated(partition),
-      onConfigured: () => {
-        replication.reconfigure();
-        void this.#listenerTls.refresh();
-      },
-      onAdded: () => followerReads.partitionsAdded(),
-      trace,
+      metrics: this.#metrics,
+      znodes: this.#znodes!,
+      links: this.#links,
+      listenerTls: this.#listenerTls,
+      traceOf: (part) => this.#traceOf(part),
     });
-    // The follower sets damaged logs aside that another broker leads already.
-    const hasDamage = this.#logDirs.isWithholding;
-    const stopFollower = follower.start();
-    const hasLost = hasDamage ||
-      this.#logDirs.directories.some(({ state }) => !state.isOnline);
-    if (hasLost) {
-      cluster.replicasLost();
-    }
-    const following = {
-      cluster,
-      partitions,
-      purgatory,
-      config: () => this.#configuration.config,
-    };
-    this.#shards = [
-      new TopicShards({
-        ...following,
-        topic: OFFSETS_TOPIC,
-        coordinator: groups,
-      }),
-      new TopicShards({
-        ...following,
-        topic: TRANSACTIONS_TOPIC,
-        coordinator: transactions,
-      }),
-    ];
-    const stopShards = this.#shards.map((each) => each.start());
-    const stopDeletions = followDeletedTopics(
-      cluster,
-      groups,
-      follower.replacedTopics,
-    );
-    const stopAdvertising = startAdvertising({
-      cluster,
-      bound,
-      ownName: this.#ownName,
-      config: () => this.#configuration.config,
-      trace,
-    });
-    this.#stopFollowing = () => {
-      stopAdvertising();
-      stopDeletions();
-      for (const stop of stopShards) stop();
-      stopFollower();
-    };
+    serving.start(bound, this.#ownName);
     const broker = makeBroker(this.#configuration, {
+      ...serving.parts,
       host,
       brokerId: cluster.brokerId,
       clusterId: cluster.clusterId,
@@ -629,30 +467,11 @@ class Start {
       quotas: this.#quotas,
       listenerTls: this.#listenerTls,
       logDirs: this.#logDirs,
-      partitions,
-      purgatory,
-      followerReads,
-      replicas: {
-        delete: (partition) => follower.deleteReplica(partition),
-        pause: (partition) => replication.pause(partition),
-      },
-      groups,
-      transactions,
-      markers,
-      remoteCoordinators: new RemoteCoordinators({
-        clock: host.clock,
-        cluster,
-        peers,
-        partitionOf: (transactionalId) =>
-          transactions.partitionOf(transactionalId),
-      }),
       fetchSessions: new FetchSessions({
         slotCount: config["max.incremental.fetch.session.cache.slots"],
         onEvicted: () => this.#metrics.sessionEvictions.count++,
         randomBytes: (count) => host.randomBytes(count),
       }),
-      producerIds,
-      delegationTokens: this.#tokens!,
       answerRoomBytes: () => this.#server.answerRoomBytes,
       metrics: this.#metrics,
       monitoring: this.#monitoring,
@@ -674,7 +493,7 @@ class Start {
     const { overrides: texts, forConsole } = this.#options;
     this.#http.serve({
       broker,
-      peers: this.#peers!,
+      peers: serving.peers,
       logins,
       session: this.#znodes!,
       endpoints: bound,
@@ -699,15 +518,18 @@ class Start {
     return this.#log.trace(BrokerLogger[part], "warn");
   }
 
-  #refreshShards(): void {
-    for (const each of this.#shards) each.refresh();
+  #closeParts(): void {
+    this.#access?.store.close();
+    this.#stopQuotas();
+    this.#serving?.close();
+    this.#monitoring.close();
+    this.#jmx?.close();
   }
 
   #loseDirectory(path: string, error: Error): void {
     const { trace } = this.#options;
     trace(`The log directory "${path}" has failed: ${error.message}`, ERROR);
-    this.#follower?.refresh();
-    this.#refreshShards();
+    this.#serving?.refresh();
     this.#cluster?.replicasLost();
     const isAnyOnline = this.#logDirs?.directories.some(({ state }) =>
       state.isOnline
@@ -739,15 +561,7 @@ class Start {
     this.#broker?.groups.close();
     this.#listenerTls.close();
     await this.#server.close(this.#isBroken ? 0 : STOP_GRACE_MS);
-    this.#access?.store.close();
-    this.#stopQuotas();
-    this.#stopFollowing();
-    this.#replication?.close();
-    this.#peerWatch?.close();
-    this.#tokens?.close();
-    this.#monitoring.close();
-    this.#jmx?.close();
-    this.#peers?.close();
+    this.#closeParts();
     const cluster = this.#cluster!;
     const logDirs = this.#logDirs!;
     if (this.#isBroken) logDirs.abandon();
@@ -765,11 +579,11 @@ class Start {
       clock: this.#options.host.clock,
       cluster: this.#cluster!,
       partitions: this.#broker!.partitions,
-      peers: this.#peers!,
+      peers: this.#serving!.peers,
       config,
       trace: this.#options.trace,
     });
-    this.#replication!.stopCopying();
+    this.#serving!.replication.stopCopying();
   }
 
   /** Deregisters; where no coordinator can be told, the session's end will tell. */
@@ -788,44 +602,4 @@ class Start {
       this.#options.trace(`Could not ${action}: ${describe(error)}`);
     }
   }
-}
-
-function windowsOf(
-  config: BrokerConfig,
-  name: "quota" | "controller.quota",
-): QuotaWindows {
-  return name === "quota"
-    ? {
-      count: config["quota.window.num"],
-      sizeMs: config["quota.window.size.seconds"] * 1000,
-    }
-    : {
-      count: config["controller.quota.window.num"],
-      sizeMs: config["controller.quota.window.size.seconds"] * 1000,
-    };
-}
-
-function balanceSettings(config: BrokerConfig): BalanceSettings {
-  return {
-    isEnabled: config["auto.leader.rebalance.enable"],
-    everyMs: config["leader.imbalance.check.interval.seconds"] * 1000,
-    percentage: config["leader.imbalance.per.broker.percentage"],
-  };
-}
-
-/** Who this broker is by its configuration, or by its directories where that does not say. */
-function knownIdentity(
-  host: Host,
-  config: BrokerConfig,
-): { readonly brokerId: number; readonly clusterId: string | null } {
-  let brokerId = config["broker.id"] >= 0
-    ? config["broker.id"]
-    : config["node.id"];
-  let clusterId: string | null = null;
-  for (const directory of dataDirectories(config)) {
-    const found = readMetaProperties(host.disk, directory);
-    clusterId ??= found?.clusterId ?? null;
-    if (brokerId < 0) brokerId = found?.brokerId ?? -1;
-  }
-  return { brokerId, clusterId };
 }

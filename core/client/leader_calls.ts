@@ -8,6 +8,7 @@ import {
   asError,
   errorOfCode,
   isNetworkFailure,
+  isRetriable,
   mayPass,
 } from "./client_error.ts";
 import type { Cluster } from "./cluster.ts";
@@ -213,7 +214,7 @@ function isUnknownTopic(error: Error): boolean {
 
 function isWorthAsking(error: Error): boolean {
   if (error instanceof KafkaError) {
-    return error.retriable || error.errorName === "BROKER_NOT_AVAILABLE" ||
+    return isRetriable(error) ||
       error.errorName === "FENCED_LEADER_EPOCH";
   }
   return isNetworkFailure(error);

@@ -78,6 +78,8 @@ export interface ClusterOptions {
    * these once enough brokers live.
    */
   readonly wantedReplicas?: () => ReadonlyMap<string, number>;
+  /** Told how long it took to decide and write leaders and in-sync sets that had to change. */
+  readonly onElected?: (tookMs: number) => void;
   /** Whether and when leaders by preference lead again; never where left out. */
   readonly balance?: () => BalanceSettings;
 }

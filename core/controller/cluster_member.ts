@@ -119,6 +119,7 @@ export class ClusterMember implements Cluster {
       balance: options.balance ?? (() => NO_BALANCE),
       onEnded: (topicIds) => this.#topicsEnded(topicIds),
       links: this.#controlLinks(ids.brokerId),
+      onElected: options.onElected,
       wantedReplicas: options.wantedReplicas ?? (() => NONE_WANTED),
       trace,
       onFailure,

@@ -70,6 +70,8 @@ export interface ControllerOptions {
   readonly onEnded: (topicIds: readonly string[]) => void;
   /** To the other brokers; `null` where each follows the znodes by itself. */
   readonly links: ControlLinks | null;
+  /** See `ClusterOptions`. */
+  readonly onElected?: (tookMs: number) => void;
   /** How many replicas some topics are to have once there are brokers for them. */
   readonly wantedReplicas: () => ReadonlyMap<string, number>;
   readonly trace: (line: string) => void;
@@ -342,6 +344,8 @@ export class Controller {
       const leaving = this.#absent.now(this.#options.brokerId);
       const isLeftAlone = ({ name, topicId }: TopicImage) =>
         deleted.has(name) || named.has(name) || this.#deleted.has(topicId);
+      const { host: { clock }, onElected } = this.#options;
+      const beganMs = clock.monotonicMs();
       const urgent = decideChanges(image, {
         topics,
         isUncleanAllowed: (topic) => this.#isUncleanAllowed(topic),
@@ -355,6 +359,7 @@ export class Controller {
           !isLeftAlone(image.topics.get(topic)!)
         );
       await this.#write(changes, term);
+      if (urgent.length > 0) onElected?.(clock.monotonicMs() - beganMs);
       if (changes.length === 0) {
         await this.#moves.carryOn(image, term, { isLeftAlone, leaving });
         await this.#toolNotes.move(image, term, this.#watchNotes);

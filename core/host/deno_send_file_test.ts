@@ -1,8 +1,9 @@
 import { deepStrictEqual, ok, rejects, strictEqual } from "node:assert/strict";
+import { bytesEqual } from "../base/bytes.ts";
 import { denoHost } from "./deno_host.ts";
 import type { Connection } from "./host.ts";
 
-const { net } = denoHost();
+const { net, disk } = denoHost();
 const canSend = Deno.build.os === "linux";
 
 const FILE_BYTES = 9_000_000;
@@ -106,5 +107,32 @@ Deno.test({
       await rejects(sending, { name: "HostError" });
       server.close();
       await rejects(server.writePieces!([whole]), { kind: "closed" });
+    }),
+});
+
+Deno.test({
+  name: "what has left the page cache arrives whole",
+  ignore: !canSend,
+  fn: () =>
+    withFile(async (server, client, path) => {
+      const file = disk.open(path, "write");
+      await file.sync();
+      file.close();
+      await disk.uncache!(path, FILE_BYTES);
+      await disk.uncache!(`${path}-gone`, FILE_BYTES);
+      const sizeBytes = FILE_BYTES / 9;
+      const sending = server.writePieces!(
+        Array.from(
+          { length: 9 },
+          (_, i) => ({
+            path,
+            position: i * sizeBytes,
+            sizeBytes,
+            isReadOnce: true,
+          }),
+        ),
+      ).then(() => server.close());
+      ok(bytesEqual(await readAll(client), content));
+      await sending;
     }),
 });

@@ -85,6 +85,7 @@ export class BrokerMetrics {
   readonly fsyncs = new Histogram();
   /** Seconds that the event loop has worked. */
   readonly busy = new Meter();
+  readonly elections = new Histogram();
   readonly uncleanElections = new Meter();
   readonly sessionEvictions = new Meter();
   /** Records that came, or went, in a format before that of Kafka 0.11. */

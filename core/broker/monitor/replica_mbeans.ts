@@ -53,7 +53,7 @@ function controllerRows({ cluster, metrics }: Broker): MbeanRow[] {
     ...new Rows("kafka.controller:type=ControllerStats", only(null))
       .meters("elections", {
         UncleanLeaderElectionsPerSec: () => metrics.uncleanElections,
-      }),
+      }).timers({ LeaderElectionRateAndTimeMs: () => metrics.elections }),
   ];
 }
 

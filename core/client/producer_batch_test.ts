@@ -1,0 +1,39 @@
+import { deepStrictEqual } from "node:assert/strict";
+import fc from "fast-check";
+import { ProducerBatch } from "./producer_batch.ts";
+import type { DeliveryCallback } from "./producer_record.ts";
+
+Deno.test("each record's own callback is told its offset and time", () => {
+  fc.assert(
+    fc.property(
+      fc.array(fc.nat(2), { maxLength: 50, size: "max" }),
+      (owners) => {
+        const told: number[][] = [];
+        const callbacks = [0, 1].map(
+          (owner): DeliveryCallback => (_, metadata) => {
+            told.push([owner, metadata!.offset, metadata!.timestampMs]);
+          },
+        );
+        const batch = new ProducerBatch({ topic: "t", partition: 0 }, {
+          serial: 0,
+          createdMs: 0,
+          reservedBytes: 0,
+          format: { maxBytes: 10_000, compression: "none" },
+        });
+        owners.forEach((owner, i) =>
+          batch.tryAppend(
+            { key: null, value: null, timestampMs: 1e12 - i },
+            callbacks[owner],
+          )
+        );
+        batch.succeed(7, -1);
+        deepStrictEqual(
+          told,
+          owners.flatMap((owner, i) =>
+            owner === 2 ? [] : [[owner, 7 + i, 1e12 - i]]
+          ),
+        );
+      },
+    ),
+  );
+});
