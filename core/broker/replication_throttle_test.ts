@@ -99,7 +99,10 @@ for (const side of ["leader", "follower"] as const) {
     withBrokers(2, async (world) => {
       const { cluster } = world.broker(1).broker;
       const { clock } = world.zk.host;
-      await world.createTopic("t", [1, 2]);
+      await cluster.createTopic({
+        name: "t",
+        assignments: new Map([[0, [1, 2]]]),
+      });
       await cluster.setBrokerConfig(
         null,
         new Map([[`${side}.replication.throttled.rate`, "1000"]]),

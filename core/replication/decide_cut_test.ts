@@ -34,7 +34,7 @@ function answer({ epochs, known }: Log, asked: number): EpochEnd {
   return known.endOf(asked, epochs.length);
 }
 
-Deno.test("two logs that parted agree after some cuts, whatever each had (KIP-101, KIP-279)", () => {
+Deno.test("two logs that parted agree after some cuts, whatever each had (KIP-101, KAFKA-6361)", () => {
   for (let seed = 1; seed <= 500; seed++) {
     const random = new SimRandom(seed);
     const common = random.below(5);

@@ -157,7 +157,7 @@ Deno.test("a newer state holds as soon as the controller says it; an older one d
     strictEqual(known.leadership.leaderEpoch, 3);
   }));
 
-Deno.test("StopReplica deletes a replica that is to go by the znodes, unless it is of a former leader epoch", () =>
+Deno.test("StopReplica deletes a replica that is to go by the znodes, unless it is of a former leader epoch (KAFKA-13972)", () =>
   withTopic(async (world) => {
     const { client, broker, controllerEpoch } = world;
     const znodes = await broker.connectZnodes();
