@@ -5,6 +5,10 @@ import { batchOf, produceOne, until } from "../testing/broker_fixture.ts";
 import { type BrokerWorld, withBrokers } from "../testing/broker_world.ts";
 import { ErrorCode } from "../wire/kafka/errors.ts";
 import {
+  metadataRequest,
+  metadataResponse,
+} from "../wire/kafka/messages/metadata.ts";
+import {
   alterPartitionReassignmentsRequest,
   alterPartitionReassignmentsResponse,
 } from "../wire/kafka/messages/alter_partition_reassignments.ts";
@@ -177,4 +181,29 @@ Deno.test("a throttled move takes its time, and nothing of the throttle is left"
       return configs.every(({ size }) => size === 0);
     });
     client.io.close();
+  }));
+
+Deno.test("after a move all tell clients the epoch that its leader has (KAFKA-9212)", () =>
+  withBrokers(3, async (world) => {
+    await world.createTopic("t", [1]);
+    for (const replicas of [[1, 2], [1, 3]]) {
+      equal(await move(world, replicas), ErrorCode.NONE);
+      await world.untilAll(({ broker: { cluster } }) => {
+        const [{ isr }] = cluster.image.topics.get("t")!.partitions;
+        return isr.toSorted().join() === replicas.join();
+      });
+    }
+    const { leaderEpoch } =
+      world.broker(1).broker.partitions.get("t", 0).leadership;
+    ok(leaderEpoch > 0);
+    for (const broker of world.brokers) {
+      const client = await broker.connect();
+      const { topics } = await client.call(
+        [metadataRequest, metadataResponse],
+        9,
+        { topics: [{ name: "t" }] },
+      );
+      equal(topics[0].partitions[0].leaderEpoch, leaderEpoch);
+      client.io.close();
+    }
   }));

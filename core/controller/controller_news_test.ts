@@ -123,7 +123,7 @@ Deno.test("what is known already is taken over without a look at the znodes", ()
     deepStrictEqual(follower.looks, []);
   }));
 
-Deno.test("a former controller, and who means a former registration, are refused", () =>
+Deno.test("a former controller, and who means a former registration, are refused (KAFKA-7235)", () =>
   withDesk(KNOWN, async (desk, follower) => {
     const cases: [Partial<ControllerNews>, errorName: string | null][] = [
       [{ controllerEpoch: EPOCH - 1 }, "STALE_CONTROLLER_EPOCH"],
