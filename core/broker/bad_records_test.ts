@@ -28,6 +28,7 @@ import {
   type TestClient,
 } from "../testing/broker_fixture.ts";
 import { simHost } from "../testing/sim_host.ts";
+import { ownBytes } from "../testing/own_memory.ts";
 import { ErrorCode } from "../wire/kafka/errors.ts";
 import {
   listOffsetsRequest,
@@ -301,16 +302,16 @@ onTopic(
       ["lz4", 3, compress("lz4", zeroes)],
       ["zstd", 4, zstdCompressSync(zeroes)],
     ];
-    const before = Deno.memoryUsage().rss;
     for (const [what, compressionId, data] of bombs) {
+      const before = ownBytes();
       ok(data.length < MIB, `${what} bomb of ${data.length} bytes`);
       await expectRefused(context, what, {
         records: batchAround(data, { compressionId }),
         codes: [ErrorCode.MESSAGE_TOO_LARGE],
       });
+      const grownBytes = ownBytes() - before;
+      ok(grownBytes < 400 * MIB, `${what}: grew by ${grownBytes} bytes`);
     }
-    const grownBytes = Deno.memoryUsage().rss - before;
-    ok(grownBytes < 500 * MIB, `grew by ${grownBytes} bytes`);
   },
 );
 
@@ -338,7 +339,7 @@ onTopic(
       ],
       ["zstd with a window of 2^41 bytes", 4, [...ZSTD, 0, 0xf8, 1, 0, 0]],
     ];
-    const before = Deno.memoryUsage().rss;
+    const before = ownBytes();
     for (const [what, compressionId, data] of claims) {
       await expectRefused(context, what, {
         records: batchAround(Uint8Array.from(data), { compressionId }),
@@ -349,7 +350,7 @@ onTopic(
         ],
       });
     }
-    ok(Deno.memoryUsage().rss - before < 200 * MIB);
+    ok(ownBytes() - before < 200 * MIB);
   },
 );
 
@@ -401,7 +402,7 @@ onTopic(
     const value = "x".repeat(4 * MIB);
     const batch = batchOf([value, value], { compression: "gzip" });
     strictEqual((await produceOne(client, "t", batch)).errorCode, 0);
-    const before = Deno.memoryUsage().rss;
+    const before = ownBytes();
     for (let i = 0; i < 20; i++) {
       const { topics } = await client.call(
         [listOffsetsRequest, listOffsetsResponse],
@@ -416,7 +417,7 @@ onTopic(
       );
       strictEqual(topics[0].partitions[0].offset, 1);
     }
-    ok(Deno.memoryUsage().rss - before < 300 * MIB);
+    ok(ownBytes() - before < 300 * MIB);
   },
 );
 

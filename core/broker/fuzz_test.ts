@@ -21,6 +21,7 @@ import {
   requestOfBody,
 } from "../testing/sim_frames.ts";
 import { type SimHost, simHost } from "../testing/sim_host.ts";
+import { ownBytes } from "../testing/own_memory.ts";
 import { mutate } from "../testing/sim_mutations.ts";
 import { SimRandom } from "../testing/sim_random.ts";
 import { caseCount } from "../testing/thoroughness.ts";
@@ -59,7 +60,7 @@ const SILENT_APIS = new Set([0]);
 Deno.test(`a broker survives ${FRAME_COUNT} damaged frames of every API (seed ${SEED})`, async () => {
   console.log(`FUZZ_SEED=${SEED}`);
   const sim = simHost(SEED);
-  const before = Deno.memoryUsage();
+  const before = ownBytes();
   await sim.run(async () => {
     const broker = await TestBroker.start(sim.host, CONFIG);
     const fuzzer = new Fuzzer(sim, broker);
@@ -76,7 +77,7 @@ Deno.test(`a broker survives ${FRAME_COUNT} damaged frames of every API (seed ${
     await new Fuzzer(sim, again).checkHealth("the restart");
     strictEqual(await again.stop(), true);
   }, { limitMs: Infinity });
-  const grownBytes = Deno.memoryUsage().rss - before.rss;
+  const grownBytes = ownBytes() - before;
   ok(grownBytes < GROWTH_MAX_BYTES, `grew by ${grownBytes} bytes`);
 });
 
