@@ -305,3 +305,14 @@ Deno.test("a name that is taken is refused without a wait", () =>
     });
     equal(clock.monotonicMs() - startMs < 100, true);
   }));
+
+Deno.test("an election is timed, and a look that changes nothing is none", () =>
+  withCoordinator(async ({ host: { clock } }, _coordinator, join) => {
+    const tookMs: number[] = [];
+    const { cluster } = await join(1, { onElected: (ms) => tookMs.push(ms) });
+    await sleep(clock, 5000);
+    equal(tookMs.length, 0);
+    await cluster.createTopic(ON_ONE);
+    await sleep(clock, 1000);
+    deepEqual(tookMs.map((ms) => ms < 1000), [true]);
+  }));
