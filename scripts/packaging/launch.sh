@@ -1,4 +1,5 @@
 # How every package starts kq, once $deno and $program are known.
+# Deno keeps compiled code for one set of V8's flags: a start with other flags than the last takes 0.1 s longer.
 case "${1:-} ${2:-}" in
 "coordinator start" | "streams run")
   # They stand beside others for months: they give memory back rather than keep it for the next burst. Not less than 8 MB
@@ -9,11 +10,6 @@ case "${1:-} ${2:-}" in
   if [ "$1" = streams ]; then DENO_V8_FLAGS="--no-allocation-site-pretenuring,--no-parallel-scavenge,$DENO_V8_FLAGS"
   else export MALLOC_MMAP_THRESHOLD_=65536 MALLOC_TRIM_THRESHOLD_=1048576
   fi
-  ;;
-"broker start" | "cluster start")
-  # Little outlives a request, so helpers of the collector cost more than they do. A request passes through hundreds of
-  # functions once each: the quick compiler soon pays for itself there, the thorough one late.
-  export DENO_V8_FLAGS="--no-parallel-scavenge,--invocation-count-for-maglev=100,--invocation-count-for-turbofan=30000${DENO_V8_FLAGS:+,$DENO_V8_FLAGS}"
   ;;
 "mirror start")
   # Records pass through buffers, and what else it makes is garbage at once.
