@@ -9,6 +9,7 @@ import { MIB } from "../base/units.ts";
 import { sleep } from "../host/host.ts";
 import { TestBroker } from "../testing/broker_fixture.ts";
 import { type SimHost, simHost } from "../testing/sim_host.ts";
+import { ownBytes } from "../testing/own_memory.ts";
 import {
   requestFrame,
   WireClient,
@@ -256,7 +257,7 @@ onBroker(
 onBroker(
   "7: array lengths that the frame cannot hold are refused, and nothing is sized by them",
   async (context) => {
-    const before = Deno.memoryUsage();
+    const before = ownBytes();
     for (const length of [2 ** 31 - 1, -2, 1000, -(2 ** 31)]) {
       await expectBodyRefused(context, METADATA_CLASSIC, (body) => {
         body.int32(length);
@@ -276,11 +277,7 @@ onBroker(
         body.uvarint(length);
       });
     }
-    const after = Deno.memoryUsage();
-    ok(
-      after.heapTotal + after.external - before.heapTotal - before.external <
-        100 * MIB,
-    );
+    ok(ownBytes() - before < 100 * MIB);
   },
 );
 

@@ -302,6 +302,7 @@ onTopic(
       ["lz4", 3, compress("lz4", zeroes)],
       ["zstd", 4, zstdCompressSync(zeroes)],
     ];
+    const beforeAll = ownBytes();
     for (const [what, compressionId, data] of bombs) {
       const before = ownBytes();
       ok(data.length < MIB, `${what} bomb of ${data.length} bytes`);
@@ -312,6 +313,8 @@ onTopic(
       const grownBytes = ownBytes() - before;
       ok(grownBytes < 400 * MIB, `${what}: grew by ${grownBytes} bytes`);
     }
+    const grownBytes = ownBytes() - beforeAll;
+    ok(grownBytes < 500 * MIB, `grew by ${grownBytes} bytes`);
   },
 );
 

@@ -8,6 +8,7 @@ import {
   decompress,
   isCompressionName,
 } from "./codecs.ts";
+import { ownBytes } from "../testing/own_memory.ts";
 
 const MIB = 1024 * 1024;
 const packing = compressions.filter(({ id }) => id !== 0);
@@ -95,15 +96,13 @@ Deno.test("bombs do not take memory past the limit", () => {
   const bomb = new Uint8Array(64 * MIB);
   for (const { name } of packing) {
     const packed = compress(name, bomb);
-    const before = Deno.memoryUsage();
+    const before = ownBytes();
     throws(
       () => decompress(name, packed, { maxBytes: MIB }),
       { kind: "tooLarge" },
       name,
     );
-    const after = Deno.memoryUsage();
-    const grown = after.external + after.heapTotal - before.external -
-      before.heapTotal;
+    const grown = ownBytes() - before;
     ok(grown < 16 * MIB, `${name} took ${grown} bytes`);
   }
 });

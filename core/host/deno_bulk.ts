@@ -22,7 +22,6 @@ export class BulkWatch {
   readonly #onChange: (isBulk: boolean) => void;
   #bytes = 0;
   #isBulk = false;
-  #isLooking = false;
 
   constructor(later = unlessEnded, onChange = scheduleForBulk) {
     this.#later = later;
@@ -31,12 +30,12 @@ export class BulkWatch {
 
   received(count: number): void {
     if (count < BULK_READ_BYTES) return;
+    const isLooking = this.#isBulk || this.#bytes > 0;
     this.#bytes += count;
-    if (!this.#isLooking) this.#lookLater();
+    if (!isLooking) this.#lookLater();
   }
 
   #lookLater(): void {
-    this.#isLooking = true;
     this.#later(LOOK_MS, () => this.#look());
   }
 
@@ -45,7 +44,6 @@ export class BulkWatch {
     this.#bytes = 0;
     if (isBulk !== this.#isBulk) this.#onChange(this.#isBulk = isBulk);
     if (isBulk) this.#lookLater();
-    else this.#isLooking = false;
   }
 }
 

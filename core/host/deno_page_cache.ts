@@ -48,7 +48,8 @@ export async function bringIn(
 /** See `Disk.uncache`. */
 export async function uncache(path: string, sizeBytes: number): Promise<void> {
   const system = linux();
-  if (system === null) return;
+  // To the kernel a size of 0 is all of the file.
+  if (system === null || sizeBytes === 0) return;
   const file = openDescriptor(system, path, "read");
   if (file < 0) return;
   await system.fadviseOffLoop(file, 0n, BigInt(sizeBytes), POSIX_FADV_DONTNEED);

@@ -60,7 +60,7 @@ async function sendFile(
   }
   try {
     if (isOnDeviceOnly(system, file, position + sizeBytes - 1)) {
-      if (isReadOnce && position > 0) await uncache(path, position);
+      if (isReadOnce) await uncache(path, position);
       await bringIn(system, file, position, sizeBytes + AHEAD_BYTES);
     }
     const place = BigInt64Array.of(BigInt(position));

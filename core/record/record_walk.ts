@@ -2,7 +2,7 @@
 // sizes, deltas and headers are in order, and finds what the leader must know
 // (range of timestamps, missing keys).
 
-import type { Int64 } from "../base/int64.ts";
+import { type Int64, maxInt64, minInt64 } from "../base/int64.ts";
 import { VarintCursor } from "../base/varint.ts";
 
 /** What a walk found; `problem` is `null` where all records are in order. */
@@ -45,16 +45,9 @@ export function walkRecords(
     const bodyEnd = cursor.position + bodySize;
     cursor.skip(1);
     const timestampDelta = cursor.wideVarlong();
-    if (index === 0) {
-      firstTimestampDelta =
-        minTimestampDelta =
-        maxTimestampDelta =
-          timestampDelta;
-    } else if (timestampDelta > maxTimestampDelta) {
-      maxTimestampDelta = timestampDelta;
-    } else if (timestampDelta < minTimestampDelta) {
-      minTimestampDelta = timestampDelta;
-    }
+    if (index === 0) firstTimestampDelta = timestampDelta;
+    minTimestampDelta = minInt64(minTimestampDelta, timestampDelta);
+    maxTimestampDelta = maxInt64(maxTimestampDelta, timestampDelta);
     if (cursor.varint() !== index && !cursor.failed) {
       problem = "does not have the next offset";
       break;

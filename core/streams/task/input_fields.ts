@@ -10,7 +10,7 @@ export function keyOf(
   serde: Serde<unknown>,
   topic: string,
 ): unknown {
-  return record instanceof RecordInPlace && serde.decode === decodeUtf8 &&
+  return isTextInPlace(record, serde) &&
       record.keySize >= 0
     ? decodeUtf8At(record.bytes, record.keyAt, record.keySize)
     : decoded(record.key, serde, topic);
@@ -21,14 +21,14 @@ export function valueOf(
   serde: Serde<unknown>,
   topic: string,
 ): unknown {
-  return record instanceof RecordInPlace && serde.decode === decodeUtf8 &&
+  return isTextInPlace(record, serde) &&
       record.valueSize >= 0
     ? decodeUtf8At(record.bytes, record.valueAt, record.valueSize)
     : decoded(record.value, serde, topic);
 }
 
 /** Of key and value together, in bytes. */
-export function sizeOf(record: InputRecord): number {
+export function sizeOf(record: Pick<InputRecord, "key" | "value">): number {
   return record instanceof RecordInPlace
     ? Math.max(0, record.keySize) + Math.max(0, record.valueSize)
     : (record.key?.length ?? 0) + (record.value?.length ?? 0);
@@ -39,6 +39,13 @@ export function plainRecord(record: InputRecord): InputRecord {
   if (!(record instanceof RecordInPlace)) return record;
   const { offset, timestampMs, key, value, headers } = record;
   return { offset, timestampMs, key, value, headers };
+}
+
+function isTextInPlace(
+  record: InputRecord,
+  serde: Serde<unknown>,
+): record is RecordInPlace {
+  return record instanceof RecordInPlace && serde.decode === decodeUtf8;
 }
 
 function decoded(

@@ -6,6 +6,7 @@ import type { Message } from "../message.ts";
 import { EdgeMeters } from "../metrics/task_meters.ts";
 import { settled } from "../operators/settled.ts";
 import type { SinkNode } from "../topology/plan.ts";
+import { sizeOf } from "./input_fields.ts";
 import type { NodeHost, NodeRun } from "./node_run.ts";
 import type { TaskHost } from "./task_host.ts";
 
@@ -89,7 +90,7 @@ export class SinkRun implements NodeRun {
 
   #emit(encoded: Encoded, partition: number | null): void {
     const { topic, key, value, timestampMs, headers } = encoded;
-    const sizeBytes = (key?.length ?? 0) + (value?.length ?? 0);
+    const sizeBytes = sizeOf(encoded);
     this.#meters.record(topic, sizeBytes, this.#task.turnMs - timestampMs);
     this.#host.emit(topic, partition, key, value, timestampMs, headers);
   }
