@@ -11,10 +11,15 @@ export function windowsOf(
   config: BrokerConfig,
   name: "quota" | "controller.quota",
 ): QuotaWindows {
-  return {
-    count: config[`${name}.window.num`],
-    sizeMs: config[`${name}.window.size.seconds`] * 1000,
-  };
+  return name === "quota"
+    ? {
+      count: config["quota.window.num"],
+      sizeMs: config["quota.window.size.seconds"] * 1000,
+    }
+    : {
+      count: config["controller.quota.window.num"],
+      sizeMs: config["controller.quota.window.size.seconds"] * 1000,
+    };
 }
 
 export function balanceSettings(config: BrokerConfig): BalanceSettings {
