@@ -11,7 +11,11 @@ import {
 } from "./cluster_image.ts";
 import { Controller } from "./controller.ts";
 import { ControlLinks } from "./control_links.ts";
-import { type ControllerNews, NewsDesk } from "./controller_news.ts";
+import {
+  type ControllerNews,
+  hasMissedReturn,
+  NewsDesk,
+} from "./controller_news.ts";
 import {
   changeClientEntity,
   readClientEntities,
@@ -78,6 +82,8 @@ export class ClusterMember implements Cluster {
   #stopListening: () => void = () => {};
   /** The session that the registration is of; `null` while there is none. */
   #registeredBy: bigint | null = null;
+  /** The epoch of the controller that has been shown this broker's return. */
+  #shownTo: number | null = null;
   readonly #rejoining = new Serial();
   #state: "open" | "lost" | "closed" = "open";
 
@@ -261,8 +267,10 @@ export class ClusterMember implements Cluster {
     );
   }
 
-  hear(news: ControllerNews): Promise<void> {
-    return this.#news.take(news);
+  async hear(news: ControllerNews): Promise<void> {
+    await this.#news.take(news);
+    this.#rejoining.run(() => this.#showReturn(news))
+      .catch((error) => this.#lost(error));
   }
 
   isReplicaLeaving(topic: string, index: number): Promise<boolean> {
@@ -364,23 +372,43 @@ export class ClusterMember implements Cluster {
 
   /** Registers, takes part in the election, reads everything. */
   async #register(): Promise<void> {
-    const { host, znodes, trace } = this.#options;
-    const { sessionId } = znodes;
+    const { sessionId } = this.#options.znodes;
     // Both in one go: neither needs the other, and they share an fsync.
-    const [brokerEpoch] = await Promise.all([
-      registerBroker({ host, znodes }, this.brokerId, this.#registration, {
-        timeoutMs: this.#registrationTimeoutMs,
-        endedEpoch: this.#options.endedEpoch?.() ?? null,
-        onWait: (address) =>
-          trace?.(
-            `Broker ${this.brokerId} is registered already, at ${address}; waiting for the end of that session`,
-          ),
-      }),
+    [this.#brokerEpoch] = await Promise.all([
+      this.#writeRegistration(),
       this.#controller.elect(),
     ]);
-    this.#brokerEpoch = brokerEpoch;
     await this.#follower.start();
     this.#registeredBy = sessionId;
+  }
+
+  /** @returns The broker's epoch. */
+  #writeRegistration(): Promise<number> {
+    const { host, znodes, trace } = this.#options;
+    return registerBroker({ host, znodes }, this.brokerId, this.#registration, {
+      timeoutMs: this.#registrationTimeoutMs,
+      endedEpoch: this.#options.endedEpoch?.() ?? null,
+      onWait: (address) =>
+        trace?.(
+          `Broker ${this.brokerId} is registered already, at ${address}; waiting for the end of that session`,
+        ),
+    });
+  }
+
+  /** Leaves and comes back before the eyes of a controller that has missed it the first time. */
+  async #showReturn(news: ControllerNews): Promise<void> {
+    if (this.#state !== "open" || this.#shownTo === news.controllerEpoch) {
+      return;
+    }
+    const self = { id: this.brokerId, epoch: this.#brokerEpoch };
+    if (!hasMissedReturn(news, this.image, self)) return;
+    this.#shownTo = news.controllerEpoch;
+    await this.#deregister();
+    this.#brokerEpoch = await this.#writeRegistration();
+    this.#options.trace?.(
+      `Broker ${this.brokerId} is registered anew: its controller did not know that it was away`,
+      INFO,
+    );
   }
 
   /** There is a connection again: of the same session, or of a new one. */

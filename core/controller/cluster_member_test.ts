@@ -11,7 +11,12 @@ import {
 } from "../testing/cluster_fixture.ts";
 import type { Cluster, ClusterOptions } from "./cluster.ts";
 import { partitionOf } from "./cluster_image.ts";
-import { encodeTopic, topicPath } from "./znode_layout.ts";
+import {
+  CONTROLLER,
+  encodeController,
+  encodeTopic,
+  topicPath,
+} from "./znode_layout.ts";
 
 const ONE = { partitionCount: 1, replicationFactor: 1 };
 
@@ -346,3 +351,37 @@ Deno.test("producer ids end where a number does", async () => {
     await rejects(cluster.allocateProducerIds(), /used up/);
   });
 });
+
+Deno.test("a broker that was back before a controller of Apache Kafka was elected registers anew, once", () =>
+  withCoordinator(async (sim, coordinator, join) => {
+    const former = await join(1);
+    const two = await join(2);
+    const assignments = new Map([[0, [1, 2]]]);
+    await former.cluster.createTopic({ name: "t", assignments });
+    const apache = await coordinator.connect();
+    await apache.multi([
+      { kind: "delete", path: CONTROLLER, version: -1 },
+      {
+        kind: "create",
+        path: CONTROLLER,
+        data: encodeController(3, 0),
+        mode: "ephemeral",
+      },
+    ]);
+    await settled(former.cluster, ({ controllerId }) => controllerId === 3);
+    await coordinator.expireSession(former.znodes.sessionId);
+    const { cluster } = await join(1);
+    const epochAfterNews = async () => {
+      const { brokerEpoch, image: { controllerEpoch, topics } } = cluster;
+      const topic = { ...topics.get("t")!, isDeleted: false };
+      await cluster.hear({ controllerEpoch, brokerEpoch, topics: [topic] });
+      await sleep(sim.host.clock, 1000);
+      equal(two.cluster.image.brokers.get(1)?.epoch, cluster.brokerEpoch);
+      return cluster.brokerEpoch;
+    };
+    const missed = cluster.brokerEpoch;
+    const shown = await epochAfterNews();
+    ok(shown > missed);
+    equal(cluster.isFenced, false);
+    equal(await epochAfterNews(), shown);
+  }));

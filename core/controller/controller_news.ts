@@ -8,10 +8,13 @@ import { type Clock, sleep } from "../host/host.ts";
 import { KafkaError } from "../wire/kafka/errors.ts";
 import type { ZnodeClient } from "../coordination/znode_client.ts";
 import {
+  type BrokerImage,
   type ClusterImage,
+  NO_LEADER,
   type PartitionImage,
   partitionOf,
 } from "./cluster_image.ts";
+import { isOfFormerLife } from "./former_life.ts";
 import type { MetadataFollower } from "./metadata_follower.ts";
 import { deleteTopicPath } from "./znode_layout.ts";
 
@@ -130,6 +133,29 @@ export class NewsDesk {
       );
     }
   }
+}
+
+/**
+ * Whether a controller of Apache Kafka counts on what a broker had in a former life.
+ * It acts only on registrations that it sees change, and does so before it speaks to
+ * them; of a broker that was back before its election it never learns otherwise.
+ *
+ * @param image With the news taken over.
+ */
+export function hasMissedReturn(
+  { brokerEpoch, topics }: ControllerNews,
+  image: ClusterImage,
+  broker: Pick<BrokerImage, "id" | "epoch">,
+): boolean {
+  if (brokerEpoch !== broker.epoch) return false;
+  if (image.brokers.get(image.controllerId)?.isKq) return false;
+  return topics.some(({ name, partitions }) =>
+    partitions.some(({ index }) => {
+      const known = partitionOf(image, name, index);
+      return known !== null && known.leader !== NO_LEADER &&
+        isOfFormerLife(known, broker);
+    })
+  );
 }
 
 function isKnown(

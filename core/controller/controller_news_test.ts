@@ -11,6 +11,7 @@ import { simHost } from "../testing/sim_host.ts";
 import type { ClusterImage, PartitionImage } from "./cluster_image.ts";
 import {
   type ControllerNews,
+  hasMissedReturn,
   NewsDesk,
   type TopicNews,
 } from "./controller_news.ts";
@@ -211,4 +212,31 @@ Deno.test("a replica leaves where the znodes give it to others, or the topic goe
     follower.next.push(imageWith([testPartition(0, [2])]));
     strictEqual(await desk.isReplicaLeaving("t", 0), true, "as it is by then");
   });
+});
+
+Deno.test("a controller of Apache Kafka has missed a return where it counts a former life in sync", () => {
+  const hasMissed = (
+    state: Partial<PartitionImage>,
+    { isKq = false, news = newsOf({}) } = {},
+  ) => {
+    const isrEpochs = [OWN_EPOCH - 1, 2];
+    const topic = testTopic("t", [
+      testPartition(0, [1, 2], { isrEpochs, ...state }),
+    ]);
+    const image = {
+      ...testImage([testBroker(2, { isKq })], [topic]),
+      controllerId: 2,
+    };
+    return hasMissedReturn(news, image, { id: 1, epoch: OWN_EPOCH });
+  };
+  strictEqual(hasMissed({}), true);
+  strictEqual(hasMissed({ leader: 2 }), true, "it would be the next leader");
+  strictEqual(hasMissed({ leader: -1 }), false, "an election follows");
+  strictEqual(hasMissed({ isrEpochs: [OWN_EPOCH, 2] }), false);
+  strictEqual(hasMissed({}, { isKq: true }), false, "it tells by the state");
+  strictEqual(hasMissed({}, { news: newsOf({ name: "other" }) }), false);
+  strictEqual(
+    hasMissed({}, { news: newsOf({}, { brokerEpoch: OWN_EPOCH - 1 }) }),
+    false,
+  );
 });

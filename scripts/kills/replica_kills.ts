@@ -53,6 +53,7 @@ const SETTLE_MS = 3000;
 const MAY_END = /Cannot reach ZooKeeper|disk|log directory/i;
 /** How long brokers may take until all are in sync again. */
 const IN_SYNC_MAX_MS = 90_000;
+const FINISH_MAX_MS = 180_000;
 
 // Fetched before the network is left.
 const classPath = flags.kafka === 0 ? "" : await kafkaClassPath();
@@ -182,6 +183,20 @@ async function strike(): Promise<void> {
   );
 }
 
+/** Clients of a cluster that does not serve would try for ever. */
+async function untilFinished(): Promise<void> {
+  const late = Promise.withResolvers<never>();
+  const timer = setTimeout(
+    () =>
+      late.reject(
+        new Error(`clients do not finish within ${FINISH_MAX_MS} ms`),
+      ),
+    FINISH_MAX_MS,
+  );
+  await Promise.race([clients.finish(), late.promise])
+    .finally(() => clearTimeout(timer));
+}
+
 let faultCount = 0;
 let isSettled = true;
 let isDone = false;
@@ -195,7 +210,7 @@ try {
     await pause(Math.max(0, dueMs - performance.now()));
   }
   await untilInSync();
-  await clients.finish();
+  await untilFinished();
   isDone = true;
 } finally {
   await clients.end();
