@@ -62,6 +62,11 @@ export interface CallOptions extends SendOptions {
   readonly lane?: Lane;
 }
 
+interface AnyCallOptions<R extends MessageSchema> extends CallOptions {
+  /** Whether an answer is that of a broker that knows nothing yet: the next one is asked. */
+  readonly isTooEarly?: (answer: Infer<R>) => boolean;
+}
+
 export class Cluster {
   readonly host: ClientHost;
   readonly settings: ClientSettings;
@@ -171,7 +176,7 @@ export class Cluster {
   callAny<Q extends MessageSchema, R extends MessageSchema>(
     api: Exchange<Q, R>,
     request: RequestFor<Q>,
-    options: CallOptions,
+    options: AnyCallOptions<R>,
   ): Promise<Infer<R>> {
     return this.waits.during(
       "",
@@ -181,7 +186,7 @@ export class Cluster {
 
   async #callAny<Q extends MessageSchema, R extends MessageSchema>(
     call: { readonly api: Exchange<Q, R>; readonly request: RequestFor<Q> },
-    options: CallOptions,
+    options: AnyCallOptions<R>,
     wait: ClusterWait,
   ): Promise<Infer<R>> {
     const startMs = this.host.clock.monotonicMs();
@@ -200,12 +205,16 @@ export class Cluster {
             options.lane ?? "main",
             options.deadlineMs,
           );
-          return await this.#send(connection, call, options);
+          const answer = await this.#send(connection, call, options);
+          if (!options.isTooEarly?.(answer)) return answer;
+          last = new Error(
+            `${formatAddress(address)} has not heard from its controller yet`,
+          );
         } catch (error) {
           if (!isNetworkFailure(error) || this.#isClosed) throw error;
           last = asError(error);
-          wait.text = last.message;
         }
+        wait.text = last.message;
       }
       if (await this.pause(round, options.deadlineMs)) continue;
       const timeoutMs = options.deadlineMs - startMs;
@@ -292,7 +301,11 @@ export class Cluster {
     const told = await this.callAny(METADATA, (spoken) => {
       version = spoken;
       return metadataRequestOf(query, spoken);
-    }, options);
+    }, {
+      ...options,
+      // Apache Kafka answers so just after its start, and denies that any topic is there.
+      isTooEarly: ({ brokers }) => brokers.length === 0,
+    });
     const answer = metadataAnswerOf(query, version, told);
     this.#metadata = mergeMetadata(
       this.#metadata,

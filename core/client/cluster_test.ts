@@ -188,3 +188,24 @@ Deno.test("parseBootstrap() refuses what is not HOST:PORT", () => {
     { host: "fe80::1", port: 9092 },
   ]);
 });
+
+Deno.test("Cluster does not believe a broker that knows of no broker yet", async () => {
+  const sim = simHost(1);
+  const fake = new FakeCluster(sim, 1);
+  const early = { answer: () => ({ brokers: [], topics: [] }) };
+  await sim.run(async () => {
+    await fake.start();
+    const cluster = clusterOf(sim, fake.bootstrap);
+    fake.broker(1).script(apiKeys.Metadata, early, early);
+    await cluster.refreshNodes(cluster.deadline());
+    strictEqual(cluster.metadata.nodes.size, 1);
+    fake.broker(1).script(apiKeys.Metadata, ...Array(100).fill(early));
+    await rejects(
+      cluster.refreshNodes(cluster.deadline(2000)),
+      /has not heard from its controller yet/,
+    );
+    strictEqual(cluster.metadata.nodes.size, 1);
+    cluster.close();
+  });
+  fake.stop();
+});
