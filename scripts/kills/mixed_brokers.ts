@@ -1,7 +1,11 @@
 // Brokers that are one of kq or of Apache Kafka, whichever was started last, on the
 // same directory and configuration; and what their cluster's znodes say of them.
 
-import { statePath } from "../../core/controller/znode_layout.ts";
+import { decodeUtf8 } from "../../core/base/bytes.ts";
+import {
+  encodeController,
+  statePath,
+} from "../../core/controller/znode_layout.ts";
 import { KafkaConnection } from "../../core/rpc/client.ts";
 import { exchange } from "../../core/rpc/exchange.ts";
 import { denoHost } from "../../core/host/deno_host.ts";
@@ -24,6 +28,7 @@ export type Kind = "kq" | "Apache";
 export const INTERNAL_PARTITIONS = 3;
 const CHROOT = "/kafka";
 const ELECT_LEADERS = exchange(electLeadersRequest, electLeadersResponse);
+const NOBODY = 999;
 const PREFERRED = 0;
 const SESSION_TIMEOUT_MS = 20_000;
 
@@ -37,6 +42,7 @@ export class MixedBroker {
   readonly #file: string;
   readonly #log: string;
   #end: (signal: "SIGTERM" | "SIGKILL") => Promise<void> = async () => {};
+  #kq: KqProcess | null = null;
 
   constructor(
     id: number,
@@ -88,6 +94,7 @@ export class MixedBroker {
     const files = { out: this.#log, err: this.#log };
     if (kind === "kq") {
       const child = new KqProcess(["broker", "start", this.#file], files);
+      this.#kq = child;
       this.#end = async (signal) => void await child.end(signal);
       return;
     }
@@ -105,6 +112,11 @@ export class MixedBroker {
       }
       await child.status;
     };
+  }
+
+  /** Reaches a broker of kq only. */
+  signal(signal: "SIGSTOP" | "SIGCONT"): void {
+    this.#kq?.signal(signal);
   }
 
   async stop(signal: "SIGTERM" | "SIGKILL" = "SIGTERM"): Promise<void> {
@@ -198,9 +210,38 @@ export class MixedCluster {
     return found?.timestamp ?? null;
   }
 
+  /** Starts a broker, and waits until it has registered anew. */
+  async startAgain(broker: MixedBroker): Promise<void> {
+    const before = await this.registered(broker);
+    broker.start();
+    await until(async () => {
+      const now = await this.registered(broker);
+      return now !== null && now !== before;
+    }, `new registration of ${broker.name}`);
+  }
+
   async controller(): Promise<MixedBroker | undefined> {
     const found = await this.read<{ brokerid: number }>("/controller");
     return this.broker(found?.brokerid ?? -1);
+  }
+
+  /** Has no broker be controller during some work, and one of Apache Kafka after it. */
+  async withoutController(work: () => Promise<void>): Promise<void> {
+    const path = `${CHROOT}/controller`;
+    const nobody = decodeUtf8(encodeController(NOBODY, Date.now()));
+    await until(async () =>
+      await this.#known(async () => {
+        // Sent together, so that no broker comes in between.
+        await Promise.all([
+          this.#reader.delete(path),
+          this.#reader.create(path, nobody),
+        ]);
+      }) !== null, "end of the controller");
+    await work();
+    for (const broker of this.brokers) broker.signal("SIGSTOP");
+    await this.#reader.delete(path);
+    await this.untilRegistered(this.brokers.length);
+    for (const broker of this.brokers) broker.signal("SIGCONT");
   }
 
   /** Of all partitions of a topic that have a state. */

@@ -127,7 +127,6 @@ async function killAndStart(
   producer: VerifiedProducer,
 ): Promise<void> {
   const startMs = Date.now();
-  const before = await cluster.registered(broker);
   await broker.stop("SIGKILL");
   await producer.untilMore(`${broker.name} is killed`);
   if (broker.kind === "Apache") {
@@ -137,11 +136,7 @@ async function killAndStart(
       `end of the session of ${broker.name}`,
     );
   }
-  broker.start();
-  await until(async () => {
-    const now = await cluster.registered(broker);
-    return now !== null && now !== before;
-  }, `new registration of ${broker.name}`);
+  await cluster.startAgain(broker);
   await cluster.untilRegistered(BROKER_COUNT);
   await cluster.untilInSync(KEPT, PARTITION_COUNT);
   await cluster.electPreferred(KEPT);
@@ -150,6 +145,24 @@ async function killAndStart(
       producer.longestPauseMs(startMs)
     } ms`,
   );
+}
+
+/** A controller that is elected after a leader's return has not seen it go. */
+async function returnUnseen(broker: MixedBroker): Promise<void> {
+  const before = await cluster.states(KEPT);
+  await cluster.withoutController(async () => {
+    await broker.stop("SIGKILL");
+    await cluster.startAgain(broker);
+  });
+  await until(
+    async () =>
+      (await cluster.states(KEPT)).every(({ leader_epoch }, index) =>
+        leader_epoch > before[index].leader_epoch
+      ),
+    `new leader epoch after the return of ${broker.name}`,
+  );
+  await cluster.untilInSync(KEPT, PARTITION_COUNT);
+  await say(`${broker.name} was back before a controller was elected`);
 }
 
 try {
@@ -192,6 +205,7 @@ try {
   for (const broker of killed.slice(0, flags.kills)) {
     await killAndStart(broker, producer);
   }
+  if (other.kind !== first.kind) await returnUnseen(cluster.broker(1)!);
   await producer.stop();
   const { records, is } = await checkKept(
     producer.acknowledged(),
