@@ -13,6 +13,7 @@ interface TopicPartitions {
 export class Partitions {
   readonly #byName = new Map<string, TopicPartitions>();
   readonly #byId = new Map<string, TopicPartitions>();
+  #all: readonly Partition[] | null = null;
 
   /** How many partitions there are, of all topics. */
   get size(): number {
@@ -21,10 +22,11 @@ export class Partitions {
     return count;
   }
 
-  *[Symbol.iterator](): IterableIterator<Partition> {
-    for (const topic of this.#byName.values()) {
-      yield* topic.partitions.values();
-    }
+  /** Those that there are now. */
+  [Symbol.iterator](): IterableIterator<Partition> {
+    this.#all ??= [...this.#byName.values()]
+      .flatMap(({ partitions }) => [...partitions.values()]);
+    return this.#all.values();
   }
 
   find(topic: string, partition: number): Partition | undefined {
@@ -72,6 +74,7 @@ export class Partitions {
       this.#byId.set(topic.id, topic);
     }
     topic.partitions.set(partition.partition, partition);
+    this.#all = null;
   }
 
   /** The id under which a topic is known; `undefined` where it is not. */
@@ -89,6 +92,7 @@ export class Partitions {
     if (topic === undefined) return [];
     this.#byName.delete(name);
     this.#byId.delete(topic.id);
+    this.#all = null;
     return [...topic.partitions.values()];
   }
 }

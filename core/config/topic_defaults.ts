@@ -10,6 +10,22 @@ import { readConfig } from "./table.ts";
 import { type ConfigValue, LONG_MAX } from "./row.ts";
 import { type TopicConfig, topicConfig } from "./topic_config.ts";
 
+type Overrides = ReadonlyMap<string, string>;
+type Derive = (broker: BrokerConfig, overrides: Overrides) => TopicConfig;
+
+/** Thousands of logs that have no overrides read one object, which stays in the processor's cache. */
+function shared(derive: Derive): Derive {
+  const plain = new WeakMap<BrokerConfig, TopicConfig>();
+  return (broker, overrides) => {
+    if (overrides.size > 0) return derive(broker, overrides);
+    if (!plain.has(broker)) plain.set(broker, derive(broker, overrides));
+    return plain.get(broker)!;
+  };
+}
+
+const sharedInForce = shared(inForce);
+const sharedKeyByKey = shared(keyByKey);
+
 /**
  * A topic's configuration as it is in force: its own overrides over the broker's
  * defaults, and the older limit of timestamps taken into the newer ones.
@@ -20,8 +36,12 @@ import { type TopicConfig, topicConfig } from "./topic_config.ts";
  */
 export function topicConfigFromBroker(
   broker: BrokerConfig,
-  overrides: ReadonlyMap<string, string>,
+  overrides: Overrides,
 ): TopicConfig {
+  return sharedInForce(broker, overrides);
+}
+
+function inForce(broker: BrokerConfig, overrides: Overrides): TopicConfig {
   const config = configuredTopic(broker, overrides);
   const differenceMs = config["message.timestamp.difference.max.ms"];
   const limitMs = (key: "before" | "after") => {
@@ -44,8 +64,12 @@ export function topicConfigFromBroker(
  */
 export function configuredTopic(
   broker: BrokerConfig,
-  overrides: ReadonlyMap<string, string>,
+  overrides: Overrides,
 ): TopicConfig {
+  return sharedKeyByKey(broker, overrides);
+}
+
+function keyByKey(broker: BrokerConfig, overrides: Overrides): TopicConfig {
   const own = readConfig(topicConfig, overrides);
   const values: Record<string, ConfigValue> = { ...own };
   for (const [key, row] of Object.entries(topicConfig.rows)) {

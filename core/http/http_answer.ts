@@ -2,7 +2,8 @@
 //
 // Source: RFC 9110, RFC 9112.
 
-import { concatBytes, encodeUtf8 } from "../base/bytes.ts";
+import { encodeUtf8 } from "../base/bytes.ts";
+import { Writer } from "../wire/writer.ts";
 
 export type HttpPiece = string | Uint8Array;
 
@@ -70,7 +71,7 @@ export interface AnswerForm {
   readonly knowsChunks: boolean;
 }
 
-/** What is sent of an answer, write by write. */
+/** What is sent of an answer, write by write; each holds until the next is asked for. */
 export async function* answerBytes(
   answer: HttpAnswer,
   { hasBody, knowsChunks }: AnswerForm,
@@ -84,9 +85,10 @@ export async function* answerBytes(
   }
   yield headOf(answer, knowsChunks ? { "Transfer-Encoding": "chunked" } : {});
   if (!hasBody) return;
+  const chunk = new Writer();
   for await (const piece of body) {
     if (piece.length === 0) continue;
-    yield knowsChunks ? chunkOf(bytesOf(piece)) : bytesOf(piece);
+    yield knowsChunks ? chunkOf(bytesOf(piece), chunk) : bytesOf(piece);
   }
   if (knowsChunks) yield encodeUtf8("0\r\n\r\n");
 }
@@ -107,9 +109,12 @@ function headOf(
   return encodeUtf8(`${first}${lines.join("")}\r\n`);
 }
 
-function chunkOf(bytes: Uint8Array): Uint8Array {
-  const size = encodeUtf8(`${bytes.length.toString(16)}\r\n`);
-  return concatBytes([size, bytes, LINE_END]);
+function chunkOf(bytes: Uint8Array, out: Writer): Uint8Array {
+  out.position = 0;
+  out.raw(encodeUtf8(`${bytes.length.toString(16)}\r\n`));
+  out.raw(bytes);
+  out.raw(LINE_END);
+  return out.written();
 }
 
 function bytesOf(piece: HttpPiece): Uint8Array {

@@ -192,10 +192,13 @@ export class RmiConnection {
   }
 
   async #readMore(): Promise<void> {
+    // It may lie in the chunk.
+    const left = this.#unread.slice();
     const count = await this.#io.read(this.#chunk);
     if (count === null) {
       throw new HostError("closed", `${this.#io.peer} has gone`);
     }
-    this.#unread = concatBytes([this.#unread, this.#chunk.subarray(0, count)]);
+    const more = this.#chunk.subarray(0, count);
+    this.#unread = left.length === 0 ? more : concatBytes([left, more]);
   }
 }
