@@ -14,6 +14,8 @@ export interface QuotaWindows {
 
 interface Sample {
   startMs: number;
+  /** It is forgotten by its last use: by its start, a first burst would come again for ever. */
+  lastMs: number;
   amount: number;
   waitCount: number;
   waitedMs: number;
@@ -37,6 +39,7 @@ export class QuotaRate {
   ): number {
     const sample = this.#current(nowMs, windows);
     sample.amount += amount;
+    sample.lastMs = nowMs;
     // (total / span - limit) / limit * span
     const waitMs = Math.round(
       this.#sum("amount") * 1000 / perSecond - this.#spanMs(nowMs, windows),
@@ -69,13 +72,19 @@ export class QuotaRate {
     if (last !== undefined && nowMs - last.startMs < windows.sizeMs) {
       return last;
     }
-    const sample = { startMs: nowMs, amount: 0, waitCount: 0, waitedMs: 0 };
+    const sample = {
+      startMs: nowMs,
+      lastMs: nowMs,
+      amount: 0,
+      waitCount: 0,
+      waitedMs: 0,
+    };
     this.#samples.push(sample);
     return sample;
   }
 
   #forget(nowMs: number, { count, sizeMs }: QuotaWindows): void {
-    while (this.#samples[0]?.startMs < nowMs - count * sizeMs) {
+    while (this.#samples[0]?.lastMs <= nowMs - count * sizeMs) {
       this.#samples.shift();
     }
   }

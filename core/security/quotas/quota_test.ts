@@ -39,6 +39,14 @@ Deno.test("a client that waits as it is told keeps to its limit", () => {
   ok(Math.abs(perSecond / limit - 1) < 0.1, `${perSecond}`);
 });
 
+Deno.test("a window counts until its last use is as old as all windows", () => {
+  const rate = new QuotaRate();
+  rate.use(1, 1000, 0, WINDOWS);
+  rate.use(14_999, 1000, 900, WINDOWS);
+  equal(rate.use(0, 1000, 11_899, WINDOWS), 3101);
+  equal(rate.use(0, 1000, 11_900, WINDOWS), 0);
+});
+
 Deno.test("tokens come back at their rate, and are never more than the bucket holds", () => {
   const bucket = new TokenBucket(22, 0);
   bucket.take(20);
