@@ -127,7 +127,7 @@ Deno.test("each broker is told what it does not know, and that once", () =>
   withBrokers(new Set(), async ({ links, heard, pause }) => {
     links.tell(1, ONE_TOPIC, []);
     await pause();
-    const all = ["metadata", "leaders", "metadata"];
+    const all = ["metadata", "leaders"];
     deepStrictEqual([heard(1), heard(2)], [all, all]);
     links.tell(1, ONE_TOPIC, []);
     await pause();
@@ -143,7 +143,7 @@ Deno.test("what comes while a broker is being told waits its turn", () =>
     links.tell(1, ONE_TOPIC, []);
     links.tell(1, { ...ONE_TOPIC }, []);
     await pause();
-    deepStrictEqual(heard(1), ["metadata", "leaders", "metadata"]);
+    deepStrictEqual(heard(1), ["metadata", "leaders"]);
   }));
 
 Deno.test("a broker that is registered anew hears everything, and so do all in a new term", () =>
@@ -160,7 +160,7 @@ Deno.test("a broker that is registered anew hears everything, and so do all in a
     const next = { ...ONE_TOPIC, brokers, topics, topicsById };
     links.tell(1, next, []);
     await pause();
-    const all = ["metadata", "leaders", "metadata"];
+    const all = ["metadata", "leaders"];
     deepStrictEqual([heard(1), heard(2)], [all, ["metadata"]]);
     links.tell(2, next, []);
     await pause();
@@ -232,7 +232,7 @@ Deno.test("a broker that does not answer is told again, and somebody hears of it
     });
     links.tell(1, ONE_TOPIC, []);
     await pause(1000);
-    deepStrictEqual(heard(1).slice(-3), ["metadata", "leaders", "metadata"]);
+    deepStrictEqual(heard(1).slice(-2), ["metadata", "leaders"]);
     deepStrictEqual(lines, []);
     broker(2).stop();
     links.tell(1, withTopics(IMAGE), []);
@@ -331,7 +331,7 @@ Deno.test("brokers of the first releases are told in the first versions", () =>
     await pause();
     links.tell(1, ONE_TOPIC, ["b"]);
     await pause();
-    const all = ["metadata", "leaders", "metadata", "metadata", "stop"];
+    const all = ["metadata", "leaders", "metadata", "stop"];
     deepStrictEqual(heard(1), all);
   }));
 

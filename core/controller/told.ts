@@ -4,8 +4,9 @@
 //   brokers ─► who leads, and who follows whom ─► metadata ─► replicas to delete
 //
 // In this order: a follower passes over a leader that it has not heard of, and a
-// client that is sent to a leader is to find one there. Images share what has not
-// changed, so that only what is another object is looked at.
+// client that is sent to a leader is to find one there. But a broker that knows nothing
+// has the metadata at once: until then it tells clients that their topics are not there.
+// Images share what has not changed, so that only what is another object is looked at.
 //
 // Source: observed: the order of Apache Kafka 3.9.1's controller; KAFKA-4443.
 
@@ -80,14 +81,16 @@ export function ordersFor(
   const orders: Order[] = [];
   const areBrokersNews = told?.image.brokers !== now.image.brokers;
   const metadata = partsOf(changed, ({ leaderEpoch }) => leaderEpoch >= 0);
-  if (areBrokersNews && leaders.length > 0) {
+  const all: Order = { kind: "metadata", topics: metadata, ended };
+  const isAllFirst = told === null || (areBrokersNews && leaders.length === 0);
+  if (isAllFirst) orders.push(all);
+  else if (areBrokersNews) {
     orders.push({ kind: "metadata", topics: [], ended: [] });
   }
   if (leaders.length > 0) orders.push({ kind: "leaders", topics: leaders });
-  if (
-    metadata.length > 0 || ended.length > 0 ||
-    (areBrokersNews && leaders.length === 0)
-  ) orders.push({ kind: "metadata", topics: metadata, ended });
+  if (!isAllFirst && (metadata.length > 0 || ended.length > 0)) {
+    orders.push(all);
+  }
   if (stops.length > 0) orders.push({ kind: "stop", replicas: stops });
   return orders;
 }

@@ -44,12 +44,11 @@ function told(orders: readonly Order[]): string[] {
 
 const A = topic("a", [partition(0, [1, 2]), partition(1, [3, 1])]);
 
-Deno.test("a broker that knows nothing hears of brokers, its replicas, then everything", () => {
+Deno.test("a broker that knows nothing hears of everything, then of its replicas", () => {
   const now = tellable(BASE, [A]);
   deepStrictEqual(told(ordersFor(2, null, now)), [
-    "metadata",
-    "leaders a-0",
     "metadata a-0 a-1",
+    "leaders a-0",
   ]);
   deepStrictEqual(told(ordersFor(2, now, now)), []);
 });

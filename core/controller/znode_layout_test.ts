@@ -13,6 +13,7 @@ import {
   parseConfig,
   parseConfigChange,
   parseController,
+  parseKraftEpoch,
   parseProducerIds,
   parseState,
   parseTopic,
@@ -173,4 +174,10 @@ Deno.test("what is no JSON object is refused with the znode's path", () => {
     () => parseBroker("/b", encodeUtf8('{"endpoints":["nonsense"]}')),
     /Znode \/b has no endpoint in "nonsense"/,
   );
+});
+
+Deno.test("the epoch of a KRaft controller is read, and older controllers have none", () => {
+  const epochOf = (text: string) => parseKraftEpoch("/c", encodeUtf8(text));
+  equal(epochOf('{"brokerid":3000,"kraftControllerEpoch":7}'), 7);
+  equal(epochOf('{"version":1,"brokerid":1}'), -1);
 });
