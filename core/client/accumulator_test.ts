@@ -105,7 +105,7 @@ Deno.test("splitBatch() keeps records, order, callbacks and sequence numbers", (
         );
         const producer = { producerId: 5, producerEpoch: 3 };
         batch.setSequence({ ...producer, baseSequence });
-        const parts = splitBatch(batch, FORMAT, producer);
+        const parts = splitBatch(batch, FORMAT);
         ok(parts.length >= 2);
         let sequence = baseSequence, serial = -1;
         for (const part of parts) {

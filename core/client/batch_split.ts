@@ -1,6 +1,5 @@
 // A batch that a broker finds too large, cut into smaller ones.
 
-import type { BatchProducer } from "../record/batch_builder.ts";
 import { decodeBatch } from "../record/record_batch.ts";
 import {
   type BatchFormat,
@@ -19,7 +18,6 @@ const PART_SHARE = 0.5;
 export function splitBatch(
   batch: ProducerBatch,
   format: BatchFormat,
-  producer: Omit<BatchProducer, "baseSequence">,
 ): ProducerBatch[] {
   const records = decodeBatch(batch.bytes(), 0, { checkCrc: false });
   const partFormat = {
@@ -47,8 +45,8 @@ export function splitBatch(
   for (const part of parts) {
     part.close();
     part.attemptCount = batch.attemptCount;
-    if (sequence >= 0) {
-      part.setSequence({ ...producer, baseSequence: sequence });
+    if (batch.producer !== null) {
+      part.setSequence({ ...batch.producer, baseSequence: sequence });
       sequence = sequenceAfter(sequence, part.recordCount);
     }
   }

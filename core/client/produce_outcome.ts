@@ -4,8 +4,8 @@
 // knows a batch that was sent twice, and refuses one that has a gap before it. A
 // gap behind a batch that is itself under way closes when that is sent again; any
 // other means that the broker has lost track, and the producer starts anew under
-// another epoch, with all its unanswered batches. A transaction has one epoch from
-// start to end: there, the batch fails, and the transaction with it.
+// another epoch, with the unanswered batches of that partition. A transaction has one
+// epoch from start to end: there, the batch fails, and the transaction with it.
 //
 // Source: KIP-98, KIP-360; Kafka documentation, "enable.idempotence".
 

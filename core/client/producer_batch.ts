@@ -95,6 +95,11 @@ export class ProducerBatch implements TopicPartition {
     return !this.#isOpen || this.#builder.isFull;
   }
 
+  /** Under which id and epoch it is numbered; `null` before it is. */
+  get producer(): BatchProducer | null {
+    return this.#sequence;
+  }
+
   /** The first sequence number; -1 before one is assigned. */
   get baseSequence(): number {
     return this.#sequence?.baseSequence ?? -1;
@@ -213,6 +218,8 @@ export class PartitionQueue implements TopicPartition {
   nextSequence = 0;
   /** True once the leader has numbered records of this producer and epoch. */
   isNumbered = false;
+  /** True where the leader refuses the numbers that its batches have. */
+  isRefused = false;
   #nextTurn = 0;
 
   constructor(readonly topic: string, readonly partition: number) {}
@@ -251,11 +258,17 @@ export class PartitionQueue implements TopicPartition {
     if (at >= 0) this.inFlight.splice(at, 1);
   }
 
-  /** Starts the sequence numbers again, under another id or epoch. */
+  /**
+   * Starts the sequence numbers again, under another id or epoch. Batches that were
+   * sent keep theirs unless they are refused: only by them are they known as written.
+   */
   renumber(): void {
     this.nextSequence = 0;
     this.isNumbered = false;
-    for (const batch of this.waiting) batch.setSequence(null);
+    if (this.isRefused) {
+      for (const batch of this.waiting) batch.setSequence(null);
+    }
+    this.isRefused = false;
   }
 
   /** True where an earlier batch has not been answered for good. */

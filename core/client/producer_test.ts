@@ -321,6 +321,49 @@ Deno.test("Producer starts a new epoch where the broker has lost track of it", a
   });
 });
 
+for (
+  const name of [
+    "OUT_OF_ORDER_SEQUENCE_NUMBER",
+    "INVALID_PRODUCER_EPOCH",
+    "INVALID_RECORD",
+  ] as const
+) {
+  Deno.test(`Producer writes a record without an answer once, though another partition meets ${name}`, () =>
+    scene({ brokers: 2 }, async ({ fake, producer }) => {
+      const { partitions: [one, other] } = fake.state.createTopic("t", 2);
+      const p = producer({ "batch.size": "0" });
+      const send = (partition: number, value: string) =>
+        p.send({ topic: "t", partition, value });
+      await Promise.all([send(0, "0"), send(1, "0")]);
+      fake.broker(one.leader).script(apiKeys.Produce, "closeAfter");
+      fake.broker(other.leader).script(
+        apiKeys.Produce,
+        refuse(ErrorCode[name]),
+      );
+      await Promise.allSettled([
+        send(1, "1"),
+        ...numbers(10).slice(1).map((value) => send(0, value)),
+      ]);
+      deepStrictEqual(values(one), numbers(10));
+    }));
+}
+
+Deno.test("Producer waits where a broker that does not know its topic cannot make it", () =>
+  scene({}, async ({ fake, producer }) => {
+    fake.state.createTopic("t");
+    const broker = fake.broker(1);
+    const answer = () => ({
+      brokers: [{ nodeId: 1, host: "broker1", port: broker.port }],
+      topics: [{
+        name: "t",
+        errorCode: ErrorCode.INVALID_REPLICATION_FACTOR,
+        partitions: [],
+      }],
+    });
+    broker.script(apiKeys.Metadata, { answer }, { answer });
+    strictEqual((await producer().send({ topic: "t", value: "0" })).offset, 0);
+  }));
+
 Deno.test("Producer goes on after a batch that failed for good", async () => {
   await scene({}, async ({ fake, producer }) => {
     const { partitions: [partition] } = fake.state.createTopic("t");

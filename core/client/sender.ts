@@ -359,7 +359,9 @@ export class Sender {
       if (part === undefined) {
         this.#refused(batch, leftOut(batch), null);
       } else if (part.errorCode === 0) {
-        this.#parts.accumulator.queue(batch).isNumbered = true;
+        this.#parts.accumulator.queue(batch).isNumbered = this.#isCurrent(
+          batch,
+        );
         this.#finish(
           batch,
           () => batch.succeed(part.baseOffset, part.logAppendTimeMs),
@@ -369,6 +371,12 @@ export class Sender {
         this.#refused(batch, error, part);
       }
     }
+  }
+
+  #isCurrent({ producer }: ProducerBatch): boolean {
+    const identity = this.#identity;
+    return producer?.producerId === identity?.id &&
+      producer?.producerEpoch === identity?.epoch;
   }
 
   /** The request came to nothing, as far as is known. */
@@ -387,7 +395,6 @@ export class Sender {
     answer: PartitionAnswer | null,
   ): void {
     const { accumulator, cluster, options, watch } = this.#parts;
-    const identity = this.#identity;
     batch.failure = error;
     const queue = accumulator.queue(batch);
     queue.landed(batch);
@@ -404,7 +411,7 @@ export class Sender {
         (this.#parts.transactions?.isReady ?? true),
       isNumbered: batch.baseSequence >= 0,
       isTransactional: this.#parts.transactions !== null,
-      hasEarlier: queue.hasEarlier(batch) || (identity?.isRenewing ?? false),
+      hasEarlier: queue.hasEarlier(batch),
     });
     batch.retryAtMs = nowMs + decidePause(
       {
@@ -433,23 +440,15 @@ export class Sender {
       case "done":
         return this.#finish(batch, () => batch.succeed(-1, -1));
       case "fail":
-        // Its sequence numbers are missing now: the others get new ones.
+        // Its sequence numbers are missing now: later batches get new ones.
         if (batch.baseSequence >= 0) identity?.renew("epoch");
         return this.#finish(batch, () => batch.fail(errorOf));
-      case "split": {
-        const producer = {
-          producerId: identity?.id ?? -1,
-          producerEpoch: identity?.epoch ?? -1,
-          isTransactional: identity?.isTransactional ?? false,
-        };
-        const parts = splitBatch(batch, options.format, producer);
-        return accumulator.replace(batch, parts);
-      }
+      case "split":
+        return accumulator.replace(batch, splitBatch(batch, options.format));
       case "renew":
-        identity?.renew("epoch");
-        return accumulator.putBack(batch);
       case "reidentify":
-        identity?.renew("id");
+        accumulator.queue(batch).isRefused = true;
+        identity?.renew(outcome === "renew" ? "epoch" : "id");
         return accumulator.putBack(batch);
       case "retry":
         return accumulator.putBack(batch);

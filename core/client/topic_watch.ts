@@ -234,5 +234,7 @@ export function stateOfTopic(
   if (topic.error === null) {
     return topic.partitions.length > 0 ? "usable" : "unknown";
   }
+  // A broker that has not heard of the topic has tried to make it, while others are away.
+  if (topic.error.errorName === "INVALID_REPLICATION_FACTOR") return "unknown";
   return mayPass(topic.error) ? "unknown" : topic.error;
 }
