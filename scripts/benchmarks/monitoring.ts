@@ -92,12 +92,20 @@ async function measureLoad(
     );
   }
   console.log(
-    "\n| more than the unwatched broker | mean | middle | least | most |\n| --- | ---: | ---: | ---: | ---: |",
+    "\n| more than the unwatched broker | mean | its standard error | middle | least | most |\n| --- | ---: | ---: | ---: | ---: | ---: |",
   );
   ["% of a core", "p99.9, ms", "longest wait, ms"].forEach((name, at) => {
     const all = pairs.map((figures) => figures[at]);
     const mean = all.reduce((sum, each) => sum + each) / all.length;
-    const cells = [mean, middle(all), Math.min(...all), Math.max(...all)];
+    const squares = all.reduce((sum, each) => sum + (each - mean) ** 2, 0);
+    const error = Math.sqrt(squares / (all.length - 1) / all.length);
+    const cells = [
+      mean,
+      error,
+      middle(all),
+      Math.min(...all),
+      Math.max(...all),
+    ];
     console.log(
       `| ${[name, ...cells.map((each) => each.toFixed(1))].join(" | ")} |`,
     );
