@@ -15,6 +15,12 @@ case "${1:-} ${2:-}" in
   # Records pass through buffers, and what else it makes is garbage at once.
   export DENO_V8_FLAGS="--max-semi-space-size=2,--heap-growing-percent=50${DENO_V8_FLAGS:+,$DENO_V8_FLAGS}" MALLOC_ARENA_MAX=1
   ;;
+*)
+  # For brokers, and for commands so that they share the code. Little outlives a request, so helpers of the collector cost
+  # more than they do. A request passes through hundreds of functions once each: the quick compiler soon pays for itself
+  # there, the thorough one late.
+  export DENO_V8_FLAGS="--no-parallel-scavenge,--invocation-count-for-maglev=100,--invocation-count-for-turbofan=30000${DENO_V8_FLAGS:+,$DENO_V8_FLAGS}"
+  ;;
 esac
 export DENO_NO_UPDATE_CHECK=1
 exec "$deno" run --quiet --no-prompt --no-config --no-lock --no-remote --no-npm -A "$program" "$@"

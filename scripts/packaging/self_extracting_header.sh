@@ -21,7 +21,7 @@ if [ ! -e "$home/kq.js" ]; then
   rm -rf "$work"
   trap - EXIT INT TERM
   # Deno's first look at the program takes 120 MB, which a server would keep.
-  DENO_DIR="$home/dir" DENO_NO_UPDATE_CHECK=1 "$home/deno" run --no-config --no-lock --no-remote --no-npm -A "$home/kq.js" --version </dev/null >/dev/null 2>&1 || true
+  sh "$0" --version </dev/null >/dev/null 2>&1 || true
 fi
 deno=$home/deno program=$home/kq.js
 export DENO_DIR="$home/dir"
