@@ -237,7 +237,7 @@ export class FollowerReads {
     this.#options.clock.afterOthers(() => {
       open.isWaking = false;
       open.waiting.wake();
-    });
+    }, "begun");
   }
 
   #newId(): number {

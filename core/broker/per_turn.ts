@@ -21,7 +21,7 @@ export class PerTurn<T> {
 
   add(brokerId: number, item: T): void {
     if (this.#waiting.size === 0) {
-      this.#options.clock.afterOthers(() => this.#sendAll());
+      this.#options.clock.afterOthers(() => this.#sendAll(), "begun");
     }
     const items = this.#waiting.get(brokerId);
     if (items === undefined) this.#waiting.set(brokerId, [item]);

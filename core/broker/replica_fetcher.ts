@@ -174,11 +174,10 @@ export class ReplicaFetcher {
     const response = await peers.askInVersion(this.leaderId, FETCH, (
       version,
     ) => ({
-      ...(version >= REPLICA_STATE_SINCE
-        ? {
-          replicaState: { replicaId: brokerId, replicaEpoch: brokerEpoch() },
-        }
-        : { replicaId: brokerId }),
+      replicaId: version < REPLICA_STATE_SINCE ? brokerId : undefined,
+      replicaState: version < REPLICA_STATE_SINCE
+        ? undefined
+        : { replicaId: brokerId, replicaEpoch: brokerEpoch() },
       maxWaitMs: Math.min(
         now["replica.fetch.wait.max.ms"],
         this.#session.size < this.#followed.size ? SOON_MS : Infinity,

@@ -17,8 +17,13 @@ export interface Clock {
   wallMs(): number;
   /** Calls `run` once, `delayMs` from now; returns how to call it off. */
   after(delayMs: number, run: () => void): () => void;
-  /** Calls `run` once, after what has arrived by now: from the network, from the disk, and timers that are due. */
-  afterOthers(run: () => void): void;
+  /**
+   * Calls `run` once, after what has arrived by now: from the network, from the disk, and
+   * timers that are due.
+   *
+   * @param which `begun` where it need only wait for what is being served already, which costs far less.
+   */
+  afterOthers(run: () => void, which?: "begun"): void;
 }
 
 /** Waits for `delayMs` of the clock. */

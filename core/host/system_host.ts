@@ -33,7 +33,8 @@ const clock: Clock = {
     return () => stop();
   },
   // A timer takes 2 ms even where nobody else has anything to do, this 0.2.
-  afterOthers(run: () => void): void {
+  afterOthers(run: () => void, which?: "begun"): void {
+    if (which === "begun") return void setImmediate(run);
     let count = 0;
     const round = () => {
       if (++count === ROUNDS_OF_OTHERS) run();

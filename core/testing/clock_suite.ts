@@ -33,6 +33,15 @@ export function clockSuite(test: RegisterCase<NetHost>): void {
     ok(hasRun);
   });
 
+  test("afterOthers() lets what was begun end first", async (host) => {
+    let stepCount = 0;
+    const counted = new Promise((done) =>
+      host.clock.afterOthers(() => done(stepCount), "begun")
+    );
+    for (; stepCount < 10; stepCount++) await null;
+    ok(await counted === 10);
+  });
+
   test("after() takes delays longer than JavaScript's timers", async (host) => {
     let hasRun = false;
     const callOff = host.clock.after(2 ** 40, () => {
