@@ -144,7 +144,10 @@ export function transactionOperations(platformatic, base) {
       });
     },
     async sendOffsets({ producer, group, topic, offset }) {
-      const { transaction, coordinatorId } = producers.get(producer);
+      const { transaction } = producers.get(producer);
+      const member = newConsumer(platformatic, base, group);
+      const coordinatorId = await member.findGroupCoordinator();
+      await member.close();
       const consumer = {
         groupId: group,
         generationId: -1,
