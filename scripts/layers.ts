@@ -61,7 +61,7 @@ export const layers: readonly Layer[] = [
   {
     name: "http",
     is: "a small HTTP server for diagnostics",
-    mayImport: ["host", "wire"],
+    mayImport: ["host"],
   },
   {
     name: "monitor",

@@ -2,8 +2,7 @@
 //
 // Source: RFC 9110, RFC 9112.
 
-import { encodeUtf8 } from "../base/bytes.ts";
-import { Writer } from "../wire/writer.ts";
+import { concatBytes, encodeUtf8 } from "../base/bytes.ts";
 
 export type HttpPiece = string | Uint8Array;
 
@@ -71,7 +70,7 @@ export interface AnswerForm {
   readonly knowsChunks: boolean;
 }
 
-/** What is sent of an answer, write by write; each holds until the next is asked for. */
+/** What is sent of an answer, write by write. */
 export async function* answerBytes(
   answer: HttpAnswer,
   { hasBody, knowsChunks }: AnswerForm,
@@ -85,10 +84,9 @@ export async function* answerBytes(
   }
   yield headOf(answer, knowsChunks ? { "Transfer-Encoding": "chunked" } : {});
   if (!hasBody) return;
-  const chunk = new Writer();
   for await (const piece of body) {
     if (piece.length === 0) continue;
-    yield knowsChunks ? chunkOf(bytesOf(piece), chunk) : bytesOf(piece);
+    yield knowsChunks ? chunkOf(bytesOf(piece)) : bytesOf(piece);
   }
   if (knowsChunks) yield encodeUtf8("0\r\n\r\n");
 }
@@ -109,12 +107,9 @@ function headOf(
   return encodeUtf8(`${first}${lines.join("")}\r\n`);
 }
 
-function chunkOf(bytes: Uint8Array, out: Writer): Uint8Array {
-  out.position = 0;
-  out.raw(encodeUtf8(`${bytes.length.toString(16)}\r\n`));
-  out.raw(bytes);
-  out.raw(LINE_END);
-  return out.written();
+function chunkOf(bytes: Uint8Array): Uint8Array {
+  const size = encodeUtf8(`${bytes.length.toString(16)}\r\n`);
+  return concatBytes([size, bytes, LINE_END]);
 }
 
 function bytesOf(piece: HttpPiece): Uint8Array {

@@ -9,7 +9,6 @@ const [NEWLINE, QUOTE, BACKSLASH] = encodeUtf8('\n"\\');
 export class TextBytes {
   length = 0;
   #bytes = new Uint8Array(64);
-  #view = new DataView(this.#bytes.buffer);
 
   /** What was written; it holds until more is. */
   take(): Uint8Array {
@@ -24,36 +23,33 @@ export class TextBytes {
   }
 
   addPart(other: TextBytes, from: number, to: number): void {
-    this.#room(to - from);
-    const source = other.#view;
-    const target = this.#view;
+    const source = other.#bytes;
+    const bytes = this.#room(to - from);
     let end = this.length;
-    let at = from;
-    for (; at + 4 <= to; at += 4, end += 4) {
-      target.setInt32(end, source.getInt32(at, true), true);
-    }
-    for (; at < to; at++) target.setUint8(end++, source.getUint8(at));
+    for (let at = from; at < to; at++) bytes[end++] = source[at];
     this.length = end;
   }
 
   addAscii(text: string): void {
     const bytes = this.#room(text.length);
-    let end = this.length;
-    for (let at = 0; at < text.length; at++) bytes[end++] = text.charCodeAt(at);
-    this.length = end;
+    for (let at = 0; at < text.length; at++) {
+      bytes[this.length + at] = text.charCodeAt(at);
+    }
+    this.length += text.length;
   }
 
   addEscaped(text: string): void {
-    const bytes = this.#room(text.length);
-    let end = this.length;
     for (let at = 0; at < text.length; at++) {
       const unit = text.charCodeAt(at);
       if (
         unit > 0x7f || unit === NEWLINE || unit === QUOTE || unit === BACKSLASH
-      ) return this.add(encodeUtf8(escaped(text)));
-      bytes[end++] = unit;
+      ) {
+        return this.add(
+          encodeUtf8(escaped(text)),
+        );
+      }
     }
-    this.length = end;
+    this.addAscii(text);
   }
 
   #room(count: number): Uint8Array {
@@ -61,7 +57,6 @@ export class TextBytes {
       const larger = new Uint8Array(2 * (this.length + count));
       larger.set(this.#bytes);
       this.#bytes = larger;
-      this.#view = new DataView(larger.buffer);
     }
     return this.#bytes;
   }
