@@ -14,3 +14,8 @@ export class AssertionError extends Error {
 export function assert(condition: unknown, message: string): asserts condition {
   if (!condition) throw new AssertionError(message);
 }
+
+/** The same where it is known to be false: on paths so hot that making the message counts. */
+export function fail(message: string): never {
+  throw new AssertionError(message);
+}

@@ -12,7 +12,7 @@ import type { Partition } from "./partition.ts";
 export class CurrentLeaders {
   readonly #context: RequestContext;
   readonly #isWanted: boolean;
-  readonly #leaderIds = new Set<number>();
+  #leaderIds: Set<number> | null = null;
 
   /** @param sinceVersion First version of the answer that has a place for them. */
   constructor(context: RequestContext, sinceVersion: number) {
@@ -20,31 +20,33 @@ export class CurrentLeaders {
     this.#isWanted = context.apiVersion >= sinceVersion;
   }
 
-  /** The field for one partition; nothing where the error is not about leaders. */
+  /** `currentLeader` of one partition; nothing where the error is not about leaders. */
   of(
     errorCode: number,
     partition: Partition | undefined,
-  ): {
-    readonly currentLeader?: {
-      readonly leaderId: number;
-      readonly leaderEpoch: number;
-    };
-  } {
+  ): { readonly leaderId: number; readonly leaderEpoch: number } | undefined {
     const isAboutLeader = errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER ||
       errorCode === ErrorCode.FENCED_LEADER_EPOCH;
-    if (!this.#isWanted || !isAboutLeader || partition === undefined) return {};
+    if (!this.#isWanted || !isAboutLeader || partition === undefined) return;
     const { leaderId, leaderEpoch } = partition.leadership;
-    if (leaderId >= 0) this.#leaderIds.add(leaderId);
-    return { currentLeader: { leaderId, leaderEpoch } };
+    if (leaderId >= 0) (this.#leaderIds ??= new Set()).add(leaderId);
+    return { leaderId, leaderEpoch };
+  }
+
+  /** What an answer says of one partition, with that. */
+  namedIn<F extends { readonly errorCode: number }>(
+    fields: F,
+    partition: Partition | undefined,
+  ): F {
+    const currentLeader = this.of(fields.errorCode, partition);
+    return currentLeader === undefined ? fields : { ...fields, currentLeader };
   }
 
   /** The addresses of all leaders named so far. */
-  endpoints(): { readonly nodeEndpoints?: readonly NodeEndpoint[] } {
-    if (this.#leaderIds.size === 0) return {};
+  endpoints(): readonly NodeEndpoint[] | undefined {
+    if (this.#leaderIds === null) return;
     const { broker, connection } = this.#context;
-    return {
-      nodeEndpoints: brokersFor(broker, connection.listenerName)
-        .filter(({ nodeId }) => this.#leaderIds.has(nodeId)),
-    };
+    return brokersFor(broker, connection.listenerName)
+      .filter(({ nodeId }) => this.#leaderIds!.has(nodeId));
   }
 }

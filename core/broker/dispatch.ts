@@ -12,6 +12,7 @@
 // answered in version 0 with UNSUPPORTED_VERSION and the ranges (KIP-511).
 
 import { AssertionError } from "../base/assert.ts";
+import { readInt16, readInt32 } from "../base/big_endian.ts";
 import { ERROR } from "../base/trace.ts";
 import type { BufferPool } from "../rpc/buffer_pool.ts";
 import { FrameError } from "../rpc/frame_reader.ts";
@@ -181,8 +182,7 @@ class Call {
       ? options.broker.host.clock.monotonicMs()
       : null;
     this.#reader = new Reader(frame);
-    const start = new DataView(frame.buffer, frame.byteOffset);
-    const apiVersion = start.getInt16(2);
+    const apiVersion = readInt16(frame, 2);
     const isKnown = apiVersion >= 0 && apiVersion <= api.request.versions[1];
     this.#context = {
       broker: options.broker,
@@ -190,7 +190,7 @@ class Call {
       rights: connection.rights,
       apiKey,
       apiVersion,
-      correlationId: start.getInt32(4),
+      correlationId: readInt32(frame, 4),
       clientId: isKnown ? this.#readHeader() : null,
     };
     this.#watch = new RequestWatch(

@@ -58,7 +58,7 @@ export interface FetchPlan {
   /** For the answer; 0 where there is no session. */
   readonly sessionId: number;
   /** In the order in which they are read. */
-  readonly wanted: Iterable<WantedPartition>;
+  readonly wanted: readonly WantedPartition[];
   /** Whether a partition belongs into the answer; call it once for each that is about to be sent. */
   includes(wanted: WantedPartition, answered: AnsweredPartition): boolean;
   /** Whether a partition would, without noting it as sent. */
@@ -188,35 +188,39 @@ export class FetchSessions {
   }
 }
 
-function* wantedOf(
+function wantedOf(
   request: FetchRequest,
   usesTopicIds: boolean,
-): Iterable<WantedPartition> {
+): readonly WantedPartition[] {
+  const all: WantedPartition[] = [];
   for (const topic of request.topics) {
     const topicKey = usesTopicIds ? topic.topicId : topic.topic;
     for (const partition of topic.partitions) {
-      yield {
+      all.push({
         topicKey,
         partition: partition.partition,
         fetchOffset: partition.fetchOffset,
         maxBytes: partition.partitionMaxBytes,
         currentLeaderEpoch: partition.currentLeaderEpoch,
         lastFetchedEpoch: partition.lastFetchedEpoch,
-      };
+      });
     }
   }
+  return all;
 }
 
 /** Each partition once, as it was said last. */
 function distinct(
   request: FetchRequest,
   usesTopicIds: boolean,
-): Iterable<WantedPartition> {
+): readonly WantedPartition[] {
+  const all = wantedOf(request, usesTopicIds);
+  if (all.length === 1) return all;
   const byKey = new Map<string, WantedPartition>();
-  for (const wanted of wantedOf(request, usesTopicIds)) {
+  for (const wanted of all) {
     byKey.set(cacheKey(wanted.topicKey, wanted.partition), wanted);
   }
-  return byKey.values();
+  return [...byKey.values()];
 }
 
 /** Takes over what a request says; new partitions come last. */
@@ -257,11 +261,11 @@ function refusal(errorCode: number): FetchPlan {
   return { ...fullPlan([]), errorCode };
 }
 
-function fullPlan(wanted: Iterable<WantedPartition>): FetchPlan {
+function fullPlan(wanted: readonly WantedPartition[]): FetchPlan {
   return {
     errorCode: ErrorCode.NONE,
     sessionId: 0,
-    wanted: [...wanted],
+    wanted,
     includes: () => true,
     wouldInclude: () => true,
   };

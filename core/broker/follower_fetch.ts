@@ -194,7 +194,8 @@ class FollowerFetch {
       });
       if (!read.hasDivergingEpoch) {
         partition.followerFetched({
-          ...this.#follower,
+          brokerId: this.#follower.brokerId,
+          brokerEpoch: this.#follower.brokerEpoch,
           endOffset: followed.fetchOffset,
           startOffset: followed.startOffset,
         }, followed.currentLeaderEpoch);
@@ -242,10 +243,7 @@ class FollowerFetch {
           fields.records.isReadOnce = true;
         }
       }
-      partitions.push({
-        ...fields,
-        ...leaders.of(fields.errorCode, partition ?? undefined),
-      });
+      partitions.push(leaders.namedIn(fields, partition ?? undefined));
     }
     return {
       errorCode: ErrorCode.NONE,
@@ -257,7 +255,7 @@ class FollowerFetch {
             ? { topicId: key, partitions }
             : { topic: key, partitions },
       ),
-      ...leaders.endpoints(),
+      nodeEndpoints: leaders.endpoints(),
     };
   }
 
@@ -283,11 +281,7 @@ function foundOf(
   const highWatermark = partition.log?.highWatermark ?? read.highWatermark;
   return {
     followed,
-    fields: {
-      partitionIndex: followed.index,
-      ...read.fields,
-      highWatermark,
-    },
+    fields: { ...read.fields, highWatermark },
     highWatermark,
     startOffset: read.logStartOffset,
     // Whoever deletes records waits until followers have moved their start.

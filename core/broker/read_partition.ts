@@ -29,7 +29,7 @@ export interface PartitionRead extends AnsweredPartition {
   readonly logBytes: number;
   /** Whether waiting cannot add to them; see `LogRead`. */
   readonly isInOlderSegment: boolean;
-  readonly fields: Omit<PartitionResponse, "partitionIndex">;
+  readonly fields: PartitionResponse;
 }
 
 export interface PartitionReadOptions {
@@ -60,63 +60,56 @@ export function readPartition(
 ): PartitionRead {
   const log = logFor(partition, wanted, options);
   const { highWatermark, lastStableOffset, logStartOffset } = log;
-  const answered = { errorCode: 0, highWatermark, logStartOffset };
-  const fields = {
-    errorCode: 0,
-    highWatermark,
-    lastStableOffset,
-    logStartOffset,
-  };
-
   // Where the log has gone on without the reader, there is no epoch to compare.
   const diverging = wanted.fetchOffset < logStartOffset
     ? null
     : divergence(log, wanted);
-  if (diverging !== null) {
-    return {
-      ...answered,
-      recordBytes: 0,
-      logBytes: 0,
-      isInOlderSegment: false,
-      hasDivergingEpoch: true,
-      fields: {
-        ...fields,
-        divergingEpoch: diverging,
-        abortedTransactions: null,
-        records: NO_RECORDS,
-      },
-    };
-  }
+  const read = diverging === null ? readVisible(log, wanted, options) : null;
+  const records = read === null
+    ? NO_RECORDS
+    : recordsFor(read, wanted.fetchOffset, options.apiVersion);
+  return {
+    errorCode: 0,
+    highWatermark,
+    logStartOffset,
+    recordBytes: recordSize(records),
+    logBytes: read?.source.sizeBytes ?? 0,
+    isInOlderSegment: read?.isInOlderSegment ?? false,
+    hasDivergingEpoch: diverging !== null,
+    fields: {
+      partitionIndex: wanted.partition,
+      errorCode: 0,
+      highWatermark,
+      lastStableOffset,
+      logStartOffset,
+      divergingEpoch: diverging ?? undefined,
+      abortedTransactions: read?.abortedTransactions?.map((
+        { producerId, firstOffset },
+      ) => ({ producerId, firstOffset })) ?? null,
+      records,
+    },
+  };
+}
 
-  checkFormat(partition, options.apiVersion);
+function readVisible(
+  log: PartitionLog,
+  wanted: WantedPartition,
+  options: PartitionReadOptions,
+): LogRead {
+  checkFormat(log, options.apiVersion);
   const isFull = options.maxBytes === 0 && !options.minOneBatch;
   const visibleEnd = options.isFollower === true
     ? log.logEndOffset
     : options.isCommittedOnly
-    ? lastStableOffset
-    : highWatermark;
-  const read = log.read(wanted.fetchOffset, {
+    ? log.lastStableOffset
+    : log.highWatermark;
+  return log.read(wanted.fetchOffset, {
     maxBytes: options.maxBytes,
     minOneBatch: options.minOneBatch,
     // Where the answer has no room left, only the offset is checked.
     upToOffset: isFull ? 0 : visibleEnd,
     withAborted: options.isCommittedOnly,
   });
-  const records = recordsFor(read, wanted.fetchOffset, options.apiVersion);
-  return {
-    ...answered,
-    recordBytes: recordSize(records),
-    logBytes: read.source.sizeBytes,
-    isInOlderSegment: read.isInOlderSegment,
-    hasDivergingEpoch: false,
-    fields: {
-      ...fields,
-      abortedTransactions: read.abortedTransactions?.map((
-        { producerId, firstOffset },
-      ) => ({ producerId, firstOffset })) ?? null,
-      records,
-    },
-  };
 }
 
 /**
@@ -158,9 +151,7 @@ function divergence(
 }
 
 /** @throws {KafkaError} Where the reader cannot be given what the topic holds. */
-function checkFormat(partition: Partition, apiVersion: number): void {
-  const config = partition.log?.config;
-  if (config === undefined) return;
+function checkFormat({ config }: PartitionLog, apiVersion: number): void {
   if (apiVersion < ZSTD_SINCE && config["compression.type"] === "zstd") {
     throw new KafkaError(
       "UNSUPPORTED_COMPRESSION_TYPE",

@@ -504,7 +504,7 @@ class Start {
     return broker;
   }
 
-  #serve(...[frame, connection]: Parameters<FrameHandler>) {
+  #serve(frame: Uint8Array, connection: Parameters<FrameHandler>[1]) {
     if (this.#handler !== null) return this.#handler(frame, connection);
     const answer = this.#isOpen.then(() => {
       const outcome = this.#handler!(frame, connection);

@@ -38,6 +38,8 @@ export type Linux = Deno.DynamicLibrary<typeof CALLS>["symbols"];
 const O_CLOEXEC = 0o2000000;
 const ACCESS = { read: 0, write: 1 };
 const utf8 = new TextEncoder();
+/** PATH_MAX. */
+const pathBytes = new Uint8Array(4096);
 
 let loaded: Linux | null | undefined;
 
@@ -61,5 +63,8 @@ export function openDescriptor(
   path: string,
   to: keyof typeof ACCESS,
 ): number {
-  return system.open(utf8.encode(`${path}\0`), ACCESS[to] | O_CLOEXEC);
+  const { read } = utf8.encodeInto(`${path}\0`, pathBytes);
+  return read > path.length
+    ? system.open(pathBytes, ACCESS[to] | O_CLOEXEC)
+    : -1;
 }

@@ -20,6 +20,9 @@ const WAITING_BYTES = 4096;
 /** Who reads what is on the device only will want what follows. */
 const AHEAD_BYTES = 4 * MIB;
 
+/** Where in its file a call of sendfile begins. */
+const place = new BigInt64Array(new ArrayBuffer(8));
+
 /** A socket of this process, by its descriptor. */
 export interface Sending {
   /** Holds only while the socket is open: then it may be another's. @throws {HostError} `closed`. */
@@ -63,29 +66,24 @@ async function sendFile(
       if (isReadOnce) await uncache(path, position);
       await bringIn(system, file, position, sizeBytes + AHEAD_BYTES);
     }
-    const place = BigInt64Array.of(BigInt(position));
-    const end = place[0] + BigInt(sizeBytes);
-    while (place[0] < end) {
-      // Moves the place by what it has sent.
-      const sent = system.sendfile(
-        socket.descriptor(),
-        file,
-        place,
-        end - place[0],
-      );
-      if (sent > 0) continue;
-      const left = Number(end - place[0]);
-      const bytes = new Uint8Array(Math.min(left, WAITING_BYTES));
-      const length = BigInt(bytes.length);
-      const count = system.pread(file, bytes, length, place[0]);
+    for (let at = position, end = position + sizeBytes; at < end;) {
+      place[0] = BigInt(at);
+      const left = BigInt(end - at);
+      const sent = system.sendfile(socket.descriptor(), file, place, left);
+      if (sent > 0) {
+        at += sent;
+        continue;
+      }
+      const bytes = new Uint8Array(Math.min(end - at, WAITING_BYTES));
+      const count = system.pread(file, bytes, BigInt(bytes.length), BigInt(at));
       if (count <= 0) {
         throw new HostError(
           "other",
-          `Cannot send "${path}" at ${place[0]}: it ends there`,
+          `Cannot send "${path}" at ${at}: it ends there`,
         );
       }
       await socket.write(bytes.subarray(0, count));
-      place[0] += BigInt(count);
+      at += count;
     }
   } finally {
     system.close(file);

@@ -49,6 +49,8 @@ export interface ScanOptions {
    * gave are good until its next call only.
    */
   readonly reusesMemory?: boolean;
+  /** That memory, as long as it is large enough. */
+  readonly memory?: Uint8Array;
   /** Reads of a large batch the header only, and small ones many at once. */
   readonly skipsBodies?: boolean;
 }
@@ -72,7 +74,7 @@ export class BatchScan {
   /** Size of the batch that was read last. */
   #lastSizeBytes = SKIPPED_MIN_BYTES;
   /** Holds the window, where it is used again. */
-  #memory: Uint8Array = EMPTY;
+  #memory: Uint8Array;
   #position: number;
   #nextPosition: number;
   #window: Uint8Array = EMPTY;
@@ -88,6 +90,7 @@ export class BatchScan {
     this.#chunkBytes = options.chunkBytes;
     this.#leftOut = options.leftOut ?? [];
     this.#reusesMemory = options.reusesMemory ?? false;
+    this.#memory = options.memory ?? EMPTY;
     this.#skipsBodies = options.skipsBodies ?? false;
   }
 

@@ -9,7 +9,7 @@
 // Source: Kafka documentation, "Implementation: Log"; checked against the
 // segments that Kafka wrote in testdata/log/.
 
-import { assert } from "../base/assert.ts";
+import { fail } from "../base/assert.ts";
 import { CorruptFileError } from "./corrupt_file_error.ts";
 import type { PooledFile } from "./file_pool.ts";
 import { SparseIndex } from "./sparse_index.ts";
@@ -95,10 +95,9 @@ export class OffsetIndex {
   /** @param offset The last offset of the batch at `position`; above all before it. */
   append(offset: number, position: number): void {
     const relative = offset - this.#baseOffset;
-    assert(
-      relative >= 0 && relative <= RELATIVE_OFFSET_MAX,
-      `Offset ${offset} does not fit a segment from ${this.#baseOffset}`,
-    );
+    if (!(relative >= 0 && relative <= RELATIVE_OFFSET_MAX)) {
+      fail(`Offset ${offset} does not fit a segment from ${this.#baseOffset}`);
+    }
     const { view, at } = this.#entries.add();
     view.setInt32(at, relative);
     view.setInt32(at + 4, position);

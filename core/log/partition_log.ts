@@ -276,7 +276,8 @@ export class PartitionLog {
       if (first < this.logEndOffset) this.truncateFullyTo(first);
     }
     return this.append(bytes, {
-      ...options,
+      leaderEpoch: options.leaderEpoch,
+      nowMs: options.nowMs,
       origin: "replica",
       leaderEpochMax: options.leaderEpoch,
     });
@@ -336,7 +337,10 @@ export class PartitionLog {
     }
     return this.#onDisk(() =>
       readLog(this.segments, {
-        ...options,
+        maxBytes: options.maxBytes,
+        minOneBatch: options.minOneBatch,
+        upToOffset: options.upToOffset,
+        withAborted: options.withAborted,
         offset,
         logEndOffset: this.logEndOffset,
         directory: this.#environment.directory,

@@ -65,6 +65,12 @@ export interface FoundBatch {
 
 const RECENT_BATCHES_MAX = 16;
 
+/** A search keeps no bytes and never yields: all share their memory. */
+const SEARCH = {
+  reusesMemory: true,
+  memory: new Uint8Array(HEADER_CHUNK_BYTES),
+};
+
 /** One segment of a log. */
 export class Segment {
   readonly baseOffset: number;
@@ -268,10 +274,12 @@ export class Segment {
   scan(
     from: number,
     chunkBytes = HEADER_CHUNK_BYTES,
-    options: Pick<ScanOptions, "reusesMemory" | "skipsBodies"> = {},
+    options: Pick<ScanOptions, "reusesMemory" | "memory" | "skipsBodies"> = {},
   ): BatchScan {
     return new BatchScan(this.log, {
-      ...options,
+      reusesMemory: options.reusesMemory,
+      skipsBodies: options.skipsBodies,
+      memory: options.memory,
       from,
       to: this.sizeBytes,
       chunkBytes,
@@ -290,7 +298,7 @@ export class Segment {
       return recent.find(({ lastOffset }) => lastOffset >= offset) ?? null;
     }
     const from = this.offsetIndex.floorPosition(offset);
-    const scan = this.scan(from);
+    const scan = this.scan(from, HEADER_CHUNK_BYTES, SEARCH);
     for (let isFirst = from > 0;; isFirst = false) {
       const batch = scan.next();
       // An entry is of the batch that it points to, and of none behind it.

@@ -10,7 +10,7 @@
 // again from the log.
 
 import type { Int64 } from "../base/int64.ts";
-import { assert } from "../base/assert.ts";
+import { fail } from "../base/assert.ts";
 import { CorruptFileError } from "./corrupt_file_error.ts";
 import type { PooledFile } from "./file_pool.ts";
 
@@ -104,7 +104,7 @@ export class SparseIndex {
 
   /** The entry at a place; valid until the next call. */
   entry(index: number): EntryView {
-    assert(index >= 0 && index < this.#count, `No index entry ${index}`);
+    if (!(index >= 0 && index < this.#count)) fail(`No index entry ${index}`);
     if (index >= this.#writtenCount) {
       const at = (index - this.#writtenCount) * this.#entryBytes;
       return { view: this.#pending!, at };

@@ -5,7 +5,7 @@
 // it back, once: a buffer given back while a write still reads it would mix one
 // client's bytes into another's answer.
 
-import { assert } from "../base/assert.ts";
+import { assert, fail } from "../base/assert.ts";
 import { KIB, MIB } from "../base/units.ts";
 
 /** The smallest buffer that the pool lends. */
@@ -43,10 +43,9 @@ export class BufferPool {
   /** Takes back a buffer that `take` lent; it must not be touched any more. */
   give(buffer: Uint8Array): void {
     const classBytes = buffer.length;
-    assert(
-      sizeClass(classBytes) === classBytes && buffer.byteOffset === 0,
-      `Not a buffer of the pool: ${classBytes} bytes`,
-    );
+    if (sizeClass(classBytes) !== classBytes || buffer.byteOffset !== 0) {
+      fail(`Not a buffer of the pool: ${classBytes} bytes`);
+    }
     this.lentBytes -= classBytes;
     assert(this.lentBytes >= 0, "A buffer was given back twice");
     if (
@@ -64,5 +63,5 @@ export class BufferPool {
 export function sizeClass(sizeBytes: number): number {
   if (sizeBytes <= POOLED_MIN_BYTES) return POOLED_MIN_BYTES;
   if (sizeBytes > POOLED_MAX_BYTES) return sizeBytes;
-  return 2 ** (32 - Math.clz32(sizeBytes - 1));
+  return 1 << (32 - Math.clz32(sizeBytes - 1));
 }

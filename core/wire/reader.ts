@@ -6,7 +6,14 @@
 //
 // Source: Kafka protocol guide, "Protocol Primitive Types"; KIP-482 (varints).
 
+import {
+  readInt16,
+  readInt32,
+  readInt64,
+  readWideInt64,
+} from "../base/big_endian.ts";
 import type { Int64 } from "../base/int64.ts";
+import { asciiName, NAME_BYTES_MAX } from "./names.ts";
 
 /** Bytes that do not decode. */
 export class DecodeError extends Error {
@@ -22,9 +29,6 @@ export class DecodeError extends Error {
 
 /** How many array elements that live on the heap one message may hold. */
 const ELEMENT_COUNT_MAX = 1 << 20;
-/** Strings up to here are built by hand, which beats the decoder's fixed price. */
-const SHORT_STRING_BYTES = 12;
-const MEDIUM_STRING_BYTES = 48;
 
 const strictUtf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
@@ -42,7 +46,6 @@ export class Reader {
   position: number;
   /** One past the last byte that may be read. */
   readonly end: number;
-  readonly #view: DataView;
   #elementsLeft: number;
 
   /** @param options `elementCountMax`: what `countElements` allows in all. */
@@ -57,7 +60,6 @@ export class Reader {
     this.bytes = bytes;
     this.position = options.position ?? 0;
     this.end = options.end ?? bytes.length;
-    this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
     this.#elementsLeft = options.elementCountMax ?? ELEMENT_COUNT_MAX;
   }
 
@@ -66,7 +68,7 @@ export class Reader {
   }
 
   int8(): number {
-    return this.#view.getInt8(this.#advance(1));
+    return this.uint8() << 24 >> 24;
   }
 
   uint8(): number {
@@ -79,38 +81,34 @@ export class Reader {
   }
 
   int16(): number {
-    return this.#view.getInt16(this.#advance(2));
+    return readInt16(this.bytes, this.#advance(2));
   }
 
   uint16(): number {
-    return this.#view.getUint16(this.#advance(2));
+    return this.int16() & 0xffff;
   }
 
   int32(): number {
-    return this.#view.getInt32(this.#advance(4));
+    return readInt32(this.bytes, this.#advance(4));
   }
 
   /** Beyond ±2^53 the nearest double. */
   int64(): number {
-    const at = this.#advance(8);
-    return this.#view.getInt32(at) * 0x1_0000_0000 +
-      this.#view.getUint32(at + 4);
+    return readInt64(this.bytes, this.#advance(8));
   }
 
   /** To the last digit: a bigint only where a number cannot hold it. */
   wideInt64(): Int64 {
-    const value = this.int64();
-    return Number.isSafeInteger(value)
-      ? value
-      : this.#view.getBigInt64(this.position - 8);
+    return readWideInt64(this.bytes, this.#advance(8));
   }
 
   bigInt64(): bigint {
-    return this.#view.getBigInt64(this.#advance(8));
+    return BigInt(this.wideInt64());
   }
 
   float64(): number {
-    return this.#view.getFloat64(this.#advance(8));
+    const { buffer, byteOffset } = this.view(8);
+    return new DataView(buffer).getFloat64(byteOffset);
   }
 
   /** An unsigned varint of at most 5 bytes and 32 bits, low groups first. */
@@ -144,11 +142,8 @@ export class Reader {
     const at = this.#advance(size);
     const end = at + size;
     const bytes = this.bytes;
-    if (size <= MEDIUM_STRING_BYTES) {
-      let place = at;
-      while (place < end && bytes[place] < 0x80) place++;
-      if (place === end) return ascii(bytes, at, end);
-    }
+    const name = size <= NAME_BYTES_MAX ? asciiName(bytes, at, end) : null;
+    if (name !== null) return name;
     try {
       return strictUtf8.decode(bytes.subarray(at, end));
     } catch {
@@ -206,18 +201,4 @@ export class Reader {
     this.position = at + size;
     return at;
   }
-}
-
-function ascii(bytes: Uint8Array, start: number, end: number): string {
-  if (end - start > SHORT_STRING_BYTES) {
-    return String.fromCharCode.apply(
-      null,
-      bytes.subarray(start, end) as unknown as number[],
-    );
-  }
-  let text = "";
-  for (let place = start; place < end; place++) {
-    text += String.fromCharCode(bytes[place]);
-  }
-  return text;
 }

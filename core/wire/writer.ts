@@ -6,6 +6,7 @@
 //
 // Source: Kafka protocol guide, "Protocol Primitive Types"; KIP-482 (varints).
 
+import { writeInt16, writeInt32, writeInt64 } from "../base/big_endian.ts";
 import type { FileRange } from "../base/file_range.ts";
 import type { Int64 } from "../base/int64.ts";
 
@@ -63,7 +64,6 @@ export class Writer {
   /** Where the next byte goes, which is also how many there are. */
   position = 0;
   #bytes: Uint8Array<ArrayBuffer>;
-  #view: DataView;
   readonly #leftOut: LeftOut[] | null;
 
   /**
@@ -76,11 +76,6 @@ export class Writer {
   ) {
     this.#leftOut = leftOut;
     this.#bytes = buffer;
-    this.#view = new DataView(
-      buffer.buffer,
-      buffer.byteOffset,
-      buffer.byteLength,
-    );
   }
 
   /** What was written so far, as a view: it ends with the next write. */
@@ -105,7 +100,7 @@ export class Writer {
 
   int16(value: number): void {
     this.reserve(2);
-    this.#view.setInt16(this.position, value);
+    writeInt16(this.#bytes, this.position, value);
     this.position += 2;
   }
 
@@ -115,12 +110,13 @@ export class Writer {
 
   int32(value: number): void {
     this.reserve(4);
-    this.#view.setInt32(this.position, value);
+    writeInt32(this.#bytes, this.position, value);
     this.position += 4;
   }
 
   /** A whole number; what passes 64 bits becomes the nearest that does not. */
   int64(value: number): void {
+    if (value === (value | 0)) return this.#int64Halves(value >> 31, value);
     if (value >= INT64_MAX) return this.#int64Halves(0x7fff_ffff, 0xffff_ffff);
     if (value < -INT64_MAX) return this.#int64Halves(-0x8000_0000, 0);
     if (!Number.isInteger(value)) {
@@ -138,13 +134,14 @@ export class Writer {
 
   bigInt64(value: bigint): void {
     this.reserve(8);
-    this.#view.setBigInt64(this.position, value);
+    writeInt64(this.#bytes, this.position, BigInt.asIntN(64, value));
     this.position += 8;
   }
 
   float64(value: number): void {
     this.reserve(8);
-    this.#view.setFloat64(this.position, value);
+    const { buffer, byteOffset } = this.#bytes;
+    new DataView(buffer).setFloat64(byteOffset + this.position, value);
     this.position += 8;
   }
 
@@ -201,13 +198,13 @@ export class Writer {
 
   /** Overwrites four bytes written before, such as a frame's size. */
   patchInt32(position: number, value: number): void {
-    this.#view.setInt32(position, value);
+    writeInt32(this.#bytes, position, value);
   }
 
   #int64Halves(high: number, low: number): void {
     this.reserve(8);
-    this.#view.setInt32(this.position, high);
-    this.#view.setUint32(this.position + 4, low);
+    writeInt32(this.#bytes, this.position, high);
+    writeInt32(this.#bytes, this.position + 4, low);
     this.position += 8;
   }
 
@@ -215,7 +212,6 @@ export class Writer {
     const larger = new Uint8Array(Math.max(needed, this.#bytes.length * 2));
     larger.set(this.#bytes.subarray(0, this.position));
     this.#bytes = larger;
-    this.#view = new DataView(larger.buffer);
   }
 }
 

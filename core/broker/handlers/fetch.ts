@@ -111,7 +111,6 @@ class Fetch {
   readonly #request: FetchRequest;
   readonly #context: RequestContext;
   readonly #plan: FetchPlan;
-  readonly #wanted: readonly WantedPartition[];
   readonly #maxBytes: number;
   readonly #minBytes: number;
   #found: Found[] = [];
@@ -120,7 +119,6 @@ class Fetch {
     this.#request = request;
     this.#context = context;
     this.#plan = plan;
-    this.#wanted = [...plan.wanted];
     const { config, answerRoomBytes, quotas } = context.broker;
     this.#maxBytes = Math.max(
       0,
@@ -144,7 +142,8 @@ class Fetch {
     let byteCount = 0;
     let hasNews = false;
     let knownCount = 0;
-    for (const [index, wanted] of this.#wanted.entries()) {
+    for (let index = 0; index < this.#plan.wanted.length; index++) {
+      const wanted = this.#plan.wanted[index];
       const { partition, read } = this.#read(wanted, {
         maxBytes: Math.max(0, Math.min(wanted.maxBytes, bytesLeft)),
         minOneBatch: byteCount === 0 && apiVersion >= WHOLE_BATCH_SINCE,
@@ -238,17 +237,13 @@ class Fetch {
           : { topic: wanted.topicKey, partitions: [] };
         topics.set(wanted.topicKey, topic);
       }
-      topic.partitions.push({
-        partitionIndex: wanted.partition,
-        ...read.fields,
-        ...leaders.of(read.errorCode, partition),
-      });
+      topic.partitions.push(leaders.namedIn(read.fields, partition));
     }
     return {
       errorCode: ErrorCode.NONE,
       sessionId: this.#plan.sessionId,
       responses: [...topics.values()],
-      ...leaders.endpoints(),
+      nodeEndpoints: leaders.endpoints(),
     };
   }
 
@@ -267,8 +262,10 @@ class Fetch {
         rack: this.#request.rackId,
         fetchOffset: wanted.fetchOffset,
       }, this.#context);
+      const { maxBytes, minOneBatch } = place === null ? limits : NOTHING;
       const read = readPartition(partition, wanted, {
-        ...(place === null ? limits : NOTHING),
+        maxBytes,
+        minOneBatch,
         apiVersion,
         isCommittedOnly: this.#request.isolationLevel === 1,
         fromAnyReplica: apiVersion >= ANY_REPLICA_SINCE,
@@ -283,7 +280,7 @@ class Fetch {
         broker,
         `read ${wanted.topicKey}-${wanted.partition}`,
       );
-      return { partition, read: refusedRead(errorCode) };
+      return { partition, read: refusedRead(wanted.partition, errorCode) };
     }
   }
 }
@@ -355,7 +352,7 @@ function sentAway(read: PartitionRead, replicaId: number): PartitionRead {
 
 const NO_RECORDS = new Uint8Array(0);
 
-function refusedRead(errorCode: number): PartitionRead {
+function refusedRead(partitionIndex: number, errorCode: number): PartitionRead {
   return {
     errorCode,
     highWatermark: -1,
@@ -365,6 +362,7 @@ function refusedRead(errorCode: number): PartitionRead {
     isInOlderSegment: false,
     hasDivergingEpoch: false,
     fields: {
+      partitionIndex,
       errorCode,
       highWatermark: -1,
       abortedTransactions: UNKNOWN.has(errorCode) ? [] : null,

@@ -228,12 +228,12 @@ function mustWait(acks: number, { outcome }: PartitionResult): boolean {
 }
 
 /** Waits for fsyncs and replicas of all partitions, no longer than the request says. */
-async function waitForAll(
+function waitForAll(
   { acks, timeoutMs }: ProduceRequest,
   { broker: { purgatory } }: RequestContext,
   waiting: readonly PartitionResult[],
-): Promise<void> {
-  await Promise.all(waiting.map(async (result) => {
+): Promise<unknown> {
+  const wait = async (result: PartitionResult) => {
     assert(result.outcome.kind === "appended", "Only what was appended waits");
     const { partition, appended } = result.outcome;
     try {
@@ -247,7 +247,10 @@ async function waitForAll(
     } catch (error) {
       result.outcome = { kind: "refused", error };
     }
-  }));
+  };
+  return waiting.length === 1
+    ? wait(waiting[0])
+    : Promise.all(waiting.map(wait));
 }
 
 /** Topics come once each, however often they were named. */
@@ -276,7 +279,7 @@ function respond(
         },
     );
   }
-  return { responses, ...leaders.endpoints() };
+  return { responses, nodeEndpoints: leaders.endpoints() };
 }
 
 function refusal(
@@ -309,6 +312,6 @@ function refusal(
         batchIndexErrorMessage: message,
       }))
       : [],
-    ...leaders.of(errorCode, partition),
+    currentLeader: leaders.of(errorCode, partition),
   };
 }

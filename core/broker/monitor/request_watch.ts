@@ -96,12 +96,14 @@ export class RequestWatch implements EndedRequest, SendWatch {
     this.answeredMs = this.#nowMs();
     if (Number.isNaN(this.handledMs)) this.handledMs = this.answeredMs;
     if (response === null) this.#end(this.answeredMs, this.answeredMs);
-    else errorWalkOf(this.#api.response)(response, this);
+    else {errorWalkOf(this.#api.response)(response, (code) =>
+        this.#countError(code));}
   }
 
-  countError(errorCode: number): void {
+  #countError(errorCode: number): 1 {
     this.errorCode ||= errorCode;
     this.#kind.countError(errorCode);
+    return 1;
   }
 
   sent(sizeBytes: number, sendingMs: number, sentMs: number): void {

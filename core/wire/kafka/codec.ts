@@ -1,21 +1,15 @@
 // Messages to bytes and back: `codecFor(schema, version)`.
 //
-// The inside of this seam is closures over the schema (decode.ts, encode.ts),
-// built at first use: half the speed of generated code, and nothing to carry.
+// Decoder and encoder (decode.ts, encode.ts) are each built at their first use.
 // Record batches pass through as views and never meet it.
 
 import { assert } from "../../base/assert.ts";
 import { DecodeError, Reader } from "../reader.ts";
 import { type RecordData, recordSize, type Writer } from "../writer.ts";
-import { structDecoder } from "./decode.ts";
-import { structEncoder } from "./encode.ts";
-import {
-  type Fields,
-  fullField,
-  type Infer,
-  type InferInput,
-  type MessageSchema,
-} from "./schema.ts";
+import { type Decode, structDecoder } from "./decode.ts";
+import { type Encode, structEncoder } from "./encode.ts";
+import type { Form, Infer, InferInput, MessageSchema } from "./schema.ts";
+import { type Walk, walkOf } from "./walks.ts";
 
 /** One message in one version. `T` is what is read, `I` what is written. */
 export interface Codec<T, I = T> {
@@ -72,7 +66,7 @@ export function codecFor(
   const codecs = exact ? exactCodecs : plainCodecs;
   let row = codecs.get(schema);
   if (row === undefined) codecs.set(schema, row = []);
-  return row[version] ??= build(schema, version, exact);
+  return row[version] ??= new MessageCodec(schema, version, exact);
 }
 
 /**
@@ -96,63 +90,49 @@ export function isFlexible(schema: MessageSchema, version: number): boolean {
   return version >= (schema.flexibleSince ?? Infinity);
 }
 
-function build(
-  schema: MessageSchema,
-  version: number,
-  exact: boolean,
-): AnyCodec {
-  const [first, last] = schema.versions;
-  assert(
-    version >= first && version <= last,
-    `${schema.name} has no version ${version}, only ${first} to ${last}`,
-  );
-  const form = { version, flexible: isFlexible(schema, version), exact };
-  const { decode } = structDecoder(schema.fields, form, schema.name);
-  const sum = recordSum(schema.fields);
-  return {
-    decode: (reader) => {
-      try {
-        return decode(reader);
-      } catch (error) {
-        if (!(error instanceof DecodeError)) throw error;
-        throw new DecodeError(
-          `Cannot decode ${schema.name} v${version}: ${error.message} (at byte ${error.position})`,
-          error.position,
-        );
-      }
-    },
-    encode: structEncoder(schema.fields, form, schema.name),
-    recordBytes: (value, sizeOf = recordSize) => sum?.(value, sizeOf) ?? 0,
-  };
-}
+class MessageCodec implements AnyCodec {
+  readonly #schema: MessageSchema;
+  readonly #form: Form;
+  #decode: Decode | undefined;
+  #encode: Encode | undefined;
+  #records: Walk<RecordData> | undefined;
 
-type Sum = (value: unknown, sizeOf: (data: RecordData) => number) => number;
-
-/** Adds up the record data below a struct; `null` where it can hold none. */
-function recordSum(fields: Fields): Sum | null {
-  const sums: Sum[] = [];
-  for (const name in fields) {
-    const field = fullField(fields[name]);
-    if ("type" in field) {
-      if (field.type !== "records") continue;
-      sums.push((value, sizeOf) => sizeOf(member(value, name) as RecordData));
-    } else if ("array" in field && typeof field.array === "object") {
-      const sum = recordSum(field.array);
-      if (sum === null) continue;
-      sums.push((value, sizeOf) => {
-        let size = 0;
-        for (const element of (member(value, name) ?? []) as unknown[]) {
-          size += sum(element, sizeOf);
-        }
-        return size;
-      });
-    }
+  constructor(schema: MessageSchema, version: number, exact: boolean) {
+    const [first, last] = schema.versions;
+    assert(
+      version >= first && version <= last,
+      `${schema.name} has no version ${version}, only ${first} to ${last}`,
+    );
+    this.#schema = schema;
+    this.#form = { version, flexible: isFlexible(schema, version), exact };
   }
-  if (sums.length === 0) return null;
-  return (value, sizeOf) =>
-    sums.reduce((size, sum) => size + sum(value, sizeOf), 0);
-}
 
-function member(value: unknown, name: string): unknown {
-  return (value as Record<string, unknown>)[name] ?? null;
+  readonly decode = (reader: Reader): unknown => {
+    const schema = this.#schema;
+    this.#decode ??=
+      structDecoder(schema.fields, this.#form, schema.name).decode;
+    try {
+      return this.#decode(reader);
+    } catch (error) {
+      if (!(error instanceof DecodeError)) throw error;
+      throw new DecodeError(
+        `Cannot decode ${schema.name} v${this.#form.version}: ${error.message} (at byte ${error.position})`,
+        error.position,
+      );
+    }
+  };
+
+  readonly encode = (writer: Writer, value: unknown): void => {
+    const schema = this.#schema;
+    this.#encode ??= structEncoder(schema.fields, this.#form, schema.name);
+    this.#encode(writer, value);
+  };
+
+  readonly recordBytes = (value: unknown, sizeOf = recordSize): number => {
+    this.#records ??= walkOf(
+      this.#schema.fields,
+      (_, field) => "type" in field && field.type === "records",
+    );
+    return this.#records(value, sizeOf);
+  };
 }

@@ -1,4 +1,4 @@
-// From a schema and a version to an encoder: closures, built once and kept.
+// From a schema and a version to an encoder: a `Program`, built once and kept.
 //
 // An encoder takes plain objects. A value set for a field that the version
 // lacks is an error, as in Kafka, unless the field is `ignorable` or the value
@@ -6,16 +6,9 @@
 //
 // Source: Kafka protocol guide; KIP-482 (compact sizes: 0 is null, n + 1 is n).
 
-import { decodeBase64Url } from "../../base/bytes.ts";
-import type { Int64 } from "../../base/int64.ts";
-import {
-  EncodeError,
-  type RecordData,
-  recordSize,
-  utf8Size,
-  Writer,
-} from "../writer.ts";
+import { EncodeError, recordSize, utf8Size, Writer } from "../writer.ts";
 import { KafkaError } from "./errors.ts";
+import { Program, quote } from "./program.ts";
 import {
   defaultValue,
   type Element,
@@ -26,8 +19,8 @@ import {
   hasField,
   isNullable,
   type Scalar,
-  ZERO_UUID,
 } from "./schema.ts";
+import { writeUuid } from "./uuids.ts";
 
 /** A value was given for a field that the version does not have. */
 export class AbsentFieldError extends KafkaError {
@@ -55,22 +48,12 @@ export type Encode = (writer: Writer, value: unknown) => void;
 
 type Struct = Readonly<Record<string, unknown>>;
 
-interface EncodedField {
-  readonly name: string;
-  readonly encode: Encode;
-  /** Gives the value where the caller left it out. */
-  readonly missing: () => unknown;
-}
-
-interface TaggedField extends EncodedField {
-  readonly tag: number;
-  readonly isDefault: (value: unknown) => boolean;
-}
-
-interface AbsentField {
-  readonly name: string;
-  readonly since: number | undefined;
-  readonly isDefault: (value: unknown) => boolean;
+/** Where in a message a value is, and how it is written there. */
+interface Place extends Form {
+  readonly program: Program;
+  /** For error texts. */
+  readonly path: string;
+  readonly nullable: boolean;
 }
 
 /**
@@ -83,76 +66,81 @@ export function structEncoder(
   form: Form,
   path: string,
 ): Encode {
-  const present: EncodedField[] = [];
-  const tagged: TaggedField[] = [];
-  const absent: AbsentField[] = [];
+  const program = new Program();
+  return program.compile(
+    defineStruct(fields, { ...form, program, path, nullable: false }),
+  );
+}
+
+/** @returns The name of an `Encode`. */
+function defineStruct(fields: Fields, place: Place): string {
+  const { program, path, version } = place;
+  const present: string[] = [];
+  const absent: string[] = [];
+  const tagged: { tag: number; isSet: string; encode: string }[] = [];
   for (const name in fields) {
     const field = fullField(fields[name]);
-    const fieldPath = `${path}.${name}`;
-    const isDefault = defaultTest(field);
-    if (!hasField(field, form.version)) {
-      if (!field.ignorable) {
-        absent.push({ name, isDefault, since: field.since });
-      }
-      continue;
-    }
-    const encode = fieldEncoder(field, form, fieldPath);
-    const missing = missingValue(fields[name], form, fieldPath);
-    if (field.tag === undefined) present.push({ name, encode, missing });
-    else tagged.push({ name, encode, missing, tag: field.tag, isDefault });
-  }
-  tagged.sort((a, b) => a.tag - b.tag);
-
-  const { flexible, version } = form;
-  return (writer, value) => {
-    const source = value as Struct;
-    for (const field of present) {
-      const fieldValue = source[field.name];
-      field.encode(
-        writer,
-        fieldValue === undefined ? field.missing() : fieldValue,
+    const nullable = isNullable(field, version);
+    const inside = { ...place, path: `${path}.${name}`, nullable };
+    const taken = `(value = struct[${quote(name)}])`;
+    const isSet = () =>
+      `${taken} !== undefined && !${program.use(defaultTest(field))}(value)`;
+    if (!hasField(field, version)) {
+      if (field.ignorable) continue;
+      const error = () =>
+        new AbsentFieldError(path, version, { name, since: field.since });
+      absent.push(`if (${isSet()}) throw ${program.use(error)}();`);
+    } else if (field.tag === undefined) {
+      present.push(
+        `if (${taken} === undefined) value = ${missingValue(field, inside)};`,
+        fieldStatement(field, inside),
       );
+    } else {
+      const encode = program.define("writer, value", [
+        fieldStatement(field, inside),
+      ]);
+      tagged.push({ tag: field.tag, isSet: isSet(), encode });
     }
-    for (const field of absent) {
-      const fieldValue = source[field.name];
-      if (fieldValue === undefined || field.isDefault(fieldValue)) continue;
-      throw new AbsentFieldError(path, version, field);
-    }
-    if (flexible) writeTags(writer, tagged, source);
-  };
-}
-
-function writeTags(
-  writer: Writer,
-  tagged: readonly TaggedField[],
-  source: Struct,
-): void {
-  const chosen = tagged.length === 0 ? tagged : tagged.filter((field) => {
-    const value = source[field.name];
-    return value !== undefined && !field.isDefault(value);
-  });
-  writer.uvarint(chosen.length);
-  for (const field of chosen) {
-    const content = new Writer(new Uint8Array(64));
-    field.encode(content, source[field.name]);
-    writer.uvarint(field.tag);
-    writer.uvarint(content.position);
-    writer.raw(content.written());
   }
+  const tags = [
+    `writer.uvarint(0${
+      tagged.map(({ isSet }) => ` + (${isSet} ? 1 : 0)`).join("")
+    });`,
+    ...tagged.sort((a, b) => a.tag - b.tag).map(({ tag, isSet, encode }) =>
+      `if (${isSet}) ${
+        program.use(writeTagged)
+      }(writer, ${tag}, ${encode}, value);`
+    ),
+  ];
+  return program.define("writer, struct", [
+    "let value;",
+    ...present,
+    ...absent,
+    ...(place.flexible ? tags : []),
+  ]);
 }
 
-function missingValue(
-  field: Fields[string],
-  form: Form,
-  path: string,
-): () => unknown {
-  const full = fullField(field);
-  const optional = full.default !== undefined || full.tag !== undefined ||
-    full.since !== undefined || full.until !== undefined;
-  if (optional) return () => defaultValue(full, form.exact);
-  return () => {
-    throw new EncodeError(`Cannot write ${path}: no value given`);
-  };
+function writeTagged(
+  writer: Writer,
+  tag: number,
+  encode: Encode,
+  value: unknown,
+): void {
+  writer.uvarint(tag);
+  // Its size comes first, and only writing tells it. To write so little twice costs less than a copy.
+  const content = new Writer(new Uint8Array(64));
+  encode(content, value);
+  writer.uvarint(content.position);
+  encode(writer, value);
+}
+
+/** An expression for what the caller left out. */
+function missingValue(field: FullField, place: Place): string {
+  const isOptional = field.default !== undefined ||
+    field.since !== undefined || field.until !== undefined;
+  return isOptional
+    ? place.program.use(defaultValue(field, place.exact))
+    : refusal("no value given", place);
 }
 
 /** Whether a value is the one that its absence stands for. */
@@ -179,154 +167,114 @@ export function defaultTest(field: FullField): (value: unknown) => boolean {
     (typeof value === "bigint" && value === BigInt(field.default ?? 0));
 }
 
-function fieldEncoder(field: FullField, form: Form, path: string): Encode {
-  const nullable = isNullable(field, form.version);
-  if ("array" in field) {
-    return arrayEncoder(field.array, form, { path, nullable });
+/** A statement that writes `value` to `writer`; so are those below. */
+function fieldStatement(field: FullField, place: Place): string {
+  if ("array" in field) return arrayStatement(field.array, place);
+  if ("type" in field) {
+    const flexible = place.flexible && !field.classic;
+    return scalarStatement(field.type, { ...place, flexible });
   }
-  if ("struct" in field) {
-    const encode = structEncoder(field.struct, form, path);
-    const nullMark = field.tag === undefined ? -1 : 0;
-    return (writer, value) => {
-      if (nullable) writer.int8(value === null ? nullMark : 1);
-      if (value !== null) return encode(writer, value);
-      if (!nullable) refuseNull(path);
-    };
-  }
-  const flexible = form.flexible && !field.classic;
-  return scalarEncoder(field.type, { ...form, flexible }, { path, nullable });
+  const write = `${defineStruct(field.struct, place)}(writer, value);`;
+  return unlessNull(
+    place.nullable ? `writer.int8(1); ${write}` : write,
+    `writer.int8(${field.tag === undefined ? -1 : 0});`,
+    place,
+  );
 }
 
-interface Place {
-  readonly path: string;
-  readonly nullable: boolean;
+function arrayStatement(element: Element, place: Place): string {
+  const inside = { ...place, nullable: false };
+  const write = typeof element === "string"
+    ? scalarStatement(element, inside)
+    : `${defineStruct(element, inside)}(writer, value);`;
+  return sized(
+    { width: 4, size: "value.length" },
+    `for (let all = value, i = 0; i < size; i++) { value = all[i]; ${write} }`,
+    place,
+  );
 }
 
-function arrayEncoder(element: Element, form: Form, place: Place): Encode {
-  const { path } = place;
-  const encode = typeof element === "string"
-    ? scalarEncoder(element, form, { path, nullable: false })
-    : structEncoder(element, form, path);
-  const { flexible } = form;
-  return (writer, value) => {
-    if (value === null) return writeNull(writer, { flexible, width: 4, place });
-    const values = value as readonly unknown[];
-    if (flexible) writer.uvarint(values.length + 1);
-    else writer.int32(values.length);
-    for (let index = 0; index < values.length; index++) {
-      encode(writer, values[index]);
-    }
-  };
-}
+const RANGES = {
+  int8: [-0x80, 0x7f],
+  int16: [-0x8000, 0x7fff],
+  uint16: [0, 0xffff],
+  int32: [-0x8000_0000, 0x7fff_ffff],
+} satisfies { [Method in keyof Writer]?: number[] };
 
-function scalarEncoder(type: Scalar, form: Form, place: Place): Encode {
-  const { path } = place;
-  const { flexible } = form;
+function scalarStatement(type: Scalar, place: Place): string {
+  const { program } = place;
+  const path = quote(place.path);
   switch (type) {
     case "bool":
-      return (writer, value) => writer.bool(value as boolean);
-    case "int8":
-      return (writer, value) => {
-        writer.int8(whole(value, path, -0x80, 0x7f));
-      };
-    case "int16":
-      return (writer, value) => {
-        writer.int16(whole(value, path, -0x8000, 0x7fff));
-      };
-    case "uint16":
-      return (writer, value) => {
-        writer.uint16(whole(value, path, 0, 0xffff));
-      };
-    case "int32":
-      return (writer, value) => {
-        writer.int32(whole(value, path, -0x8000_0000, 0x7fff_ffff));
-      };
+    case "float64":
+      return `writer.${type}(value);`;
     case "int64":
     case "wideInt64":
-      return (writer, value) => {
-        writer.wideInt64(value as Int64);
-      };
-    case "float64":
-      return (writer, value) => writer.float64(value as number);
+      return "writer.wideInt64(value);";
     case "uuid":
-      return (writer, value) => writeUuid(writer, value as string, path);
+      return `${program.use(writeUuid)}(writer, value, ${path});`;
     case "string":
-      return (writer, value) => {
-        if (value === null) {
-          return writeNull(writer, { flexible, width: 2, place });
-        }
-        writeString(writer, value as string, { flexible, path });
-      };
+      return sized(
+        { width: 2, size: `${program.use(stringSize)}(value, ${path})` },
+        "writer.text(value, size);",
+        place,
+      );
     case "bytes":
-    case "records": {
-      const nullable = place.nullable || type === "records";
-      return (writer, value) => {
-        if (value === null) {
-          const where = { path, nullable };
-          return writeNull(writer, { flexible, width: 4, place: where });
-        }
-        const data = value as Exclude<RecordData, null>;
-        if (flexible) writer.uvarint(recordSize(data) + 1);
-        else writer.int32(recordSize(data));
-        writer.records(data);
-      };
+    case "records":
+      return sized(
+        { width: 4, size: `${program.use(recordSize)}(value)` },
+        "writer.records(value);",
+        { ...place, nullable: place.nullable || type === "records" },
+      );
+    default: {
+      const [min, max] = RANGES[type];
+      return `writer.${type}(${
+        program.use(whole)
+      }(value, ${path}, ${min}, ${max}));`;
     }
   }
 }
 
-function writeString(
-  writer: Writer,
-  text: string,
-  { flexible, path }: { flexible: boolean; path: string },
-): void {
-  const size = utf8Size(text);
-  if (size > 0x7fff) {
-    throw new EncodeError(
-      `Cannot write ${path}: text of ${size} bytes, at most 32767 can be`,
-    );
-  }
-  if (flexible) writer.uvarint(size + 1);
-  else writer.int16(size);
-  writer.text(text, size);
-}
-
-function writeUuid(writer: Writer, text: string, path: string): void {
-  if (text === ZERO_UUID) {
-    writer.bigInt64(0n);
-    writer.bigInt64(0n);
-    return;
-  }
-  if (text.length !== ZERO_UUID.length) {
-    throw new EncodeError(
-      `Cannot write ${path}: "${text}" is no uuid of 22 characters`,
-    );
-  }
-  writer.raw(decodeBase64Url(text));
-}
-
-function writeNull(
-  writer: Writer,
-  form: { flexible: boolean; width: 2 | 4; place: Place },
-): void {
-  if (!form.place.nullable) refuseNull(form.place.path);
-  if (form.flexible) writer.uvarint(0);
-  else if (form.width === 2) writer.int16(-1);
-  else writer.int32(-1);
-}
-
-function refuseNull(path: string): never {
-  throw new EncodeError(`Cannot write ${path}: it cannot be null`);
-}
-
-function whole(
-  value: unknown,
-  path: string,
-  min: number,
-  max: number,
-): number {
-  const number = value as number;
-  if (number >= min && number <= max && Number.isInteger(number)) return number;
-  throw new EncodeError(
-    `Cannot write ${path}: ${value} is no whole number from ${min} to ${max}`,
+/** @param write Comes behind the size or count, which it has as `size`. */
+function sized(
+  { width, size }: { readonly width: 2 | 4; readonly size: string },
+  write: string,
+  place: Place,
+): string {
+  const head = (size: string) =>
+    place.flexible
+      ? `writer.uvarint(${size} + 1);`
+      : `writer.int${8 * width}(${size});`;
+  return unlessNull(
+    `const size = ${size}; ${head("size")} ${write}`,
+    head("-1"),
+    place,
   );
+}
+
+function unlessNull(write: string, writeNull: string, place: Place): string {
+  const orElse = place.nullable
+    ? writeNull
+    : refusal("it cannot be null", place);
+  return `if (value !== null) { ${write} } else { ${orElse} }`;
+}
+
+/** An expression that throws. */
+function refusal(reason: string, { program, path }: Place): string {
+  return `${program.use(refuse)}(${quote(path)}, ${quote(reason)})`;
+}
+
+function refuse(path: string, reason: string): never {
+  throw new EncodeError(`Cannot write ${path}: ${reason}`);
+}
+
+function stringSize(text: string, path: string): number {
+  const size = utf8Size(text);
+  if (size <= 0x7fff) return size;
+  refuse(path, `text of ${size} bytes, at most 32767 can be`);
+}
+
+function whole(value: number, path: string, min: number, max: number): number {
+  if (value >= min && value <= max && Number.isInteger(value)) return value;
+  refuse(path, `${value} is no whole number from ${min} to ${max}`);
 }

@@ -1,0 +1,36 @@
+// JavaScript that is written for one message when it is first needed. The engine learns
+// the shapes of objects for each place in a text: code that serves all messages looks
+// each field up anew, code for one of them does not.
+//
+// Only schemas come into the text, their names and paths as quoted strings.
+
+/** Functions that call each other, and what they use from outside. */
+export class Program {
+  readonly #outside: unknown[] = [];
+  readonly #functions: string[] = [];
+
+  /** @returns What a value is called in the text. */
+  use(value: unknown): string {
+    if (!this.#outside.includes(value)) this.#outside.push(value);
+    return `v${this.#outside.indexOf(value)}`;
+  }
+
+  /** @returns What the new function is called in the text. */
+  define(parameters: string, statements: readonly string[]): string {
+    const name = `f${this.#functions.length}`;
+    this.#functions.push(
+      `function ${name}(${parameters}) {\n${statements.join("\n")}\n}`,
+    );
+    return name;
+  }
+
+  /** The function of a name that `define` gave. */
+  compile<F>(name: string): F {
+    return new Function(
+      ...this.#outside.map((value) => this.use(value)),
+      `"use strict";\n${this.#functions.join("\n")}\nreturn ${name};`,
+    )(...this.#outside);
+  }
+}
+
+export const quote: (text: string) => string = JSON.stringify;
