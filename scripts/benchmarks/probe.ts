@@ -95,3 +95,24 @@ export async function timedSilently(
   if (!success) throw new Error(`${command} ${args.join(" ")} failed`);
   return performance.now() - startMs;
 }
+
+/**
+ * Uses and frees memory, for the page cache to take next. A virtual machine gives idle
+ * memory to its host, and whoever touches it first is charged for getting it back: a
+ * second for each GB, or nothing, by what ran before. `KQ_BENCH_COLD=1` leaves that to chance.
+ */
+export async function warmMemory(
+  directory: string,
+  sizeBytes: number,
+): Promise<void> {
+  if (Deno.env.get("KQ_BENCH_COLD") === "1") return;
+  const path = `${directory}/warm`;
+  await timed("dd", [
+    "if=/dev/zero",
+    `of=${path}`,
+    "conv=notrunc",
+    "bs=100000",
+    `count=${Math.ceil(2 * sizeBytes / 100_000)}`,
+  ]);
+  await Deno.remove(path);
+}

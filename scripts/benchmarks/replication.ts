@@ -9,7 +9,7 @@
 import { kafkaClassPath, toolArgs } from "../conformance/apache_kafka.ts";
 import { pause } from "../kills/kq_process.ts";
 import { BROKER_COUNT, BrokerCluster } from "../conformance/broker_cluster.ts";
-import { timed } from "./probe.ts";
+import { timed, warmMemory } from "./probe.ts";
 import { middle, printTable, ROUNDS, type Row } from "./table.ts";
 
 interface Load {
@@ -57,6 +57,7 @@ async function produce(
   sizeBytes: number,
   ...properties: string[]
 ): Promise<Load> {
+  await warmMemory(work, BROKER_COUNT * records * sizeBytes);
   const before = cluster.cpuSeconds();
   const { stdout } = await timed(
     "java",

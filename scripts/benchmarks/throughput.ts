@@ -9,7 +9,13 @@
 // short: KQ_BENCH_ROUNDS=1 scripts/bench throughput
 
 import { type Broker, startKafka, startKq, stop } from "./brokers.ts";
-import { cpuSeconds, memoryMb, timed, timedSilently } from "./probe.ts";
+import {
+  cpuSeconds,
+  memoryMb,
+  timed,
+  timedSilently,
+  warmMemory,
+} from "./probe.ts";
 import { middle, printTable, ROUNDS, type Row } from "./table.ts";
 import { kafkaClassPath, toolArgs } from "../conformance/apache_kafka.ts";
 
@@ -46,6 +52,7 @@ async function produce(
   sizeBytes: number,
   ...properties: string[]
 ): Promise<Load> {
+  await warmMemory(work, records * sizeBytes);
   const before = cpuSeconds(broker.process.pid);
   const { stdout } = await timed(
     "java",
