@@ -3,6 +3,7 @@
 
 import { Serial } from "../base/serial.ts";
 import { ERROR, INFO } from "../base/trace.ts";
+import { BrokerZnode, quietly } from "./broker_znode.ts";
 import type { Cluster, ClusterOptions } from "./cluster.ts";
 import {
   type BrokerEndpoint,
@@ -32,17 +33,14 @@ import {
   ensureCluster,
   generateBrokerId,
   refuseKraft,
-  registerBroker,
 } from "./registration.ts";
 import type { Term } from "./term_writes.ts";
 import { TopicAdmin } from "./topic_admin.ts";
 import { writeInTerm } from "./term_writes.ts";
-import { brokerPath, CONTROLLER, encodeBroker } from "./znode_layout.ts";
+import { CONTROLLER } from "./znode_layout.ts";
 import { KafkaError } from "../wire/kafka/errors.ts";
-import { isZkError } from "../wire/zookeeper/errors.ts";
 
 const RESERVED_BROKER_ID_MAX = 1000;
-const REGISTRATION_TIMEOUT_MS = 30_000;
 const NONE_WANTED: ReadonlyMap<string, number> = new Map();
 const NO_BALANCE = { isEnabled: false, everyMs: 300_000, percentage: 10 };
 const CONTROL_TIMEOUT_MS = 30_000;
@@ -78,7 +76,7 @@ export class ClusterMember implements Cluster {
   /** Those who wait for the image to show something. */
   readonly #waiters = new Set<() => void>();
   #brokerEpoch = -1;
-  #endpoints: readonly BrokerEndpoint[];
+  readonly #znode: BrokerZnode;
   #stopListening: () => void = () => {};
   /** The session that the registration is of; `null` while there is none. */
   #registeredBy: bigint | null = null;
@@ -92,7 +90,7 @@ export class ClusterMember implements Cluster {
     ids: { readonly brokerId: number; readonly clusterId: string },
   ) {
     this.#options = options;
-    this.#endpoints = options.endpoints;
+    this.#znode = new BrokerZnode(options, ids.brokerId);
     this.brokerId = ids.brokerId;
     this.clusterId = ids.clusterId;
     const trace = options.trace ?? (() => {});
@@ -304,15 +302,8 @@ export class ClusterMember implements Cluster {
     );
   }
 
-  async setEndpoints(endpoints: readonly BrokerEndpoint[]): Promise<void> {
-    const { host, znodes } = this.#options;
-    this.#endpoints = endpoints;
-    const registration = this.#registration;
-    await znodes.set(
-      brokerPath(this.brokerId),
-      encodeBroker(registration, host.clock.wallMs()),
-      -1,
-    );
+  setEndpoints(endpoints: readonly BrokerEndpoint[]): Promise<void> {
+    return this.#znode.setEndpoints(endpoints);
   }
 
   async close(): Promise<void> {
@@ -326,7 +317,7 @@ export class ClusterMember implements Cluster {
     if (!wasOpen) return;
     const { znodes } = this.#options;
     await Promise.all([
-      this.#deregister(),
+      this.#znode.remove(),
       // Not one that somebody else has put in its place.
       term === null ? null : quietly(
         writeInTerm(
@@ -352,7 +343,7 @@ export class ClusterMember implements Cluster {
       (image) =>
         image.controllerId !== -1 &&
         image.brokers.get(this.brokerId)?.epoch === this.#brokerEpoch,
-      this.#registrationTimeoutMs,
+      this.#znode.timeoutMs,
     );
     // Clients that come at once find a leader where this broker can be one.
     await this.#waitFor((image) => !this.#isDue(image), ELECTIONS_MS);
@@ -375,24 +366,11 @@ export class ClusterMember implements Cluster {
     const { sessionId } = this.#options.znodes;
     // Both in one go: neither needs the other, and they share an fsync.
     [this.#brokerEpoch] = await Promise.all([
-      this.#writeRegistration(),
+      this.#znode.create(),
       this.#controller.elect(),
     ]);
     await this.#follower.start();
     this.#registeredBy = sessionId;
-  }
-
-  /** @returns The broker's epoch. */
-  #writeRegistration(): Promise<number> {
-    const { host, znodes, trace } = this.#options;
-    return registerBroker({ host, znodes }, this.brokerId, this.#registration, {
-      timeoutMs: this.#registrationTimeoutMs,
-      endedEpoch: this.#options.endedEpoch?.() ?? null,
-      onWait: (address) =>
-        trace?.(
-          `Broker ${this.brokerId} is registered already, at ${address}; waiting for the end of that session`,
-        ),
-    });
   }
 
   /** Leaves and comes back before the eyes of a controller that has missed it the first time. */
@@ -403,8 +381,8 @@ export class ClusterMember implements Cluster {
     const self = { id: this.brokerId, epoch: this.#brokerEpoch };
     if (!hasMissedReturn(news, this.image, self)) return;
     this.#shownTo = news.controllerEpoch;
-    await this.#deregister();
-    this.#brokerEpoch = await this.#writeRegistration();
+    await this.#znode.remove();
+    this.#brokerEpoch = await this.#znode.create();
     this.#options.trace?.(
       `Broker ${this.brokerId} is registered anew: its controller did not know that it was away`,
       INFO,
@@ -423,15 +401,6 @@ export class ClusterMember implements Cluster {
     }).catch((error) => this.#lost(error));
   }
 
-  get #registration() {
-    const { rack = null, features = {}, jmxPort } = this.#options;
-    return { endpoints: this.#endpoints, rack, features, jmxPort, isKq: true };
-  }
-
-  get #registrationTimeoutMs(): number {
-    return this.#options.registrationTimeoutMs ?? REGISTRATION_TIMEOUT_MS;
-  }
-
   /** @throws {KafkaError} REQUEST_TIMED_OUT; whatever was begun may still be done. */
   #withinLimit<T>(work: Promise<T>): Promise<T> {
     const { znodes, host } = this.#options;
@@ -446,15 +415,6 @@ export class ClusterMember implements Cluster {
         ));
       work.then(resolve, reject).finally(stop);
     });
-  }
-
-  /** A start that failed may have met the registration of the broker that has this id. */
-  async #deregister(): Promise<void> {
-    const { znodes } = this.#options;
-    const path = brokerPath(this.brokerId);
-    const registered = await znodes.exists(path);
-    if (registered?.ephemeralOwner !== znodes.sessionId) return;
-    await quietly(znodes.delete(path, registered.version));
   }
 
   #imageChanged(image: ClusterImage, before: ClusterImage): void {
@@ -505,17 +465,6 @@ export class ClusterMember implements Cluster {
       ERROR,
     );
     for (const run of [...this.#lostListeners]) run();
-  }
-}
-
-/** Leaves what is gone already, or somebody else's by now. */
-async function quietly(removal: Promise<unknown>): Promise<void> {
-  try {
-    await removal;
-  } catch (error) {
-    if (!isZkError(error, "NO_NODE", "BAD_VERSION", "SESSION_EXPIRED")) {
-      throw error;
-    }
   }
 }
 

@@ -1,0 +1,72 @@
+// The znode by which this broker is one of its cluster.
+
+import { isZkError } from "../wire/zookeeper/errors.ts";
+import type { ClusterOptions } from "./cluster.ts";
+import type { BrokerEndpoint } from "./cluster_image.ts";
+import { registerBroker } from "./registration.ts";
+import { brokerPath, encodeBroker } from "./znode_layout.ts";
+
+const REGISTRATION_TIMEOUT_MS = 30_000;
+
+export class BrokerZnode {
+  /** How long joining the cluster may take. */
+  readonly timeoutMs: number;
+  readonly #options: ClusterOptions;
+  readonly #brokerId: number;
+  #endpoints: readonly BrokerEndpoint[];
+
+  constructor(options: ClusterOptions, brokerId: number) {
+    this.timeoutMs = options.registrationTimeoutMs ?? REGISTRATION_TIMEOUT_MS;
+    this.#options = options;
+    this.#brokerId = brokerId;
+    this.#endpoints = options.endpoints;
+  }
+
+  /** @returns The broker's epoch. */
+  create(): Promise<number> {
+    const { host, znodes, trace } = this.#options;
+    return registerBroker({ host, znodes }, this.#brokerId, this.#content, {
+      timeoutMs: this.timeoutMs,
+      endedEpoch: this.#options.endedEpoch?.() ?? null,
+      onWait: (address) =>
+        trace?.(
+          `Broker ${this.#brokerId} is registered already, at ${address}; waiting for the end of that session`,
+        ),
+    });
+  }
+
+  async setEndpoints(endpoints: readonly BrokerEndpoint[]): Promise<void> {
+    const { host, znodes } = this.#options;
+    this.#endpoints = endpoints;
+    await znodes.set(
+      brokerPath(this.#brokerId),
+      encodeBroker(this.#content, host.clock.wallMs()),
+      -1,
+    );
+  }
+
+  /** Only its own: a start that failed may have met that of the broker that has this id. */
+  async remove(): Promise<void> {
+    const { znodes } = this.#options;
+    const path = brokerPath(this.#brokerId);
+    const registered = await znodes.exists(path);
+    if (registered?.ephemeralOwner !== znodes.sessionId) return;
+    await quietly(znodes.delete(path, registered.version));
+  }
+
+  get #content() {
+    const { rack = null, features = {}, jmxPort } = this.#options;
+    return { endpoints: this.#endpoints, rack, features, jmxPort, isKq: true };
+  }
+}
+
+/** Leaves what is gone already, or somebody else's by now. */
+export async function quietly(removal: Promise<unknown>): Promise<void> {
+  try {
+    await removal;
+  } catch (error) {
+    if (!isZkError(error, "NO_NODE", "BAD_VERSION", "SESSION_EXPIRED")) {
+      throw error;
+    }
+  }
+}
