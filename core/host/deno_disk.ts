@@ -4,9 +4,10 @@
 // a place of our choosing (0.4 µs), where node:fs has positional calls; but to
 // load node:fs costs 25 ms and 11 MB at start. So each file remembers where its
 // cursor stands, and appending, which is nearly all that a broker does, needs no
-// seek. Only `space` loads node:fs, when first asked.
+// seek. Only `space` loads node:fs, when first asked, and not on Linux.
 
 import { hostError } from "./deno_error.ts";
+import { fileSystemFacts } from "./deno_linux.ts";
 import { uncache } from "./deno_page_cache.ts";
 import {
   type Disk,
@@ -231,7 +232,8 @@ export class DenoDisk implements Disk {
 
   space(path: string): { totalBytes: number; freeBytes: number } {
     return attempt(`ask for the free space of "${path}"`, () => {
-      const info = process.getBuiltinModule("node:fs").statfsSync(path);
+      const info = fileSystemFacts(path) ??
+        process.getBuiltinModule("node:fs").statfsSync(path);
       return {
         totalBytes: info.blocks * info.bsize,
         freeBytes: info.bavail * info.bsize,

@@ -4,6 +4,7 @@ const CALLS = {
   __errno_location: { parameters: [], result: "pointer" },
   open: { parameters: ["buffer", "i32"], result: "i32" },
   close: { parameters: ["i32"], result: "i32" },
+  statfs: { parameters: ["buffer", "buffer"], result: "i32" },
   pread: { parameters: ["i32", "buffer", "usize", "i64"], result: "i32" },
   preadv2: {
     parameters: ["i32", "buffer", "i32", "i64", "i32"],
@@ -67,4 +68,14 @@ export function openDescriptor(
   return read > path.length
     ? system.open(pathBytes, ACCESS[to] | O_CLOEXEC)
     : -1;
+}
+
+/** Of the file system that a path is on; `null` where that cannot be told here. */
+export function fileSystemFacts(
+  path: string,
+): { bsize: number; blocks: number; bavail: number } | null {
+  const struct = new BigUint64Array(new ArrayBuffer(128));
+  if (linux()?.statfs(utf8.encode(`${path}\0`), struct) !== 0) return null;
+  const [, bsize, blocks, , bavail] = Array.from(struct, Number);
+  return { bsize, blocks, bavail };
 }

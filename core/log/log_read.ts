@@ -53,7 +53,9 @@ export function readLog(
       baseOffset: found.baseOffset,
       isFirstBatchCut: sizeBytes < found.sizeBytes,
       isInOlderSegment: i < segments.count - 1 && limit >= segmentEnd,
-      abortedTransactions: request.withAborted === true
+      abortedTransactions: request.withAborted !== true
+        ? null
+        : hasAbortedFrom(segments, i)
         ? abortedIn(segments, i, {
           start: offset,
           end: Math.min(
@@ -63,10 +65,18 @@ export function readLog(
             ) ?? segmentEnd,
           ),
         })
-        : null,
+        : [],
     };
   }
   return nothing(request);
+}
+
+/** Most logs have none, and then nobody need look up where a read ends. */
+function hasAbortedFrom(segments: SegmentList, firstIndex: number): boolean {
+  for (let i = firstIndex; i < segments.count; i++) {
+    if (segments.at(i)!.transactions.entries.length > 0) return true;
+  }
+  return false;
 }
 
 /** The aborted transactions that a reader of a range must know. */
