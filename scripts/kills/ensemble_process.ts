@@ -6,7 +6,7 @@ import { readLog } from "../../core/ensemble/txn_log.ts";
 import { kafkaClassPath } from "../conformance/apache_kafka.ts";
 import { UnavailableError } from "../conformance/client.ts";
 import { freePorts } from "../../core/testing/free_ports.ts";
-import { pause } from "./kq_process.ts";
+import { pause, spawnInto } from "./kq_process.ts";
 
 const ROOT = new URL("../../", import.meta.url).pathname;
 
@@ -128,20 +128,11 @@ export class ServerProcess {
       ZOOKEEPER_MAIN,
       this.configFile,
     ];
-    // The shell becomes the process, under the same id.
-    const child = this.#child = new Deno.Command("sh", {
-      args: [
-        "-c",
-        'log=$1; shift; exec "$@" >>"$log" 2>&1',
-        "sh",
-        this.logFile,
-        ...command,
-      ],
-      env: { SERVER_JVMFLAGS: this.javaOptions.join(" ") },
-      stdin: "null",
-      stdout: "null",
-      stderr: "null",
-    }).spawn();
+    const child = this.#child = spawnInto(
+      { out: this.logFile, err: this.logFile },
+      command,
+      { SERVER_JVMFLAGS: this.javaOptions.join(" ") },
+    );
     this.#hasEnded = false;
     child.status.then(() => {
       if (this.#child === child) this.#hasEnded = true;

@@ -2,7 +2,7 @@
 // end by themselves, and a producer and a consumer that say what became of each record.
 
 import { toolArgs } from "../conformance/apache_kafka.ts";
-import { pause } from "./kq_process.ts";
+import { pause, spawnInto } from "./kq_process.ts";
 
 const LIMIT_MS = 300_000;
 
@@ -39,25 +39,15 @@ export class JavaPrograms {
     args: readonly string[],
     files: { readonly out: string; readonly err: string },
   ): Deno.ChildProcess {
-    return new Deno.Command("sh", {
-      args: [
-        "-c",
-        'out=$1 err=$2; shift 2; exec "$@" >>"$out" 2>>"$err"',
-        "sh",
-        files.out,
-        files.err,
-        "java",
-        "-XX:+UseSerialGC",
-        "-XX:TieredStopAtLevel=1",
-        // The last of these counts.
-        ...toolArgs(this.#classPath, mainClass, args).map((arg) =>
-          arg.startsWith("-Xmx") ? heap : arg
-        ),
-      ],
-      stdin: "null",
-      stdout: "null",
-      stderr: "null",
-    }).spawn();
+    return spawnInto(files, [
+      "java",
+      "-XX:+UseSerialGC",
+      "-XX:TieredStopAtLevel=1",
+      // The last of these counts.
+      ...toolArgs(this.#classPath, mainClass, args).map((arg) =>
+        arg.startsWith("-Xmx") ? heap : arg
+      ),
+    ]);
   }
 
   /** Runs a tool to its end; gives what it prints. @throws {Error} Where it fails. */

@@ -20,6 +20,27 @@ export function denoCommand(script: string): string[] {
   return [Deno.execPath(), ...RUN, `${ROOT}${script}`];
 }
 
+/** Starts a process that appends its output and diagnostics to files; they are there at once. */
+export function spawnInto(
+  { out, err }: { readonly out: string; readonly err: string },
+  command: readonly string[],
+  env: Record<string, string> = {},
+): Deno.ChildProcess {
+  // On a busy machine somebody reads them before the shell has had its turn.
+  for (const path of [out, err]) {
+    Deno.writeTextFileSync(path, "", { append: true });
+  }
+  // The shell becomes the process, under the same id.
+  const script = 'out=$1 err=$2; shift 2; exec "$@" >>"$out" 2>>"$err"';
+  return new Deno.Command("sh", {
+    args: ["-c", script, "sh", out, err, ...command],
+    env,
+    stdin: "null",
+    stdout: "null",
+    stderr: "null",
+  }).spawn();
+}
+
 /** A process to be killed. */
 export class KilledProcess {
   readonly #child: Deno.ChildProcess;
@@ -30,20 +51,7 @@ export class KilledProcess {
     command: readonly string[],
     files: { readonly out: string; readonly err: string },
   ) {
-    // The shell becomes the process, under the same id.
-    this.#child = new Deno.Command("sh", {
-      args: [
-        "-c",
-        'out=$1 err=$2; shift 2; exec "$@" >>"$out" 2>>"$err"',
-        "sh",
-        files.out,
-        files.err,
-        ...command,
-      ],
-      stdin: "null",
-      stdout: "null",
-      stderr: "null",
-    }).spawn();
+    this.#child = spawnInto(files, command);
     this.#child.status.then(() => this.#hasEnded = true);
   }
 
