@@ -4,6 +4,12 @@ import { Member, memberOperations } from "./group_member.mjs";
 import { Unsupported } from "./worker.mjs";
 
 class PlatformaticMember extends Member {
+  /**
+   * What it held when it last went back to the committed offsets. It does so in all its
+   * partitions whenever it gains one, and reads again what has come in between.
+   */
+  sought = [];
+
   constructor({ Consumer, cooperativeStickyAssigner }, base, options) {
     super(options);
     const { group, protocol, assignor, instanceId, autoCommit } = options;
@@ -48,7 +54,9 @@ class PlatformaticMember extends Member {
       const held = this.held().sort((a, b) => a - b);
       if (held.join() !== this.assigned.join()) this.told(-1, held);
     }
-    return super.look();
+    const view = super.look();
+    this.sought = this.sought.filter((each) => view.assigned.includes(each));
+    return { ...view, assigned: this.sought };
   }
 
   async open() {
@@ -64,6 +72,9 @@ class PlatformaticMember extends Member {
       fallbackMode: "earliest",
     });
     this.stream.on("error", (error) => this.error ??= error);
+    this.stream.on("offsets", () => {
+      this.sought = this.held().sort((a, b) => a - b);
+    });
     this.stream.on("data", ({ partition, offset, value }) => {
       this.take(partition, offset, value);
     });
