@@ -74,7 +74,7 @@ Deno.test("a new leader epoch goes to replicas, other changes are metadata", () 
   deepStrictEqual(told(ordersFor(3, after, elected)), ["metadata a-0"]);
 });
 
-Deno.test("other brokers are told of before the leaders that are on them", () => {
+Deno.test("other brokers are told of before the leaders that are on them (KAFKA-4443)", () => {
   const before = tellable(BASE, []);
   const after = tellable({ brokers: new Map() }, [A]);
   deepStrictEqual(told(ordersFor(1, before, after)), [
