@@ -27,6 +27,8 @@ export interface PeerBrokersOptions {
   readonly security: LinkSecurity;
   /** How long an answer is waited for; `request.timeout.ms` where left out. */
   readonly timeoutMs?: () => number;
+  /** See `ConnectOptions`. */
+  readonly receiveBufferBytes?: number | null;
 }
 
 const CONNECT_TIMEOUT_MS = 5000;
@@ -127,6 +129,7 @@ export class PeerBrokers {
         connectTimeoutMs: CONNECT_TIMEOUT_MS,
         requestTimeoutMs: config()["request.timeout.ms"],
         negotiateTimeoutMs: CONNECT_TIMEOUT_MS,
+        receiveBufferBytes: this.#options.receiveBufferBytes ?? null,
         memory: this.memory,
         ...secured,
       })

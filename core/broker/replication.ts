@@ -1,7 +1,7 @@
 // Replication as one broker takes part in it: it copies what others lead, and keeps
 // account of who copies what it leads.
 
-import type { BrokerConfig } from "../config/broker_config.ts";
+import { type BrokerConfig, brokerRowsUsed } from "../config/broker_config.ts";
 import type { Cluster } from "../controller/cluster.ts";
 import type { Host } from "../host/host.ts";
 import type { ReplicationMetrics } from "../metrics/broker_metrics.ts";
@@ -59,6 +59,7 @@ export class Replication {
           config,
           security,
           timeoutMs: () => config()["replica.socket.timeout.ms"],
+          receiveBufferBytes: receiveBufferOf(config()),
         }),
       throttle: new ReplicationThrottle({
         side: "follower",
@@ -141,4 +142,10 @@ export class Replication {
       },
     );
   }
+}
+
+/** The system's own buffer grows with a link's speed and delay: Apache Kafka's default would hold followers back. */
+function receiveBufferOf(config: BrokerConfig): number | null {
+  const key = "replica.socket.receive.buffer.bytes";
+  return config[key] > brokerRowsUsed[key].default ? config[key] : null;
 }

@@ -1,7 +1,7 @@
 // Throttled copies take the time that their rate says, on either side; and other keys
 // of copying that change while brokers run.
 
-import { equal, ok } from "node:assert/strict";
+import { deepEqual, equal, ok } from "node:assert/strict";
 import { batchOf, produceOne, until } from "../testing/broker_fixture.ts";
 import { type BrokerWorld, withBrokers } from "../testing/broker_world.ts";
 import { moveIn } from "../testing/cluster_fixture.ts";
@@ -123,5 +123,34 @@ for (const side of ["leader", "follower"] as const) {
       ok(clock.monotonicMs() - startMs < 1000);
       equal(cluster.image.topics.get("t")!.partitions[0].isr.length, 2);
       client.io.close();
+    }));
+}
+
+for (const [set, wished] of [[-1, []], [65_536, []], [65_537, [65_537]]]) {
+  Deno.test(`with a receive buffer of ${set} followers ask the system for [${wished}]`, () =>
+    withBrokers(2, async (world) => {
+      const { net } = world.host(2);
+      const { connect } = net;
+      const wishes: number[] = [];
+      net.connect = (address, options) => {
+        const sizeBytes = options?.receiveBufferBytes ?? null;
+        if (sizeBytes !== null) wishes.push(sizeBytes);
+        return connect(address, options);
+      };
+      const { cluster } = world.broker(1).broker;
+      await cluster.createTopic({
+        name: "t",
+        assignments: new Map([[0, [1, 2]]]),
+      });
+      const client = await world.broker(1).connect();
+      await world.untilAll(({ broker }) =>
+        broker.cluster.image.topics.has("t")
+      );
+      const { errorCode } = await produceOne(client, "t", batchOf(["v"]));
+      equal(errorCode, ErrorCode.NONE);
+      deepEqual(wishes, wished);
+      client.io.close();
+    }, {
+      overridesOf: () => ({ "replica.socket.receive.buffer.bytes": `${set}` }),
     }));
 }

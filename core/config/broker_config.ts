@@ -911,6 +911,13 @@ export const brokerRowsUsed = {
     doc:
       "Who picks the replica that consumers read from; org.apache.kafka.common.replica.RackAwareReplicaSelector: one in their client.rack.",
   },
+  "replica.socket.receive.buffer.bytes": {
+    type: "int",
+    default: 64 * KIB,
+    importance: "high",
+    doc:
+      "Receive buffer of a follower's connections, on Linux and without TLS; up to the default it is left to the system.",
+  },
   "replica.socket.timeout.ms": {
     type: "int",
     default: 30_000,

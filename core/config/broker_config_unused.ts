@@ -5,7 +5,7 @@
 //
 // Source: Kafka documentation, "Configuration: Broker Configs".
 
-import { DAY_MS, GIB, HOUR_MS, KIB, MIB, MINUTE_MS } from "../base/units.ts";
+import { DAY_MS, GIB, HOUR_MS, MIB, MINUTE_MS } from "../base/units.ts";
 import { METADATA_VERSIONS } from "./metadata_versions.ts";
 import { type ConfigRows, LONG_MAX } from "./row.ts";
 import { sharedRows } from "./shared_rows.ts";
@@ -235,7 +235,6 @@ export const brokerRowsUnused = {
     { nonEmpty: true },
   ),
   "remote.log.storage.system.enable": unused("boolean", false, "medium"),
-  "replica.socket.receive.buffer.bytes": unused("int", 64 * KIB, "high"),
   "sasl.kerberos.kinit.cmd": unused("string", "/usr/bin/kinit", "medium", {
     dynamic: "per-broker",
   }),

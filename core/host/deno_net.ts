@@ -6,10 +6,12 @@ import { hostError } from "./deno_error.ts";
 import { denoNames } from "./deno_names.ts";
 import { sendPieces } from "./deno_send_file.ts";
 import {
+  acceptUnpaced,
   descriptorOf,
   receiveAtOnce,
   sendAtOnce,
   sendUnpaced,
+  setReceiveBuffer,
 } from "./deno_socket.ts";
 import {
   type Address,
@@ -209,6 +211,7 @@ export class DenoNet implements Net {
         return await listenTls({ host, port: address.port }, accept, tls);
       }
       const socket = listenAt({ host, port: address.port });
+      acceptUnpaced(socket);
       const listener = new DenoListener(socket, accept);
       return {
         address: listener.address,
@@ -226,7 +229,7 @@ export class DenoNet implements Net {
 
   async connect(
     address: Address,
-    { timeoutMs, tls }: ConnectOptions = {},
+    { timeoutMs, tls, receiveBufferBytes }: ConnectOptions = {},
   ): Promise<Connection> {
     if (tls) return await connectTls(address, tls, timeoutMs);
     const action = `connect to ${joinHostPort(address.host, address.port)}`;
@@ -241,6 +244,7 @@ export class DenoNet implements Net {
         signal: abort.signal,
       });
       socket.setNoDelay(true);
+      if (receiveBufferBytes) setReceiveBuffer(socket, receiveBufferBytes);
       return new DenoConnection(socket);
     } catch (error) {
       if (abort.signal.aborted) {

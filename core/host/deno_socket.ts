@@ -1,7 +1,7 @@
 // A socket of Deno's by its descriptor, on Linux: what it can do at once takes no round of
 // the event loop. Waiting, ends and errors are left to its own reads and writes.
 //
-// Source: send(2), recv(2), tcp(7).
+// Source: send(2), recv(2), socket(7), tcp(7).
 
 import { linux } from "./deno_linux.ts";
 
@@ -9,12 +9,16 @@ import { linux } from "./deno_linux.ts";
 const AT_ONCE = 0x40 | 0x4000;
 /** MSG_MORE: what follows may go in the same packet, so the kernel waits for it. */
 const MORE_FOLLOWS = 0x8000;
+const AF_INET = 2;
+const AF_INET6 = 10;
+const SOL_SOCKET = 1;
+const SO_RCVBUF = 8;
 const IPPROTO_TCP = 6;
 const TCP_CONGESTION = 13;
 /** The one congestion control that every kernel has and allows. */
 const RENO = new TextEncoder().encode("reno");
 
-/** `null` where none of this can be done. */
+/** Of an accepted connection; `null` where none of this can be done. */
 export function descriptorOf(socket: Deno.TcpConn): number | null {
   if (linux() === null) return null;
   const name = Object.getOwnPropertySymbols(socket).find(({ description }) =>
@@ -22,6 +26,17 @@ export function descriptorOf(socket: Deno.TcpConn): number | null {
   );
   const descriptor = name === undefined ? null : Reflect.get(socket, name);
   return typeof descriptor === "number" ? descriptor : null;
+}
+
+/** The kernel no longer sizes it by itself then, and gives at most `net.core.rmem_max`. */
+export function setReceiveBuffer(
+  socket: Deno.TcpConn,
+  sizeBytes: number,
+): void {
+  const descriptor = findDescriptor(socket.localAddr, socket.remoteAddr.port);
+  if (descriptor === null) return;
+  const size = Int32Array.of(sizeBytes);
+  linux()!.setsockopt(descriptor, SOL_SOCKET, SO_RCVBUF, size, size.byteLength);
 }
 
 /** For a peer on this machine: there is no link to spare, and BBR's pacing costs a timer for each packet. */
@@ -33,6 +48,49 @@ export function sendUnpaced(descriptor: number): void {
     RENO,
     RENO.length,
   );
+}
+
+/**
+ * The same for all that a listener on loopback accepts. A connection that BBR has begun
+ * keeps its timers under Reno too; one that inherits Reno never has any.
+ */
+export function acceptUnpaced({ addr }: Deno.TcpListener): void {
+  if (addr.hostname !== "::1" && !addr.hostname.startsWith("127.")) return;
+  const descriptor = findDescriptor(addr, 0);
+  if (descriptor !== null) sendUnpaced(descriptor);
+}
+
+/**
+ * Looks through all descriptors: Deno tells only those of accepted connections.
+ *
+ * @param peerPort 0 for a listener.
+ */
+export function findDescriptor(
+  local: Deno.NetAddr,
+  peerPort: number,
+): number | null {
+  const system = linux();
+  if (system === null) return null;
+  const family = local.hostname.includes(":") ? AF_INET6 : AF_INET;
+  const portOf = (descriptor: number, ask: typeof system.getsockname) => {
+    // How struct sockaddr begins: the family, then the port in the network's order.
+    const address = new ArrayBuffer(4);
+    ask(descriptor, address, Uint32Array.of(address.byteLength));
+    const isOfFamily = new Uint16Array(address)[0] === family;
+    return isOfFamily ? new DataView(address).getUint16(2) : 0;
+  };
+  return openDescriptors().find((each) =>
+    portOf(each, system.getsockname) === local.port &&
+    portOf(each, system.getpeername) === peerPort
+  ) ?? null;
+}
+
+function openDescriptors(): number[] {
+  try {
+    return Array.from(Deno.readDirSync("/proc/self/fd"), ({ name }) => +name);
+  } catch {
+    return []; // No such folder, or no right to it.
+  }
 }
 
 /** @returns How many bytes the socket has taken without waiting; 0 also where it has failed. */

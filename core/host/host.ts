@@ -186,6 +186,8 @@ export interface Listener {
 
 export interface ConnectOptions {
   readonly timeoutMs?: number;
+  /** A wish, where the host can tell the system; `null` leaves it to that. */
+  readonly receiveBufferBytes?: number | null;
   /** Encrypts the connection; it is there once both sides have agreed. */
   readonly tls?: TlsClient | null;
 }

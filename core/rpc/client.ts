@@ -43,6 +43,8 @@ export interface ConnectionOptions {
   /** What the broker's quotas and traces call this client; `null` for nothing. */
   readonly clientId: string | null;
   readonly connectTimeoutMs?: number;
+  /** See `ConnectOptions`. */
+  readonly receiveBufferBytes?: number | null;
   /** Encrypts the connection. */
   readonly tls?: TlsClient | null;
   /** How long ApiVersions may take; `requestTimeoutMs` where left out. */
@@ -160,11 +162,13 @@ export class KafkaConnection {
       login: null,
       memory: null,
       requestMemory: null,
+      receiveBufferBytes: null,
       tls: null,
       ...options,
     };
     const socket = await host.net.connect(address, {
       timeoutMs: full.connectTimeoutMs,
+      receiveBufferBytes: full.receiveBufferBytes,
       tls: full.tls,
     });
     const name = formatAddress(address);
