@@ -96,8 +96,10 @@ export class RequestWatch implements EndedRequest, SendWatch {
     this.answeredMs = this.#nowMs();
     if (Number.isNaN(this.handledMs)) this.handledMs = this.answeredMs;
     if (response === null) this.#end(this.answeredMs, this.answeredMs);
-    else {errorWalkOf(this.#api.response)(response, (code) =>
-        this.#countError(code));}
+    else {
+      const walk = errorWalkOf(this.#api.response);
+      walk(response, (code) => this.#countError(code));
+    }
   }
 
   #countError(errorCode: number): 1 {
