@@ -9,6 +9,7 @@ import {
   acceptUnpaced,
   descriptorOf,
   receiveAtOnce,
+  resetAtClose,
   sendAtOnce,
   sendUnpaced,
   setReceiveBuffer,
@@ -113,6 +114,11 @@ class DenoConnection implements Connection {
     } catch (error) {
       throw this.#failure("write to", error);
     }
+  }
+
+  abort(): void {
+    if (this.#isOpen) resetAtClose(this.#socket);
+    this.close();
   }
 
   close(): void {

@@ -3,16 +3,16 @@
 //
 // Source: send(2), recv(2), socket(7), tcp(7).
 
+import { findDescriptor } from "./deno_descriptors.ts";
 import { linux } from "./deno_linux.ts";
 
 /** MSG_DONTWAIT and MSG_NOSIGNAL. */
 const AT_ONCE = 0x40 | 0x4000;
 /** MSG_MORE: what follows may go in the same packet, so the kernel waits for it. */
 const MORE_FOLLOWS = 0x8000;
-const AF_INET = 2;
-const AF_INET6 = 10;
 const SOL_SOCKET = 1;
 const SO_RCVBUF = 8;
+const SO_LINGER = 13;
 const IPPROTO_TCP = 6;
 const TCP_CONGESTION = 13;
 /** The one congestion control that every kernel has and allows. */
@@ -33,10 +33,23 @@ export function setReceiveBuffer(
   socket: Deno.TcpConn,
   sizeBytes: number,
 ): void {
-  const descriptor = findDescriptor(socket.localAddr, socket.remoteAddr.port);
+  setOption(socket, SO_RCVBUF, Int32Array.of(sizeBytes));
+}
+
+/** What has not arrived when the socket is closed is not sent any more. */
+export function resetAtClose(socket: Deno.TcpConn): void {
+  // struct linger: on, for no seconds.
+  setOption(socket, SO_LINGER, Int32Array.of(1, 0));
+}
+
+function setOption(
+  { localAddr, remoteAddr }: Deno.TcpConn,
+  name: number,
+  value: Int32Array<ArrayBuffer>,
+): void {
+  const descriptor = findDescriptor(localAddr, remoteAddr.port);
   if (descriptor === null) return;
-  const size = Int32Array.of(sizeBytes);
-  linux()!.setsockopt(descriptor, SOL_SOCKET, SO_RCVBUF, size, size.byteLength);
+  linux()!.setsockopt(descriptor, SOL_SOCKET, name, value, value.byteLength);
 }
 
 /** For a peer on this machine: there is no link to spare, and BBR's pacing costs a timer for each packet. */
@@ -58,39 +71,6 @@ export function acceptUnpaced({ addr }: Deno.TcpListener): void {
   if (addr.hostname !== "::1" && !addr.hostname.startsWith("127.")) return;
   const descriptor = findDescriptor(addr, 0);
   if (descriptor !== null) sendUnpaced(descriptor);
-}
-
-/**
- * Looks through all descriptors: Deno tells only those of accepted connections.
- *
- * @param peerPort 0 for a listener.
- */
-export function findDescriptor(
-  local: Deno.NetAddr,
-  peerPort: number,
-): number | null {
-  const system = linux();
-  if (system === null) return null;
-  const family = local.hostname.includes(":") ? AF_INET6 : AF_INET;
-  const portOf = (descriptor: number, ask: typeof system.getsockname) => {
-    // How struct sockaddr begins: the family, then the port in the network's order.
-    const address = new ArrayBuffer(4);
-    ask(descriptor, address, Uint32Array.of(address.byteLength));
-    const isOfFamily = new Uint16Array(address)[0] === family;
-    return isOfFamily ? new DataView(address).getUint16(2) : 0;
-  };
-  return openDescriptors().find((each) =>
-    portOf(each, system.getsockname) === local.port &&
-    portOf(each, system.getpeername) === peerPort
-  ) ?? null;
-}
-
-function openDescriptors(): number[] {
-  try {
-    return Array.from(Deno.readDirSync("/proc/self/fd"), ({ name }) => +name);
-  } catch {
-    return []; // No such folder, or no right to it.
-  }
 }
 
 /** @returns How many bytes the socket has taken without waiting; 0 also where it has failed. */

@@ -1,12 +1,14 @@
-import { strictEqual } from "node:assert/strict";
+import { ok, rejects, strictEqual } from "node:assert/strict";
 import { freePorts } from "../testing/free_ports.ts";
+import { findDescriptor } from "./deno_descriptors.ts";
 import { linux } from "./deno_linux.ts";
+import { DenoNet } from "./deno_net.ts";
 import {
   acceptUnpaced,
   descriptorOf,
-  findDescriptor,
   setReceiveBuffer,
 } from "./deno_socket.ts";
+import { NodeNet } from "./node_net.ts";
 
 const [IPPROTO_TCP, TCP_CONGESTION] = [6, 13];
 const [SOL_SOCKET, SO_RCVBUF] = [1, 8];
@@ -46,6 +48,12 @@ testConnected(
   },
 );
 
+testConnected("a socket that was found is not when it is closed", (client) => {
+  ok(foundOf(client) !== null);
+  client.close();
+  strictEqual(foundOf(client), null);
+});
+
 testConnected("connections to loopback begin with Reno", (_, accepted) => {
   const name = optionOf(accepted, IPPROTO_TCP, TCP_CONGESTION);
   strictEqual(new TextDecoder().decode(name).replaceAll("\0", ""), "reno");
@@ -57,3 +65,25 @@ testConnected("a receive buffer is as large as it was set", (client) => {
   // The kernel takes as much again for its own accounts.
   strictEqual(size, 200_000);
 });
+
+for (const net of [new DenoNet(), new NodeNet()]) {
+  Deno.test(
+    `${net.constructor.name}: what an aborted connection has not sent never comes`,
+    { ignore: linux() === null },
+    async () => {
+      const port = freePorts();
+      using listener = Deno.listen({ hostname: "127.0.0.1", port });
+      const client = await net.connect({ host: "127.0.0.1", port });
+      using accepted = await listener.accept();
+      // More than both sides hold.
+      const writing = client.write(new Uint8Array(2 ** 26)).catch(() => {});
+      await accepted.read(new Uint8Array(1));
+      client.abort!();
+      await writing;
+      await rejects(async () => {
+        const target = new Uint8Array(2 ** 20);
+        while (await accepted.read(target) !== null);
+      }, Deno.errors.ConnectionReset);
+    },
+  );
+}

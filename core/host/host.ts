@@ -167,6 +167,11 @@ export interface Connection {
    * that is not possible.
    */
   writePieces?(pieces: readonly (Uint8Array | FileRange)[]): Promise<void>;
+  /**
+   * As `close`, but what was written and has not arrived is given up: else the system goes
+   * on sending it for minutes. Missing, or the same as `close`, where that is not possible.
+   */
+  abort?(): void;
   /** Ends both directions; reads and writes under way end with `HostError` `closed` or `null`. */
   close(): void;
 }

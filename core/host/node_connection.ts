@@ -74,6 +74,13 @@ export class NodeConnection implements Connection {
     });
   }
 
+  abort(): void {
+    // Node resets no encrypted socket.
+    const isPlain = !("encrypted" in this.#socket);
+    if (isPlain && !this.#socket.destroyed) this.#socket.resetAndDestroy();
+    this.close();
+  }
+
   close(): void {
     if (!this.#isOpen) return;
     this.#isOpen = false;

@@ -8,7 +8,8 @@
 //
 // A request that is not answered in time ends the connection: what comes later
 // could no longer be told from the answers of other requests. Everything that
-// still waits then fails in the same way, and may be sent again elsewhere.
+// still waits then fails in the same way, and may be sent again elsewhere. What has
+// not arrived is given up: once the line is back, an old commit would undo newer ones.
 //
 // Source: Kafka documentation, "Protocol: Network" and "Preliminaries"; KIP-511.
 
@@ -483,6 +484,7 @@ export class KafkaConnection {
   }
 
   #timedOut(pending: Pending, timeoutMs: number): void {
+    this.#connection.abort?.();
     this.#fail(
       new KafkaError(
         "REQUEST_TIMED_OUT",

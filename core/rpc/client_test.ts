@@ -130,6 +130,23 @@ Deno.test("KafkaConnection ends when an answer does not come in time", async () 
   });
 });
 
+Deno.test("KafkaConnection gives up what is on its way when time is up, and only then", async () => {
+  await withBroker(async (fake, open, { host: { net } }) => {
+    const { connect } = net;
+    let abortCount = 0;
+    net.connect = async (address, options) =>
+      Object.assign(await connect(address, options), {
+        abort: () => abortCount++,
+      });
+    (await open()).close();
+    strictEqual(abortCount, 0);
+    fake.broker(1).script(apiKeys.Metadata, "silence");
+    const connection = await open({ requestTimeoutMs: 500 });
+    await rejects(connection.send(METADATA, NOTHING), /did not answer/);
+    strictEqual(abortCount, 1);
+  });
+});
+
 Deno.test("KafkaConnection fails what waits when the broker closes it", async () => {
   await withBroker(async (fake, open) => {
     fake.broker(1).script(apiKeys.Metadata, "close");
