@@ -1,6 +1,12 @@
 import { deepEqual, equal } from "node:assert/strict";
 import { sleep } from "../host/host.ts";
-import { TEST_ENDPOINTS, withCoordinator } from "../testing/cluster_fixture.ts";
+import {
+  sessionWith,
+  TEST_ENDPOINTS,
+  withCoordinator,
+} from "../testing/cluster_fixture.ts";
+import type { ClusterImage } from "./cluster_image.ts";
+import { ForeignBrokers } from "./foreign_brokers.ts";
 import { registerBroker } from "./registration.ts";
 
 Deno.test("a cluster is mixed until a broker of Apache Kafka has nothing to come back to, or is one of kq", () =>
@@ -39,4 +45,21 @@ Deno.test("a cluster is mixed until a broker of Apache Kafka has nothing to come
     await join(2);
     deepEqual([await isMixed(), late.cluster.isMixed], [false, false]);
     equal(await own.exists("/admin/kq_foreign_broker_2"), null);
+  }));
+
+Deno.test("brokers that are what they were cost no write", () =>
+  withCoordinator(async (_, coordinator) => {
+    const written: string[] = [];
+    const foreign = new ForeignBrokers(
+      sessionWith(await coordinator.connect(), {
+        multi: ([{ kind, path }]) => {
+          written.push(`${kind} ${path}`);
+          return Promise.resolve([]);
+        },
+      }),
+    );
+    const brokers = new Map([[1, { id: 1, isKq: true }], [2, { id: 2 }]]);
+    await foreign.meet({ brokers } as unknown as ClusterImage);
+    await foreign.meet({ brokers } as unknown as ClusterImage);
+    deepEqual(written, ["create /admin/kq_foreign_broker_2"]);
   }));
