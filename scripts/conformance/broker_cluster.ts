@@ -1,14 +1,18 @@
 // Three brokers that replicate, to compare: kq's with its own coordinator, Apache Kafka's
 // with ZooKeeper. How they start, are killed, and what they cost.
 
+import { BROKER_IDS } from "../../core/controller/znode_layout.ts";
 import { freePorts } from "../../core/testing/free_ports.ts";
 import { cpuSeconds, memoryMb, untilMetadata } from "../benchmarks/probe.ts";
 import { DEFAULT_SETTINGS, ServerProcess } from "../kills/ensemble_process.ts";
+import { until } from "../kills/java_programs.ts";
+import { ZnodeSession } from "../kills/znode_session.ts";
 import { toolArgs } from "./apache_kafka.ts";
 
 export const BROKER_COUNT = 3;
 /** Much, since a machine may be busy with other things. */
 const START_MAX_MS = 300_000;
+const SESSION_TIMEOUT_MS = 30_000;
 
 export interface ClusterOptions {
   readonly name: "kq" | "kafka";
@@ -104,6 +108,26 @@ export class BrokerCluster {
     this.#coordinator.spawn();
     await this.#coordinator.untilServes(START_MAX_MS);
     await Promise.all(this.brokers.map((broker) => broker.start()));
+  }
+
+  /** Kills a broker, and starts it again as soon as that can be done. */
+  async killAndStart(broker: ClusterBroker): Promise<void> {
+    await broker.end("SIGKILL");
+    // Apache Kafka ends at once where its former life is still registered.
+    if (this.name === "kafka") await this.#untilUnregistered(broker);
+    await broker.start();
+  }
+
+  async #untilUnregistered({ id }: ClusterBroker): Promise<void> {
+    const session = new ZnodeSession({
+      ports: [this.coordinatorPort],
+      timeoutMs: SESSION_TIMEOUT_MS,
+      problem: console.error,
+    });
+    await until(
+      async () => await session.exists(`${BROKER_IDS}/${id}`) === null,
+      `end of the session of broker ${id}`,
+    ).finally(() => session.abandon());
   }
 
   get addresses(): string {

@@ -92,6 +92,8 @@ async function runOn(
   const suite = new Suite(say);
   const cells: Cell[] = [];
   const broker = await start({ work, port: freePort(), settings: SETTINGS });
+  // Three of them take ZooKeeper, and so lack the newer groups: what tools say there is not kept.
+  const isReference = name === KAFKA && broker.bootstrap === undefined;
   try {
     const bootstrap = broker.bootstrap ?? `127.0.0.1:${broker.port}`;
     await suite.run(kinds, bootstrap);
@@ -108,7 +110,7 @@ async function runOn(
           kinds: transactionKinds,
           bootstrap,
           progress: say,
-          isReference: name === KAFKA,
+          isReference,
         }),
       ])).flat(),
       ...hasStreams
@@ -123,7 +125,7 @@ async function runOn(
         kinds,
         bootstrap,
         progress: say,
-        isReference: name === KAFKA,
+        isReference,
       }),
     );
   } finally {

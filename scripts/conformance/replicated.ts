@@ -36,8 +36,7 @@ export function startReplicated(
       bootstrap: cluster.addresses,
       killInTurn: async () => {
         for (const broker of cluster.brokers) {
-          await broker.end("SIGKILL");
-          await broker.start();
+          await cluster.killAndStart(broker);
           await new Promise((done) => setTimeout(done, REST_MS));
         }
       },
