@@ -16,6 +16,8 @@ import { middle, ROUNDS } from "./table.ts";
 const TOPIC_COUNT = 10;
 const PARTITIONS_EACH = 1000;
 const SETTLED_MAX_MS = 120_000;
+/** To read all states takes the coordinator and a core as long as to decide them. */
+const UNASKED_MS = 3000;
 
 const kq = Deno.args[0] ?? "dist/kq";
 const work = await Deno.makeTempDir({ prefix: "kq-bench-" });
@@ -77,6 +79,7 @@ async function takeOver(session: ZnodeSession): Promise<[number, number]> {
   const broker = cluster.brokers[id - 1];
   const killedMs = Date.now();
   await broker.end("SIGKILL");
+  await pause(UNASKED_MS);
   const states = await until(
     session,
     ({ leader }) => leader !== id && leader >= 0,

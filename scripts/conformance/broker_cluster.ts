@@ -110,9 +110,8 @@ export class BrokerCluster {
     await Promise.all(this.brokers.map((broker) => broker.start()));
   }
 
-  /** Kills a broker, and starts it again as soon as that can be done. */
-  async killAndStart(broker: ClusterBroker): Promise<void> {
-    await broker.end("SIGKILL");
+  /** Starts a broker that has ended, as soon as that can be done. */
+  async startAgain(broker: ClusterBroker): Promise<void> {
     // Apache Kafka ends at once where its former life is still registered.
     if (this.name === "kafka") await this.#untilUnregistered(broker);
     await broker.start();

@@ -36,7 +36,8 @@ export function startReplicated(
       bootstrap: cluster.addresses,
       killInTurn: async () => {
         for (const broker of cluster.brokers) {
-          await cluster.killAndStart(broker);
+          await broker.end("SIGKILL");
+          await cluster.startAgain(broker);
           await new Promise((done) => setTimeout(done, REST_MS));
         }
       },

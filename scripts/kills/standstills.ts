@@ -40,6 +40,11 @@ export class Standstills {
     for (const place of this.#places) place.longestMs = 0;
   }
 
+  /** The longest pause that has ended since the last strike began. */
+  get longestMs(): number {
+    return Math.max(...this.#places.map(({ longestMs }) => longestMs));
+  }
+
   /** Whether every partition has been written to since a moment. */
   isOverSince(ms: number): boolean {
     return this.#places.every(({ acknowledgedMs }) => acknowledgedMs > ms);

@@ -1,0 +1,113 @@
+// How long writes with acks=all stand still when one of three brokers is ended or killed,
+// on kq and on Apache Kafka at their default settings: see scripts/bench.
+//
+// A producer of kq writes a record to each of six partitions 5 ms after the one before was
+// acknowledged. The brokers are struck in turn, the controller among them, each when all are
+// in sync and lead what they prefer; a figure is the longest pause in any partition.
+//
+// short: KQ_BENCH_ROUNDS=1 scripts/bench failover
+
+import { createProducer } from "../../core/client/producer.ts";
+import { denoHost } from "../../core/host/deno_host.ts";
+import { kafkaClassPath } from "../conformance/apache_kafka.ts";
+import { BROKER_COUNT, BrokerCluster } from "../conformance/broker_cluster.ts";
+import { until } from "../kills/java_programs.ts";
+import { pause } from "../kills/kq_process.ts";
+import { Standstills } from "../kills/standstills.ts";
+import { timed } from "./probe.ts";
+import { middle, printTable, ROUNDS } from "./table.ts";
+
+const TOPIC = "kept";
+const PARTITION_COUNT = 6;
+const INTERVAL_MS = 5;
+/** Of each kind. A killed broker of Apache Kafka takes half a minute. */
+const STRIKES = { kq: 7 * ROUNDS, kafka: ROUNDS };
+const SETTLE_MS = 500;
+
+const kq = Deno.args[0] ?? "dist/kq";
+const classPath = await kafkaClassPath();
+if (classPath === null) {
+  console.error("bench: Apache Kafka cannot be had here: it takes Java, Maven");
+  Deno.exit(1);
+}
+const work = await Deno.makeTempDir({ prefix: "kq-bench-" });
+
+/** Writes until the returned function is called. */
+function write(cluster: BrokerCluster, standstills: Standstills) {
+  const producer = createProducer(denoHost(), {
+    "bootstrap.servers": cluster.addresses,
+    "acks": "all",
+    "linger.ms": "0",
+  });
+  let isOver = false;
+  const writing = Array.from(
+    { length: PARTITION_COUNT },
+    async (_, partition) => {
+      while (!isOver) {
+        await producer.send({ topic: TOPIC, partition, value: "record" });
+        standstills.acknowledged(partition);
+        await pause(INTERVAL_MS);
+      }
+    },
+  );
+  return async () => {
+    isOver = true;
+    await Promise.all(writing);
+    await producer.close();
+  };
+}
+
+/** The longest pause after each strike, in ms. */
+async function measure(cluster: BrokerCluster) {
+  const command = (...args: string[]) =>
+    timed(kq, [...args, "-b", cluster.addresses]);
+  const count = `${BROKER_COUNT}`;
+  await cluster.start();
+  await command("wait", "cluster", "--brokers", count);
+  await command(
+    ...["topic", "create", TOPIC, "--partitions", `${PARTITION_COUNT}`],
+    ...["--replication-factor", count],
+  );
+  const standstills = new Standstills(PARTITION_COUNT);
+  const stop = write(cluster, standstills);
+  const pauses = { SIGTERM: [] as number[], SIGKILL: [] as number[] };
+  for (const signal of ["SIGTERM", "SIGKILL"] as const) {
+    for (let i = 0; i < STRIKES[cluster.name]; i++) {
+      await command("wait", "cluster", "--brokers", count, "--healthy");
+      await command("election", "preferred");
+      await pause(SETTLE_MS);
+      const broker = cluster.brokers[i % BROKER_COUNT];
+      standstills.begin({ kind: signal, led: new Set() });
+      await broker.end(signal);
+      const endedMs = performance.now();
+      await until(() => standstills.isOverSince(endedMs), "writes");
+      pauses[signal].push(standstills.longestMs);
+      await cluster.startAgain(broker);
+    }
+  }
+  await stop();
+  return pauses;
+}
+
+try {
+  const both: Awaited<ReturnType<typeof measure>>[] = [];
+  for (const name of ["kq", "kafka"] as const) {
+    const directory = `${work}/${name}`;
+    const cluster = new BrokerCluster({ name, directory, kq, classPath });
+    both.push(await measure(cluster).finally(() => cluster.end()));
+  }
+  const row = (
+    figure: string,
+    pick: (pauses: typeof both[number]) => number,
+    most?: number,
+  ) => ({ figure, kq: pick(both[0]), kafka: pick(both[1]), most });
+  console.log(`\n${new Date().toISOString().slice(0, 10)}, ${kq}\n`);
+  printTable([
+    row("kill -9: median ms", ({ SIGKILL }) => middle(SIGKILL), 1000),
+    row("kill -9: most ms", ({ SIGKILL }) => Math.max(...SIGKILL), 3000),
+    row("SIGTERM: median ms", ({ SIGTERM }) => middle(SIGTERM)),
+    row("SIGTERM: most ms", ({ SIGTERM }) => Math.max(...SIGTERM), 200),
+  ]);
+} finally {
+  await Deno.remove(work, { recursive: true });
+}
