@@ -70,10 +70,11 @@ async function until(
 
 /** Kills the controller; gives the time until the last partition had a leader, and until all was decided. */
 async function takeOver(session: ZnodeSession): Promise<[number, number]> {
-  const before = await until(
-    session,
-    ({ isr }) => isr.length === BROKER_COUNT,
-  );
+  await until(session, ({ isr }) => isr.length === BROKER_COUNT);
+  // Else the new controller goes on to mend what the round before has left.
+  await timed(kq, ["election", "preferred", "-b", cluster.addresses]);
+  await pause(UNASKED_MS);
+  const before = await statesOf(session);
   const { data } = await session.get(CONTROLLER);
   const id: number = JSON.parse(data).brokerid;
   const broker = cluster.brokers[id - 1];
