@@ -49,8 +49,12 @@ const COPIER_CHANCE = 0.3;
 const UNSETTLED_CHANCE = 0.2;
 /** Until the clients are at work. */
 const SETTLE_MS = 3000;
-/** Why a broker may end by itself: as Apache Kafka's, it waits for a coordinator only so long. */
-const MAY_END = /Cannot reach ZooKeeper|disk|log directory/i;
+/**
+ * Why a broker may end by itself: as Apache Kafka's, it waits for a coordinator only so long,
+ * and gives up a disk that has no room for the leader epochs of a log that it has cut.
+ */
+const MAY_END =
+  /Cannot reach ZooKeeper|disk|log directory|leader-epoch-checkpoint.*no space left/i;
 /** How long brokers may take until all are in sync again. */
 const IN_SYNC_MAX_MS = 90_000;
 const FINISH_MAX_MS = 180_000;
