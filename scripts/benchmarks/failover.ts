@@ -74,7 +74,7 @@ async function measure(cluster: BrokerCluster) {
   for (const signal of ["SIGTERM", "SIGKILL"] as const) {
     for (let i = 0; i < STRIKES[cluster.name]; i++) {
       await command("wait", "cluster", "--brokers", count, "--healthy");
-      await command("election", "preferred");
+      await cluster.electPreferred();
       await pause(SETTLE_MS);
       const broker = cluster.brokers[i % BROKER_COUNT];
       standstills.begin({ kind: signal, led: new Set() });

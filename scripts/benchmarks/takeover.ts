@@ -8,7 +8,6 @@
 
 import { CONTROLLER, statePath } from "../../core/controller/znode_layout.ts";
 import { BROKER_COUNT, BrokerCluster } from "../conformance/broker_cluster.ts";
-import { until as untilSo } from "../kills/java_programs.ts";
 import { pause } from "../kills/kq_process.ts";
 import { ZnodeSession } from "../kills/znode_session.ts";
 import { timed } from "./probe.ts";
@@ -69,17 +68,11 @@ async function until(
   }
 }
 
-/** @returns False where the controller has got in the way with its own elections. */
-function electPreferred(): Promise<boolean> {
-  return timed(kq, ["election", "preferred", "-b", cluster.addresses])
-    .then(() => true, () => false);
-}
-
 /** Kills the controller; gives the time until the last partition had a leader, and until all was decided. */
 async function takeOver(session: ZnodeSession): Promise<[number, number]> {
   await until(session, ({ isr }) => isr.length === BROKER_COUNT);
   // Else the new controller goes on to mend what the round before has left.
-  await untilSo(electPreferred, "election of the preferred leaders");
+  await cluster.electPreferred();
   await pause(UNASKED_MS);
   const before = await statesOf(session);
   const { data } = await session.get(CONTROLLER);

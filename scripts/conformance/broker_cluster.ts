@@ -3,7 +3,12 @@
 
 import { BROKER_IDS } from "../../core/controller/znode_layout.ts";
 import { freePorts } from "../../core/testing/free_ports.ts";
-import { cpuSeconds, memoryMb, untilMetadata } from "../benchmarks/probe.ts";
+import {
+  cpuSeconds,
+  memoryMb,
+  timed,
+  untilMetadata,
+} from "../benchmarks/probe.ts";
 import { DEFAULT_SETTINGS, ServerProcess } from "../kills/ensemble_process.ts";
 import { until } from "../kills/java_programs.ts";
 import { ZnodeSession } from "../kills/znode_session.ts";
@@ -79,12 +84,14 @@ export class BrokerCluster {
   readonly name: "kq" | "kafka";
   readonly brokers: readonly ClusterBroker[];
   readonly #coordinator: ServerProcess;
+  readonly #kq: string;
   readonly #directory: string;
   readonly #directoryCount: number;
 
   constructor(options: ClusterOptions) {
     const { name, directory, classPath } = options;
     this.name = name;
+    this.#kq = options.kq;
     this.#directory = directory;
     this.#directoryCount = options.directoryCount ?? 1;
     this.#coordinator = new ServerProcess(
@@ -127,6 +134,15 @@ export class BrokerCluster {
       async () => await session.exists(`${BROKER_IDS}/${id}`) === null,
       `end of the session of broker ${id}`,
     ).finally(() => session.abandon());
+  }
+
+  /** Asks again where the controller has got in the way with its own elections. */
+  electPreferred(): Promise<void> {
+    const args = ["election", "preferred", "-b", this.addresses];
+    return until(
+      () => timed(this.#kq, args).then(() => true, () => false),
+      "election of the preferred leaders",
+    );
   }
 
   get addresses(): string {
