@@ -24,17 +24,17 @@ import {
 } from "./core/client/library/unknown_settings.ts";
 import * as producers from "./core/client/producer.ts";
 import * as shareConsumers from "./core/client/share/share_consumer.ts";
-import { nodeDatabases } from "./core/host/node/databases.ts";
-import { nodeHost, nodeWarning } from "./core/host/node/node_host.ts";
-import { adminConfig } from "./core/config/client/client_config.ts";
-import { httpClient } from "./core/http/http_client.ts";
-import { HttpRegistry } from "./core/schemas/registry/http_registry.ts";
+import { nodeDatabases } from "./core/platform/host/node/databases.ts";
+import { nodeHost, nodeWarning } from "./core/platform/host/node/node_host.ts";
+import { adminConfig } from "./core/platform/config/client/client_config.ts";
+import { httpClient } from "./core/platform/http/http_client.ts";
+import { HttpRegistry } from "./core/processing/schemas/registry/http_registry.ts";
 import {
   type SchemaRegistry,
   schemaRegistry,
-} from "./core/schemas/registry/serdes.ts";
-import { tlsClientOf } from "./core/security/tls/client_tls.ts";
-import * as streams from "./core/streams/runtime/streams.ts";
+} from "./core/processing/schemas/registry/serdes.ts";
+import { tlsClientOf } from "./core/platform/security/tls/client_tls.ts";
+import * as streams from "./core/processing/streams/runtime/streams.ts";
 
 export * from "./core/client/admin/types.ts";
 export { ClusterUnreachableError } from "./core/client/client_error.ts";
@@ -52,23 +52,26 @@ export {
   AbortableTransactionError,
   FatalTransactionError,
 } from "./core/client/transactions/transaction_errors.ts";
-export { ConfigError } from "./core/config/config_error.ts";
-export { HostError } from "./core/host/host.ts";
-export { KafkaError } from "./core/wire/kafka/errors.ts";
-export { SchemaError, SchemaMismatchError } from "./core/schemas/errors.ts";
+export { ConfigError } from "./core/platform/config/config_error.ts";
+export { HostError } from "./core/platform/host/host.ts";
+export { KafkaError } from "./core/platform/wire/kafka/errors.ts";
+export {
+  SchemaError,
+  SchemaMismatchError,
+} from "./core/processing/schemas/errors.ts";
 export type {
   RegistrySerde,
   RegistrySerdeOptions,
   SchemaRegistry,
-} from "./core/schemas/registry/serdes.ts";
-export * from "./core/streams/mod.ts";
+} from "./core/processing/schemas/registry/serdes.ts";
+export * from "./core/processing/streams/mod.ts";
 export type {
   Hooks,
   Runnable,
   Streams,
   StreamsState,
-} from "./core/streams/runtime/streams.ts";
-export type { StoreOwner } from "./core/streams/runtime/store_queries.ts";
+} from "./core/processing/streams/runtime/streams.ts";
+export type { StoreOwner } from "./core/processing/streams/runtime/store_queries.ts";
 export type {
   HeaderValue,
   ProducerHeaders,

@@ -4,22 +4,22 @@ import type {
   ActiveFault,
   BrokerAction,
   FaultRule,
-} from "./core/faults/types.ts";
+} from "./core/broker/features/faults/types.ts";
 import {
   type KqProcess,
   removeTree,
   spawnKq,
-} from "./core/host/node/kq_process.ts";
-import { ClusterProcess } from "./core/test_cluster/cluster_process.ts";
+} from "./core/platform/host/node/kq_process.ts";
+import { ClusterProcess } from "./core/tools/test_cluster/cluster_process.ts";
 import {
   type BrokerOptions,
   type ClusterInfo,
   type ClusterRequest,
   TEST_CLUSTER_WORD,
-} from "./core/test_cluster/types.ts";
+} from "./core/tools/test_cluster/types.ts";
 
 export type { ActiveFault, BrokerOptions, FaultRule };
-export type { TestTopic } from "./core/test_cluster/types.ts";
+export type { TestTopic } from "./core/tools/test_cluster/types.ts";
 
 /** An installed fault rule. Disposing it removes it. */
 export interface Fault extends AsyncDisposable {

@@ -1,8 +1,8 @@
 // Whole command lines against a broker in this process.
 
 import { deepEqual, equal, match } from "node:assert/strict";
-import { run } from "../core/cli/run.ts";
-import { denoHost } from "../core/host/deno_host.ts";
+import { run } from "../core/tools/cli/run.ts";
+import { denoHost } from "../core/platform/host/deno_host.ts";
 import {
   startTestBroker,
   type TestBroker,

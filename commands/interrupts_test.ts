@@ -2,8 +2,8 @@
 // nobody listens.
 
 import { equal, ok } from "node:assert/strict";
-import { run } from "../core/cli/run.ts";
-import { sleep } from "../core/host/host.ts";
+import { run } from "../core/tools/cli/run.ts";
+import { sleep } from "../core/platform/host/host.ts";
 import { FakeProcess } from "../core/testing/fakes/fake_process.ts";
 import { loadLazyModules } from "../core/testing/lazy_modules.ts";
 import { simHost } from "../core/testing/sim/host.ts";

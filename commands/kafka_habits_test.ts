@@ -2,8 +2,8 @@
 // each is taken, or its message says what is there instead.
 
 import { deepEqual, equal, match, ok } from "node:assert/strict";
-import { parseArgs } from "../core/cli/args/parse_args.ts";
-import { UsageError } from "../core/cli/usage_error.ts";
+import { parseArgs } from "../core/tools/cli/args/parse_args.ts";
+import { UsageError } from "../core/tools/cli/usage_error.ts";
 import { startTestBroker } from "../core/testing/fixtures/command_world.ts";
 import { runCommand } from "../core/testing/fixtures/command_world.ts";
 import { configItems } from "./shared/config_items.ts";

@@ -1,7 +1,7 @@
 // The table of commands: what `kq --help` lists, and each command's module. A command
 // is imported only when it runs, and no command imports another.
 
-import type { CommandTable } from "../core/cli/command.ts";
+import type { CommandTable } from "../core/tools/cli/command.ts";
 
 export const commands: CommandTable = [
   {

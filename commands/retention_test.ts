@@ -6,8 +6,8 @@ import { createAdmin } from "../core/client/admin.ts";
 import { createConsumer } from "../core/client/consumer.ts";
 import { OffsetAt } from "../core/client/list_offsets.ts";
 import { createProducer, type Producer } from "../core/client/producer.ts";
-import { denoHost } from "../core/host/deno_host.ts";
-import { sleep } from "../core/host/host.ts";
+import { denoHost } from "../core/platform/host/deno_host.ts";
+import { sleep } from "../core/platform/host/host.ts";
 import { runCommand } from "../core/testing/fixtures/command_world.ts";
 import {
   type BrokerProcess,

@@ -3,16 +3,16 @@
 // forms, and compares.
 
 import { deepEqual, equal, match } from "node:assert/strict";
-import { encodeLatin1 } from "../core/base/bytes.ts";
-import type { CommandContext } from "../core/cli/command.ts";
-import { clientConfig } from "../core/cli/connection.ts";
-import { Output } from "../core/cli/output.ts";
-import { loadBrokerConfig } from "../core/config/broker/broker_config_load.ts";
-import { producerConfig } from "../core/config/client/client_config.ts";
-import { readConfig } from "../core/config/table.ts";
-import { loadCoordinatorConfig } from "../core/config/coordinator/coordinator_config_load.ts";
+import { encodeLatin1 } from "../core/platform/base/bytes.ts";
+import type { CommandContext } from "../core/tools/cli/command.ts";
+import { clientConfig } from "../core/tools/cli/connection.ts";
+import { Output } from "../core/tools/cli/output.ts";
+import { loadBrokerConfig } from "../core/platform/config/broker/broker_config_load.ts";
+import { producerConfig } from "../core/platform/config/client/client_config.ts";
+import { readConfig } from "../core/platform/config/table.ts";
+import { loadCoordinatorConfig } from "../core/platform/config/coordinator/coordinator_config_load.ts";
 import { membershipOf } from "../core/ensemble/membership.ts";
-import { denoHost } from "../core/host/deno_host.ts";
+import { denoHost } from "../core/platform/host/deno_host.ts";
 import { readMetaProperties } from "../core/log/directories/meta_properties.ts";
 import {
   startTestBroker,

@@ -5,7 +5,7 @@ import { deepEqual, equal, match } from "node:assert/strict";
 import { createAdmin } from "../core/client/admin.ts";
 import { OffsetAt } from "../core/client/list_offsets.ts";
 import { createProducer } from "../core/client/producer.ts";
-import { denoHost } from "../core/host/deno_host.ts";
+import { denoHost } from "../core/platform/host/deno_host.ts";
 import { startTestBroker } from "../core/testing/fixtures/command_world.ts";
 
 const NUMBERS = ["9007199254740993", "9223372036854775807"];

@@ -1,6 +1,10 @@
 // The page's requests to its broker.
 
-import type { Call, CallEvent, SessionInfo } from "../core/console/call.ts";
+import type {
+  Call,
+  CallEvent,
+  SessionInfo,
+} from "../core/broker/features/console/call.ts";
 
 /** In the tab's storage: unlike a cookie, it is not sent to other ports of the host. */
 const SESSION_KEY = "kq-session";

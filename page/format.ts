@@ -1,6 +1,6 @@
 // Figures and names as people read them. What is not known is a dash.
 
-import { UNSEEN } from "../core/console/call.ts";
+import { UNSEEN } from "../core/broker/features/console/call.ts";
 
 export type Figure = number | null | undefined;
 

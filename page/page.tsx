@@ -2,7 +2,7 @@
 
 import { render } from "preact";
 import { useEffect, useLayoutEffect, useState } from "preact/hooks";
-import type { SessionInfo } from "../core/console/call.ts";
+import type { SessionInfo } from "../core/broker/features/console/call.ts";
 import { logOut, SESSION_CHANGED, sessionInfo } from "./api.ts";
 import { visible } from "./format.ts";
 import { Badge } from "./parts/basics.tsx";

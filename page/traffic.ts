@@ -1,6 +1,6 @@
 // The cluster's traffic since the page was opened: brokers keep no history.
 
-import type { BrokerRow } from "../core/console/rows.ts";
+import type { BrokerRow } from "../core/broker/features/console/rows.ts";
 import { sum } from "./format.ts";
 
 const KEPT_SECONDS = 15 * 60;

@@ -2,7 +2,7 @@
 
 import { createContext } from "preact";
 import { useContext } from "preact/hooks";
-import type { Visit } from "../core/console/call.ts";
+import type { Visit } from "../core/broker/features/console/call.ts";
 
 export const VisitContext = createContext<Visit | null>(null);
 

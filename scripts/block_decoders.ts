@@ -1,11 +1,11 @@
-// Assembles core/compress/block_decoders.wat into block_decoders_code.ts beside it.
+// Assembles core/platform/compress/block_decoders.wat into block_decoders_code.ts beside it.
 //
 // usage: scripts/deno run -A scripts/block_decoders.ts
 
 import loadWabt from "wabt";
-import { encodeBase64 } from "../core/base/bytes.ts";
+import { encodeBase64 } from "../core/platform/base/bytes.ts";
 
-const FOLDER = new URL("../core/compress/", import.meta.url);
+const FOLDER = new URL("../core/platform/compress/", import.meta.url);
 
 /** The binary module, in Base64. */
 export async function assembleBlockDecoders(): Promise<string> {

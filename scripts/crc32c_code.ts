@@ -1,11 +1,14 @@
-// Assembles the machine code of core/host/linux/crc32c.ts from the comments beside it,
+// Assembles the machine code of core/platform/host/linux/crc32c.ts from the comments beside it,
 // and compares it with the bytes in that file. It needs GNU as for x86-64.
 //
 // usage: scripts/deno run -A scripts/crc32c_code.ts [--write]
 
 import { run } from "./packaging/bundle.ts";
 
-const SOURCE = new URL("../core/host/linux/crc32c.ts", import.meta.url);
+const SOURCE = new URL(
+  "../core/platform/host/linux/crc32c.ts",
+  import.meta.url,
+);
 const CODE = /(?<=^const CODE = Uint8Array.of\(\n)[^]*?(?=\n\);)/m;
 const BYTES_COLUMN_WIDTH = 60;
 
@@ -38,7 +41,7 @@ const generated = text.replace(CODE, code);
 if (Deno.args.includes("--write")) await Deno.writeTextFile(SOURCE, generated);
 else if (generated !== text) {
   console.error(
-    "error: the bytes in core/host/linux/crc32c.ts differ from their assembly: run this with --write",
+    "error: the bytes in core/platform/host/linux/crc32c.ts differ from their assembly: run this with --write",
   );
   Deno.exit(1);
 }

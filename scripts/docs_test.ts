@@ -2,7 +2,7 @@
 // has it, their links lead somewhere, and no line is too wide for a terminal.
 
 import { deepStrictEqual, ok } from "node:assert/strict";
-import { mapOf } from "./layers.ts";
+import { formatMap } from "./layers.ts";
 
 const ROOT = new URL("..", import.meta.url).pathname;
 const LINE_WIDTH_MAX = 180;
@@ -56,7 +56,7 @@ function exists(path: string): boolean {
 
 Deno.test("the map in docs/architecture.md is what scripts/layers.ts prints", () => {
   const page = rows(pages.get("docs/architecture.md")!);
-  deepStrictEqual(rows(mapOf(ROOT)).filter((row) => !page.includes(row)), []);
+  deepStrictEqual(rows(formatMap()).filter((row) => !page.includes(row)), []);
 });
 
 Deno.test("README links to every page under docs/", () => {

@@ -13,7 +13,7 @@ import {
   checkMessageLine,
   type MessageLine,
 } from "../core/testing/fixtures/golden_messages.ts";
-import { parseExactJson } from "../core/wire/kafka/json.ts";
+import { parseExactJson } from "../core/platform/wire/kafka/json.ts";
 
 /** Checks one line; what is wrong, or `null`. */
 function checkLine(text: string): string | null {

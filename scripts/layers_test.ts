@@ -1,44 +1,34 @@
-import { deepStrictEqual, match, ok, strictEqual } from "node:assert/strict";
-import { layerOf, layers, mapOf, whyNotImport } from "./layers.ts";
+import { deepStrictEqual, match, strictEqual } from "node:assert/strict";
+import { formatMap, layerOf, whyNotImport } from "./layers.ts";
 
 const ROOT = new URL("..", import.meta.url).pathname;
 
-Deno.test("layers name each other, and never in a circle", () => {
-  const names = layers.map((layer) => layer.name);
-  strictEqual(new Set(names).size, names.length);
-  layers.forEach(({ name, mayImport }, place) => {
-    if (mayImport === "*") return;
-    for (const other of mayImport) {
-      ok(names.includes(other), `${name} may import ${other}, which is none`);
-      // An earlier place means that no chain of imports can come back.
-      const isBelow = names.indexOf(other) < place;
-      ok(isBelow || name === "main", `${other} stands above ${name}`);
-    }
-  });
-});
-
-Deno.test("layerOf() knows every folder of core/", () => {
-  for (const { name, isDirectory } of Deno.readDirSync(`${ROOT}core`)) {
-    if (!isDirectory) continue;
-    strictEqual(layerOf(`core/${name}/x.ts`)?.name, name);
-  }
-  strictEqual(layerOf("core/wire/kafka/messages/fetch.ts")?.name, "wire");
-  strictEqual(layerOf("main.ts")?.name, "main");
-  strictEqual(layerOf("library.ts")?.name, "library");
-  strictEqual(layerOf("commands/topic.ts")?.name, "commands");
+Deno.test("layerOf() finds the group, or its folder", () => {
+  strictEqual(
+    layerOf("core/platform/wire/kafka/messages/fetch.ts"),
+    "core/platform/wire/",
+  );
+  strictEqual(layerOf("core/log/segment/segment.ts"), "core/log/");
+  strictEqual(layerOf("main.ts"), "main.ts");
+  strictEqual(layerOf("commands/topic.ts"), "commands/");
   strictEqual(layerOf("elsewhere/x.ts"), undefined);
   strictEqual(layerOf("core/x.ts"), undefined);
+  strictEqual(layerOf("core/platform/x.ts"), undefined);
 });
 
-Deno.test("whyNotImport() holds the table", () => {
+Deno.test("whyNotImport() enforces the import order", () => {
   const cases: [from: string, to: string, reason: RegExp | null][] = [
     ["core/log/a.ts", "core/log/b.ts", null],
-    ["core/log/a.ts", "core/base/b.ts", null],
-    ["core/log/a.ts", "core/record/b.ts", null],
-    ["core/log/a.ts", "core/broker/b.ts", /layer log may import .*not broker/],
-    ["core/base/a.ts", "core/host/host.ts", /layer base may import base, not/],
-    ["core/broker/a.ts", "core/ensemble/b.ts", /not ensemble/],
-    ["core/broker/a.ts", "core/coordination/b.ts", null],
+    ["core/log/a.ts", "core/platform/base/b.ts", null],
+    ["core/log/a.ts", "core/platform/record/b.ts", null],
+    ["core/log/a.ts", "core/broker/b.ts", /before it, not core\/broker/],
+    [
+      "core/platform/base/a.ts",
+      "core/platform/host/host.ts",
+      /not core\/platform\/host/,
+    ],
+    ["core/client/a.ts", "core/ensemble/b.ts", /not core\/ensemble/],
+    ["core/broker/a.ts", "core/platform/coordination/b.ts", null],
     ["core/broker/a.ts", "core/testing/b.ts", /only tests and scripts/],
     ["core/broker/a_test.ts", "core/testing/b.ts", null],
     ["core/broker/a_test.ts", "core/ensemble/b.ts", null],
@@ -55,15 +45,15 @@ Deno.test("whyNotImport() holds the table", () => {
     ["scripts/kills/a.ts", "scripts/harness/b.ts", null],
     ["scripts/kills/a.ts", "scripts/conformance/b.ts", /scripts\/harness/],
     ["scripts/harness/a.ts", "scripts/kills/b.ts", /may not import/],
-    ["commands/a.ts", "main.ts", /nothing imports main/],
+    ["commands/a.ts", "main.ts", /not main.ts/],
     ["main.ts", "commands/mod.ts", null],
-    ["main.ts", "core/broker/b.ts", /layer main/],
+    ["examples/a.ts", "core/client/b.ts", /only the package/],
     ["library.ts", "core/client/b.ts", null],
-    ["library.ts", "core/broker/b.ts", /layer library/],
+    ["core/client/a.ts", "library.ts", /not library.ts/],
     ["core/log/a.ts", "core/log/_b.ts", null],
     ["core/broker/a.ts", "core/log/_b.ts", /private to its folder/],
-    ["core/log/a_test.ts", "core/wire/_b.ts", /private to its folder/],
-    ["core/log/a.ts", "core/x.ts", /core\/x.ts is in no layer/],
+    ["core/log/a_test.ts", "core/platform/wire/_b.ts", /private to its folder/],
+    ["core/log/a.ts", "core/x.ts", /core\/x.ts is in no folder/],
   ];
   for (const [from, to, reason] of cases) {
     const why = whyNotImport(from, to);
@@ -72,13 +62,10 @@ Deno.test("whyNotImport() holds the table", () => {
   }
 });
 
-Deno.test("mapOf() has a row for each folder that is there", () => {
-  const lines = mapOf(ROOT).split("\n");
-  const folders = [...Deno.readDirSync(`${ROOT}core`)]
-    .filter((entry) => entry.isDirectory)
-    .map(({ name }) => `core/${name}/`);
+Deno.test("the map lists exactly the groups of core/", () => {
+  const listed = [...formatMap().matchAll(/`core\/(\w+)\/`/g)];
   deepStrictEqual(
-    folders.filter((path) => !lines.some((line) => line.includes(path))),
-    [],
+    ["host", ...listed.map(([, name]) => name)].sort(),
+    [...Deno.readDirSync(`${ROOT}core`)].map(({ name }) => name).sort(),
   );
 });

@@ -21,12 +21,14 @@ interface Ban {
 }
 
 const isDenoHost = (path: string) =>
-  /^core\/host\/(deno_|deno\/|linux\/)/.test(path);
+  /^core\/platform\/host\/(deno_|deno\/|linux\/)/.test(path);
 const isHost = (path: string) =>
-  isDenoHost(path) || /^core\/host\/(system_|node\/|tls\/)/.test(path);
+  isDenoHost(path) ||
+  /^core\/platform\/host\/(system_|node\/|tls\/)/.test(path);
 const isMain = (path: string) => path === "main.ts";
 const mayPrint = (path: string) =>
-  isMain(path) || path.startsWith("core/cli/") || path.startsWith("commands/");
+  isMain(path) || path.startsWith("core/tools/cli/") ||
+  path.startsWith("commands/");
 const isOutsideCore = (path: string) => !path.startsWith("core/");
 
 const UNVERIFIED_TLS: Ban = {
@@ -43,7 +45,7 @@ const offLoop = (instead: string): Ban => ({
 /** Globals, and members of globals as `object.member`; `.*` is any member. */
 const BANNED: Readonly<Record<string, Ban>> = {
   "Deno.*": {
-    instead: "take a Host or a Process (core/host/host.ts)",
+    instead: "take a Host or a Process (core/platform/host/host.ts)",
     except: (path) => isDenoHost(path) || isMain(path),
   },
   "Deno.connectTls": UNVERIFIED_TLS,
@@ -62,7 +64,7 @@ const BANNED: Readonly<Record<string, Ban>> = {
   "fetch": UNVERIFIED_TLS,
   "WebSocket": UNVERIFIED_TLS,
   "process.*": {
-    instead: "take a Process (core/host/host.ts)",
+    instead: "take a Process (core/platform/host/host.ts)",
     except: (path) => isHost(path) || isMain(path),
   },
   "console.*": {
@@ -73,8 +75,9 @@ const BANNED: Readonly<Record<string, Ban>> = {
   "DecompressionStream": offLoop("use the synchronous forms of node:zlib"),
   "crypto.subtle": offLoop("use the synchronous forms of node:crypto"),
   "Worker": {
-    instead: "use startWorker (core/host/deno/worker.ts), behind the Host",
-    except: (path) => path === "core/host/deno/worker.ts",
+    instead:
+      "use startWorker (core/platform/host/deno/worker.ts), behind the Host",
+    except: (path) => path === "core/platform/host/deno/worker.ts",
   },
 };
 
@@ -94,7 +97,7 @@ const WORLD_MODULES: Readonly<Record<string, string>> = {
   "node:os": "a Process",
   "node:process": "a Process",
   "node:child_process": "nothing: kq starts no other program",
-  "node:worker_threads": "startWorker (core/host/deno/worker.ts)",
+  "node:worker_threads": "startWorker (core/platform/host/deno/worker.ts)",
 };
 
 /** Modules of Node that cost milliseconds at start; fine once somebody needs them. */
@@ -200,12 +203,13 @@ const worldRule = ruleForCode((context, path) => {
   };
   const reportModule = (node: Deno.lint.Node, specifier: string) => {
     if (
-      /^node:(tls|https)$/.test(specifier) && !path.startsWith("core/host/tls/")
+      /^node:(tls|https)$/.test(specifier) &&
+      !path.startsWith("core/platform/host/tls/")
     ) {
       return context.report({
         node,
         message:
-          `${specifier} is banned here: use host.net, so that core/host/tls/chain.ts verifies the peer`,
+          `${specifier} is banned here: use host.net, so that core/platform/host/tls/chain.ts verifies the peer`,
       });
     }
     if (!Object.hasOwn(WORLD_MODULES, specifier) || isHost(path)) return;

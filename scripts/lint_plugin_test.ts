@@ -20,26 +20,26 @@ Deno.test("kq/layers follows static, type, dynamic and export imports", () => {
     ]
   ) {
     deepStrictEqual(lint("core/log/a.ts", source), [
-      "kq/layers: Cannot import core/broker/broker.ts: layer log may import " +
-      "base, host, config, metrics, wire, compress, record, not broker",
+      "kq/layers: Cannot import core/broker/broker.ts: core/log/ may import " +
+      "only what scripts/layers.ts lists before it, not core/broker/",
     ], source);
     deepStrictEqual(lint("core/log/a_test.ts", source), [], source);
   }
   deepStrictEqual(
-    lint("core/log/a.ts", `import { a } from "../base/bytes.ts";`),
+    lint("core/log/a.ts", `import { a } from "../platform/base/bytes.ts";`),
     [],
   );
   deepStrictEqual(lint("core/log/a.ts", `import fc from "fast-check";`), []);
 });
 
 Deno.test("kq/rings refuses an import that closes a ring, of types too", () => {
-  // core/config/table.ts imports value.ts.
+  // core/platform/config/table.ts imports value.ts.
   const source = `import type { A } from "./table.ts";`;
-  deepStrictEqual(lint("core/config/value.ts", source), [
-    "kq/rings: core/config/value.ts → core/config/table.ts → " +
-    "core/config/value.ts is a ring: move what both need into a file of its own",
+  deepStrictEqual(lint("core/platform/config/value.ts", source), [
+    "kq/rings: core/platform/config/value.ts → core/platform/config/table.ts → " +
+    "core/platform/config/value.ts is a ring: move what both need into a file of its own",
   ]);
-  deepStrictEqual(lint("core/config/other.ts", source), []);
+  deepStrictEqual(lint("core/platform/config/other.ts", source), []);
 });
 
 Deno.test("kq/world bans what reaches the world, and names the replacement", () => {
@@ -109,13 +109,19 @@ Deno.test("kq/world leaves pure things and own names alone", () => {
 });
 
 Deno.test("kq/world lets the host, main.ts, cli and commands do their part", () => {
-  deepStrictEqual(lint("core/host/deno/disk.ts", "Deno.openSync(a);"), []);
-  deepStrictEqual(lint("core/host/host.ts", "Deno.openSync(a);").length, 1);
+  deepStrictEqual(
+    lint("core/platform/host/deno/disk.ts", "Deno.openSync(a);"),
+    [],
+  );
+  deepStrictEqual(
+    lint("core/platform/host/host.ts", "Deno.openSync(a);").length,
+    1,
+  );
   deepStrictEqual(lint("main.ts", "Deno.exit(await run(Deno.args));"), []);
   deepStrictEqual(lint("commands/topic.ts", "console.log(1);"), []);
   deepStrictEqual(lint("commands/topic.ts", "Deno.exit(1);").length, 1);
-  deepStrictEqual(lint("core/cli/output.ts", "console.log(1);"), []);
-  deepStrictEqual(lint("core/cli/output.ts", "Date.now();").length, 1);
+  deepStrictEqual(lint("core/tools/cli/output.ts", "console.log(1);"), []);
+  deepStrictEqual(lint("core/tools/cli/output.ts", "Date.now();").length, 1);
 });
 
 Deno.test("kq/cost refuses static imports that slow down every start", () => {

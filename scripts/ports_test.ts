@@ -6,8 +6,8 @@ import {
   type PortName,
   type PortRow,
   PORTS,
-} from "../core/config/ports.ts";
-import { siteViolation } from "../core/http/site_guard.ts";
+} from "../core/platform/config/ports.ts";
+import { siteViolation } from "../core/platform/http/site_guard.ts";
 
 const ROOT = new URL("../", import.meta.url);
 const read = (path: string) => Deno.readTextFileSync(new URL(path, ROOT));
@@ -26,7 +26,7 @@ function sources(folder: string): string[] {
 
 /** These implement or wrap listening, or only probe for a free port. */
 const PLUMBING =
-  /^core\/(host|http|testing)\/|\/(secured_net|zk_tls|free_ports)\.ts$/;
+  /^core\/(platform\/(host|http)|testing)\/|\/(secured_net|zk_tls|free_ports)\.ts$/;
 const LISTENS = /\bnet\.listen\(|\b(startHttpServer|serveHttp)\(/;
 const files = [...sources("core/"), ...sources("commands/")].filter((path) =>
   !PLUMBING.test(path)

@@ -2,11 +2,11 @@ import { deepStrictEqual, strictEqual } from "node:assert/strict";
 import { importsIn, type ImportsOf, ringThrough } from "./rings.ts";
 
 const imports: Record<string, readonly string[]> = {
-  "core/log/a.ts": ["core/log/b.ts", "core/base/x.ts"],
+  "core/log/a.ts": ["core/log/b.ts", "core/platform/base/x.ts"],
   "core/log/b.ts": ["core/log/c.ts"],
   "core/log/c.ts": ["core/log/a.ts"],
   "core/log/d.ts": ["core/log/a.ts"],
-  "core/base/x.ts": ["core/log/d.ts"],
+  "core/platform/base/x.ts": ["core/log/d.ts"],
 };
 const importsOf: ImportsOf = (path) => imports[path] ?? [];
 
@@ -27,7 +27,7 @@ import "./effect.ts";
 import { a } from "./a.ts";
 import type {
   B,
-} from "../base/b.ts";
+} from "../platform/base/b.ts";
 import { readFile } from "node:fs";
 export * from "./c.ts";
 const text = "./d.ts";
@@ -35,7 +35,7 @@ const text = "./d.ts";
   deepStrictEqual(importsIn("core/log/x.ts", text), [
     "core/log/effect.ts",
     "core/log/a.ts",
-    "core/base/b.ts",
+    "core/platform/base/b.ts",
     "core/log/c.ts",
   ]);
 });

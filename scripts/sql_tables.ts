@@ -3,10 +3,10 @@
 //
 //   deno run scripts/sql_tables.ts
 
-import { functionGroups } from "../core/sql/functions/all.ts";
-import { aggregateRows } from "../core/sql/functions/aggregates/all.ts";
-import { PROPERTIES } from "../core/sql/plan/properties.ts";
-import { standardAggregates } from "../core/sql/functions/standard/aggregates.ts";
+import { functionGroups } from "../core/processing/sql/functions/all.ts";
+import { aggregateRows } from "../core/processing/sql/functions/aggregates/all.ts";
+import { PROPERTIES } from "../core/processing/sql/plan/properties.ts";
+import { standardAggregates } from "../core/processing/sql/functions/standard/aggregates.ts";
 
 interface FunctionText {
   readonly signature: string;

@@ -4,14 +4,14 @@
 //   alice write --topic orders        User:alice, Write, the topic "orders"
 //   '*' read --topic app- --prefix    everybody, Read, all topics that begin so
 
-import type { FlagRows, FlagValues } from "../../core/cli/args/flags.ts";
-import type { Row, RowShape } from "../../core/cli/formats/rows.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
+import type { FlagRows, FlagValues } from "../../core/tools/cli/args/flags.ts";
+import type { Row, RowShape } from "../../core/tools/cli/formats/rows.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type {
   AclEntry,
   AclFilter,
 } from "../../core/client/admin/acls_and_quotas.ts";
-import { didYouMean } from "../../core/config/did_you_mean.ts";
+import { didYouMean } from "../../core/platform/config/did_you_mean.ts";
 import {
   CLUSTER_NAME,
   findWord,
@@ -23,7 +23,7 @@ import {
   type ResourceType,
   resourceTypes,
   wordOf,
-} from "../../core/security/acl/rule.ts";
+} from "../../core/platform/security/acl/rule.ts";
 
 export const resourceFlags = {
   topic: {

@@ -1,14 +1,17 @@
 // kq acl add
 
-import { command } from "../../core/cli/command.ts";
-import { connectionFlags, outputFlags } from "../../core/cli/args/flags.ts";
-import { printRows } from "../../core/cli/formats/rows.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import {
+  connectionFlags,
+  outputFlags,
+} from "../../core/tools/cli/args/flags.ts";
+import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import {
   operations,
   patternTypes,
   permissions,
   resourceTypes,
-} from "../../core/security/acl/rule.ts";
+} from "../../core/platform/security/acl/rule.ts";
 import {
   neededResources,
   operationOf,
@@ -24,7 +27,7 @@ import {
   errorField,
   reportItems,
   withAdmin,
-} from "../../core/admin/connect.ts";
+} from "../../core/tools/admin/connect.ts";
 
 export default command({
   details: "Adds ACLs that allow an operation, or deny it with --deny: one " +

@@ -1,33 +1,39 @@
 // kq acl check
 
-import { command, type CommandContext } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { connectionFlags, outputFlags } from "../../core/cli/args/flags.ts";
-import { printRows, type Row } from "../../core/cli/formats/rows.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import {
+  connectionFlags,
+  outputFlags,
+} from "../../core/tools/cli/args/flags.ts";
+import { printRows, type Row } from "../../core/tools/cli/formats/rows.ts";
 import { type Admin, ConfigResourceType } from "../../core/client/admin.ts";
 import type { AclEntry } from "../../core/client/admin/acls_and_quotas.ts";
-import { superUsersOf } from "../../core/config/broker/broker_checks.ts";
+import { superUsersOf } from "../../core/platform/config/broker/broker_checks.ts";
 import {
   FIRST_LEVEL_WITH,
   METADATA_VERSION,
-} from "../../core/metadata_log/feature_levels.ts";
-import { plainAddress, rangeField } from "../../core/security/acl/address.ts";
+} from "../../core/log/metadata_log/feature_levels.ts";
+import {
+  plainAddress,
+  rangeField,
+} from "../../core/platform/security/acl/address.ts";
 import {
   type AccessSettings,
   decide,
   type Verdict,
-} from "../../core/security/acl/decide.ts";
+} from "../../core/platform/security/acl/decide.ts";
 import {
   operations,
   patternTypes,
   permissions,
   resourceTypes,
   wordOf,
-} from "../../core/security/acl/rule.ts";
+} from "../../core/platform/security/acl/rule.ts";
 import {
   RuleBook,
   type RulesAbout,
-} from "../../core/security/acl/rule_book.ts";
+} from "../../core/platform/security/acl/rule_book.ts";
 import {
   filterOf,
   inWords,
@@ -42,7 +48,7 @@ import {
   describeFeatures,
   featureLevel,
 } from "../../core/client/admin/features.ts";
-import { withAdmin } from "../../core/admin/connect.ts";
+import { withAdmin } from "../../core/tools/admin/connect.ts";
 
 const SUPER_USERS = "super.users";
 const WHERE_NO_RULE = "allow.everyone.if.no.acl.found";

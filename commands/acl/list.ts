@@ -1,8 +1,11 @@
 // kq acl list
 
-import { command } from "../../core/cli/command.ts";
-import { connectionFlags, outputFlags } from "../../core/cli/args/flags.ts";
-import { printRows, type Row } from "../../core/cli/formats/rows.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import {
+  connectionFlags,
+  outputFlags,
+} from "../../core/tools/cli/args/flags.ts";
+import { printRows, type Row } from "../../core/tools/cli/formats/rows.ts";
 import {
   filterOf,
   principalOf,
@@ -12,7 +15,7 @@ import {
   ruleRow,
   WHO_ARGUMENT,
 } from "./_acl.ts";
-import { withAdmin } from "../../core/admin/connect.ts";
+import { withAdmin } from "../../core/tools/admin/connect.ts";
 
 export default command({
   details: "Lists ACLs: all of them, those of one user, or those that apply " +

@@ -1,20 +1,23 @@
 // kq apply
 
-import { isConfirmed, withAdminOf } from "../../core/admin/connect.ts";
+import { isConfirmed, withAdminOf } from "../../core/tools/admin/connect.ts";
 import {
   awaitVisible,
   describeChange,
   Execution,
   readPlan,
-} from "../../core/apply/apply.ts";
-import { parseDefinition } from "../../core/apply/definition.ts";
-import { checkKeepsOwnUser } from "../../core/apply/own_user.ts";
-import { connectionFlags, outputFlags } from "../../core/cli/args/flags.ts";
-import { command } from "../../core/cli/command.ts";
-import { clientConfig } from "../../core/cli/connection.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { printRows } from "../../core/cli/formats/rows.ts";
-import { readText, sourceName } from "../../core/cli/read_text.ts";
+} from "../../core/tools/apply/apply.ts";
+import { parseDefinition } from "../../core/tools/apply/definition.ts";
+import { checkKeepsOwnUser } from "../../core/tools/apply/own_user.ts";
+import {
+  connectionFlags,
+  outputFlags,
+} from "../../core/tools/cli/args/flags.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { clientConfig } from "../../core/tools/cli/connection.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { printRows } from "../../core/tools/cli/formats/rows.ts";
+import { readText, sourceName } from "../../core/tools/cli/read_text.ts";
 import { changeFactor } from "../shared/replication_factor.ts";
 
 export default command({

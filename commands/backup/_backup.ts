@@ -1,29 +1,32 @@
 // What the backup commands share: flags, the connection, rows and progress.
 
-import { topicPattern } from "../../core/admin/connect.ts";
-import { LAST_WAIT_MS, lookingUp } from "../../core/admin/wait_reporter.ts";
+import { topicPattern } from "../../core/tools/admin/connect.ts";
+import {
+  LAST_WAIT_MS,
+  lookingUp,
+} from "../../core/tools/admin/wait_reporter.ts";
 import {
   dataBytesOf,
   type Manifest,
   partitionsOf,
-} from "../../core/backup/format/manifest.ts";
-import type { CommandContext } from "../../core/cli/command.ts";
+} from "../../core/tools/backup/format/manifest.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
 import {
   clientConfig,
   type ConnectionFlags,
-} from "../../core/cli/connection.ts";
-import { formatBytes } from "../../core/cli/expressions/rate_expression.ts";
-import type { Row } from "../../core/cli/formats/rows.ts";
-import { StatusLine } from "../../core/cli/status_line.ts";
+} from "../../core/tools/cli/connection.ts";
+import { formatBytes } from "../../core/tools/cli/expressions/rate_expression.ts";
+import type { Row } from "../../core/tools/cli/formats/rows.ts";
+import { StatusLine } from "../../core/tools/cli/status_line.ts";
 import { Admin } from "../../core/client/admin.ts";
 import {
   clientSettings,
   readClientConfig,
 } from "../../core/client/client_settings.ts";
 import { Cluster } from "../../core/client/cluster.ts";
-import { adminConfig } from "../../core/config/client/client_config.ts";
-import { sum } from "../../core/mirror/link.ts";
-import { FrameMemory } from "../../core/rpc/frame_memory.ts";
+import { adminConfig } from "../../core/platform/config/client/client_config.ts";
+import { sum } from "../../core/tools/mirror/link.ts";
+import { FrameMemory } from "../../core/platform/rpc/frame_memory.ts";
 import { keyFileFlags } from "../shared/backup_source.ts";
 
 export const locationFlags = {

@@ -2,8 +2,8 @@
 
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { commands } from "../mod.ts";
-import { encodeUtf8 } from "../../core/base/bytes.ts";
-import { run } from "../../core/cli/run.ts";
+import { encodeUtf8 } from "../../core/platform/base/bytes.ts";
+import { run } from "../../core/tools/cli/run.ts";
 import { createAdmin } from "../../core/client/admin.ts";
 import { FakeProcess } from "../../core/testing/fakes/fake_process.ts";
 import {

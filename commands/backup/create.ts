@@ -3,17 +3,24 @@
 import {
   BackupRun,
   type CreatedBackup,
-} from "../../core/backup/create/backup_run.ts";
-import { delay, isTransient, type Job } from "../../core/backup/errors.ts";
-import type { Manifest } from "../../core/backup/format/manifest.ts";
-import type { Repository } from "../../core/backup/format/repository.ts";
-import { withLocation } from "../../core/backup/location.ts";
-import { connectionFlags, outputFlags } from "../../core/cli/args/flags.ts";
-import { command } from "../../core/cli/command.ts";
-import { formatBytes } from "../../core/cli/expressions/rate_expression.ts";
-import { printRows } from "../../core/cli/formats/rows.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
-import { ObjectStoreError } from "../../core/objects/object_store.ts";
+} from "../../core/tools/backup/create/backup_run.ts";
+import {
+  delay,
+  isTransient,
+  type Job,
+} from "../../core/tools/backup/errors.ts";
+import type { Manifest } from "../../core/tools/backup/format/manifest.ts";
+import type { Repository } from "../../core/tools/backup/format/repository.ts";
+import { withLocation } from "../../core/tools/backup/location.ts";
+import {
+  connectionFlags,
+  outputFlags,
+} from "../../core/tools/cli/args/flags.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { formatBytes } from "../../core/tools/cli/expressions/rate_expression.ts";
+import { printRows } from "../../core/tools/cli/formats/rows.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
+import { ObjectStoreError } from "../../core/platform/objects/object_store.ts";
 import {
   BACKUP_COLUMNS,
   backupRow,

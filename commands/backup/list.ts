@@ -1,19 +1,22 @@
 // kq backup list
 
-import { errorField, reportItems } from "../../core/admin/connect.ts";
-import { CorruptBackupError, retrying } from "../../core/backup/errors.ts";
+import { errorField, reportItems } from "../../core/tools/admin/connect.ts";
+import {
+  CorruptBackupError,
+  retrying,
+} from "../../core/tools/backup/errors.ts";
 import {
   dataBytesOf,
   type Manifest,
-} from "../../core/backup/format/manifest.ts";
-import { withLocation } from "../../core/backup/location.ts";
-import { noBackups } from "../../core/backup/open_snapshot.ts";
-import { inTurns } from "../../core/base/in_turns.ts";
-import { outputFlags } from "../../core/cli/args/flags.ts";
-import { command } from "../../core/cli/command.ts";
-import { printRows } from "../../core/cli/formats/rows.ts";
-import { sum } from "../../core/mirror/link.ts";
-import { CLUSTER_KEY } from "../../core/tiered/layout.ts";
+} from "../../core/tools/backup/format/manifest.ts";
+import { withLocation } from "../../core/tools/backup/location.ts";
+import { noBackups } from "../../core/tools/backup/open_snapshot.ts";
+import { inTurns } from "../../core/platform/base/in_turns.ts";
+import { outputFlags } from "../../core/tools/cli/args/flags.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { printRows } from "../../core/tools/cli/formats/rows.ts";
+import { sum } from "../../core/tools/mirror/link.ts";
+import { CLUSTER_KEY } from "../../core/broker/features/tiered/layout.ts";
 import { backupIdFlags } from "../shared/backup_source.ts";
 import { BACKUP_COLUMNS, backupRow, fromFlags } from "./_backup.ts";
 

@@ -1,15 +1,15 @@
 // kq backup prune
 
-import { isConfirmed } from "../../core/admin/connect.ts";
-import { retrying } from "../../core/backup/errors.ts";
-import { withLocation } from "../../core/backup/location.ts";
-import { noBackups } from "../../core/backup/open_snapshot.ts";
-import { expiredBackups, prune } from "../../core/backup/prune.ts";
-import { outputFlags } from "../../core/cli/args/flags.ts";
-import { command } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { printRows } from "../../core/cli/formats/rows.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
+import { isConfirmed } from "../../core/tools/admin/connect.ts";
+import { retrying } from "../../core/tools/backup/errors.ts";
+import { withLocation } from "../../core/tools/backup/location.ts";
+import { noBackups } from "../../core/tools/backup/open_snapshot.ts";
+import { expiredBackups, prune } from "../../core/tools/backup/prune.ts";
+import { outputFlags } from "../../core/tools/cli/args/flags.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { printRows } from "../../core/tools/cli/formats/rows.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import { fromFlags } from "./_backup.ts";
 
 export default command({

@@ -4,26 +4,26 @@ import {
   isConfirmed,
   parseKeyValues,
   topicPattern,
-} from "../../core/admin/connect.ts";
-import { withLocation } from "../../core/backup/location.ts";
-import { openSnapshot } from "../../core/backup/open_snapshot.ts";
-import { Restore } from "../../core/backup/restore/restore.ts";
-import type { Snapshot } from "../../core/backup/snapshot.ts";
+} from "../../core/tools/admin/connect.ts";
+import { withLocation } from "../../core/tools/backup/location.ts";
+import { openSnapshot } from "../../core/tools/backup/open_snapshot.ts";
+import { Restore } from "../../core/tools/backup/restore/restore.ts";
+import type { Snapshot } from "../../core/tools/backup/snapshot.ts";
 import {
   connectionFlags,
   type FlagValues,
   outputFlags,
-} from "../../core/cli/args/flags.ts";
-import { command } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
+} from "../../core/tools/cli/args/flags.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import {
   readTime,
   TIME_FORMS,
-} from "../../core/cli/expressions/time_expression.ts";
-import { checkTopicName } from "../../core/cli/expressions/topic_spec.ts";
-import { printRows } from "../../core/cli/formats/rows.ts";
-import { ExitError, UsageError } from "../../core/cli/usage_error.ts";
-import { sum } from "../../core/mirror/link.ts";
+} from "../../core/tools/cli/expressions/time_expression.ts";
+import { checkTopicName } from "../../core/tools/cli/expressions/topic_spec.ts";
+import { printRows } from "../../core/tools/cli/formats/rows.ts";
+import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
+import { sum } from "../../core/tools/mirror/link.ts";
 import { backupIdFlags } from "../shared/backup_source.ts";
 import {
   fromFlags,

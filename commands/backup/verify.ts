@@ -1,14 +1,17 @@
 // kq backup verify
 
-import { CorruptBackupError, retrying } from "../../core/backup/errors.ts";
-import { withLocation } from "../../core/backup/location.ts";
-import { noBackups } from "../../core/backup/open_snapshot.ts";
-import { Verifier } from "../../core/backup/verify.ts";
-import { outputFlags } from "../../core/cli/args/flags.ts";
-import { command } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { printRows } from "../../core/cli/formats/rows.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
+import {
+  CorruptBackupError,
+  retrying,
+} from "../../core/tools/backup/errors.ts";
+import { withLocation } from "../../core/tools/backup/location.ts";
+import { noBackups } from "../../core/tools/backup/open_snapshot.ts";
+import { Verifier } from "../../core/tools/backup/verify.ts";
+import { outputFlags } from "../../core/tools/cli/args/flags.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { printRows } from "../../core/tools/cli/formats/rows.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import { backupIdFlags } from "../shared/backup_source.ts";
 import { fromFlags, Progress } from "./_backup.ts";
 

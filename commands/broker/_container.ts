@@ -1,30 +1,36 @@
 // What a start with --from-env does besides settings: users, topics and Kafka's log lines.
 
-import { WARN } from "../../core/base/trace.ts";
+import { WARN } from "../../core/platform/base/trace.ts";
 import { type Admin, createAdmin } from "../../core/client/admin.ts";
 import { mechanismOf, saltedPassword } from "../../core/client/admin/users.ts";
-import type { BrokerConfig } from "../../core/config/broker/broker_config.ts";
+import type { BrokerConfig } from "../../core/platform/config/broker/broker_config.ts";
 import {
   isSingleNode,
   kraftSettings,
   parseVoters,
-} from "../../core/config/broker/kraft_settings.ts";
-import { ConfigError } from "../../core/config/config_error.ts";
-import type { ContainerSetup } from "../../core/config/images/container_setup.ts";
-import type { StartupTopic } from "../../core/config/images/wurstmeister.ts";
-import { type ClientNet, sleep } from "../../core/host/host.ts";
-import { formatStorage, hasKafkaMetadata } from "../../core/kraft/format.ts";
+} from "../../core/platform/config/broker/kraft_settings.ts";
+import { ConfigError } from "../../core/platform/config/config_error.ts";
+import type { ContainerSetup } from "../../core/platform/config/images/container_setup.ts";
+import type { StartupTopic } from "../../core/platform/config/images/wurstmeister.ts";
+import { type ClientNet, sleep } from "../../core/platform/host/host.ts";
+import {
+  formatStorage,
+  hasKafkaMetadata,
+} from "../../core/broker/kraft/format.ts";
 import {
   hasQuorumData,
   quorumDirectory,
   storedClusterId,
-} from "../../core/kraft/storage.ts";
-import { randomUuid } from "../../core/metadata/uuid.ts";
+} from "../../core/broker/kraft/storage.ts";
+import { randomUuid } from "../../core/replication/metadata/uuid.ts";
 import {
   SCRAM_ITERATIONS_MIN,
   scramCredential,
-} from "../../core/security/sasl/scram_credential.ts";
-import { ErrorCode, KafkaError } from "../../core/wire/kafka/errors.ts";
+} from "../../core/platform/security/sasl/scram_credential.ts";
+import {
+  ErrorCode,
+  KafkaError,
+} from "../../core/platform/wire/kafka/errors.ts";
 import type { ServerContext } from "../shared/server_monitoring.ts";
 
 const SALT_BYTES = 32;

@@ -1,19 +1,19 @@
 // Runs a node with process.roles=controller, which has no broker.
 
-import type { NamedBrokerConfig } from "../../core/admin/broker_config.ts";
-import { openNode } from "../../core/adoption/open_node.ts";
-import { WARN } from "../../core/base/trace.ts";
-import { buildInfo } from "../../core/cli/build_info.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { javaLogins } from "../../core/cli/jaas_file.ts";
-import type { ServiceManager } from "../../core/cli/service_manager.ts";
-import { ExitError } from "../../core/cli/usage_error.ts";
+import type { NamedBrokerConfig } from "../../core/tools/admin/broker_config.ts";
+import { openNode } from "../../core/broker/adoption/open_node.ts";
+import { WARN } from "../../core/platform/base/trace.ts";
+import { buildInfo } from "../../core/tools/cli/build_info.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { javaLogins } from "../../core/tools/cli/jaas_file.ts";
+import type { ServiceManager } from "../../core/tools/cli/service_manager.ts";
+import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import {
   formatAddress,
   type KraftSettings,
-} from "../../core/config/broker/kraft_settings.ts";
-import { serveControllerHttp } from "../../core/kraft/controller_http.ts";
-import { metadataDirectory } from "../../core/kraft/storage.ts";
+} from "../../core/platform/config/broker/kraft_settings.ts";
+import { serveControllerHttp } from "../../core/broker/kraft/controller_http.ts";
+import { metadataDirectory } from "../../core/broker/kraft/storage.ts";
 import { serve } from "../shared/run_server.ts";
 import {
   type ServerContext,

@@ -1,21 +1,21 @@
 // Where a starting broker gets its metadata: from its embedded coordinator, from the
 // ensemble at zookeeper.connect, or from the controller quorum of a KRaft-style node.
 
-import type { Trace } from "../../core/base/trace.ts";
+import type { Trace } from "../../core/platform/base/trace.ts";
 import type { MetadataQuorum } from "../../core/broker/metadata_quorum.ts";
-import type { CommandContext } from "../../core/cli/command.ts";
-import { coordinatorLogin } from "../../core/cli/jaas_file.ts";
-import { dataDirectories } from "../../core/config/broker/broker_checks.ts";
-import type { BrokerConfig } from "../../core/config/broker/broker_config.ts";
-import type { NamedBrokerConfig } from "../../core/admin/broker_config.ts";
-import { kraftSettings } from "../../core/config/broker/kraft_settings.ts";
-import type { ZnodeClient } from "../../core/coordination/znode_client.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
+import { coordinatorLogin } from "../../core/tools/cli/jaas_file.ts";
+import { dataDirectories } from "../../core/platform/config/broker/broker_checks.ts";
+import type { BrokerConfig } from "../../core/platform/config/broker/broker_config.ts";
+import type { NamedBrokerConfig } from "../../core/tools/admin/broker_config.ts";
+import { kraftSettings } from "../../core/platform/config/broker/kraft_settings.ts";
+import type { ZnodeClient } from "../../core/platform/coordination/znode_client.ts";
 import {
   type EmbeddedCoordinator,
   openEmbeddedCoordinator,
 } from "../../core/ensemble/embedded.ts";
-import type { Host } from "../../core/host/host.ts";
-import type { JaasSections } from "../../core/security/sasl/jaas_logins.ts";
+import type { Host } from "../../core/platform/host/host.ts";
+import type { JaasSections } from "../../core/platform/security/sasl/jaas_logins.ts";
 
 /** The embedded coordinator's folder in a data directory. */
 const COORDINATOR_FOLDER = "coordinator";
@@ -38,7 +38,9 @@ export async function brokerCoordinator(
 ): Promise<BrokerCoordinator> {
   const settings = kraftSettings(config);
   if (settings !== null) {
-    const { openNode } = await import("../../core/adoption/open_node.ts");
+    const { openNode } = await import(
+      "../../core/broker/adoption/open_node.ts"
+    );
     return await openNode({
       host,
       config,

@@ -1,14 +1,14 @@
 // Prints or executes a reassignment plan that a command has computed itself.
 
-import type { CommandContext } from "../../core/cli/command.ts";
-import type { OutputFormat } from "../../core/cli/args/flags.ts";
-import { printRows } from "../../core/cli/formats/rows.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
+import type { OutputFormat } from "../../core/tools/cli/args/flags.ts";
+import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import type { PartitionReassignment } from "../../core/client/admin/types.ts";
-import type { MovePlan } from "../../core/reassignment/planner/plan_types.ts";
-import { targetOf } from "../../core/reassignment/checks.ts";
-import { summaryOf } from "../../core/reassignment/summary.ts";
-import { runMoves } from "../../core/reassignment/execute.ts";
+import type { MovePlan } from "../../core/tools/reassignment/planner/plan_types.ts";
+import { targetOf } from "../../core/tools/reassignment/checks.ts";
+import { summaryOf } from "../../core/tools/reassignment/summary.ts";
+import { runMoves } from "../../core/tools/reassignment/execute.ts";
 
 export const dryRunFlag = {
   "dry-run": {

@@ -1,18 +1,21 @@
 // kq broker add
 
-import { command } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { connectionFlags, outputFlags } from "../../core/cli/args/flags.ts";
-import { ExitError } from "../../core/cli/usage_error.ts";
-import { planReassignment } from "../../core/reassignment/planner/plan_reassignment.ts";
-import { withAdmin } from "../../core/admin/connect.ts";
-import { parseBrokerIds } from "../../core/admin/broker_ids.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import {
+  connectionFlags,
+  outputFlags,
+} from "../../core/tools/cli/args/flags.ts";
+import { ExitError } from "../../core/tools/cli/usage_error.ts";
+import { planReassignment } from "../../core/tools/reassignment/planner/plan_reassignment.ts";
+import { withAdmin } from "../../core/tools/admin/connect.ts";
+import { parseBrokerIds } from "../../core/tools/admin/broker_ids.ts";
 import { dryRunFlag, printPlan, runPlan } from "./_plan.ts";
-import { parseThrottle } from "../../core/reassignment/throttle.ts";
-import { moveFlags } from "../../core/reassignment/execute.ts";
-import { openBrokers } from "../../core/reassignment/cordoned_brokers.ts";
-import { refusingPlans } from "../../core/reassignment/plan_errors.ts";
-import { readPlacement } from "../../core/reassignment/placement.ts";
+import { parseThrottle } from "../../core/tools/reassignment/throttle.ts";
+import { moveFlags } from "../../core/tools/reassignment/execute.ts";
+import { openBrokers } from "../../core/tools/reassignment/cordoned_brokers.ts";
+import { refusingPlans } from "../../core/tools/reassignment/plan_errors.ts";
+import { readPlacement } from "../../core/tools/reassignment/placement.ts";
 
 export default command({
   details: "Reassigns replicas from the most loaded brokers to a new broker " +

@@ -2,8 +2,8 @@
 // see, and what is there when the disk is well again.
 
 import { equal, match, ok } from "node:assert/strict";
-import { MIB } from "../../core/base/units.ts";
-import { denoHost } from "../../core/host/deno_host.ts";
+import { MIB } from "../../core/platform/base/units.ts";
+import { denoHost } from "../../core/platform/host/deno_host.ts";
 import { createAdmin } from "../../core/client/admin.ts";
 import {
   batchOf,
@@ -17,11 +17,11 @@ import {
   compileSyncShim,
   startBrokerProcess,
 } from "../../core/testing/fakes/disk_shim.ts";
-import { ErrorCode } from "../../core/wire/kafka/errors.ts";
+import { ErrorCode } from "../../core/platform/wire/kafka/errors.ts";
 import {
   listOffsetsRequest,
   listOffsetsResponse,
-} from "../../core/wire/kafka/messages/list_offsets.ts";
+} from "../../core/platform/wire/kafka/messages/list_offsets.ts";
 
 const host = denoHost();
 const { KAFKA_STORAGE_ERROR, NONE } = ErrorCode;

@@ -4,9 +4,9 @@ import {
   encodeBase64,
   encodeBase64Url,
   encodeUtf8,
-} from "../../core/base/bytes.ts";
-import type { Call } from "../../core/console/call.ts";
-import { denoHost } from "../../core/host/deno_host.ts";
+} from "../../core/platform/base/bytes.ts";
+import type { Call } from "../../core/broker/features/console/call.ts";
+import { denoHost } from "../../core/platform/host/deno_host.ts";
 import { askHttp, requestBytes } from "../../core/testing/http_client.ts";
 import {
   PASSWORDS,

@@ -1,9 +1,12 @@
 // kq broker drain
 
-import { command, type CommandContext } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { connectionFlags, outputFlags } from "../../core/cli/args/flags.ts";
-import { ExitError } from "../../core/cli/usage_error.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import {
+  connectionFlags,
+  outputFlags,
+} from "../../core/tools/cli/args/flags.ts";
+import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import type { PartitionReassignment } from "../../core/client/admin/types.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
@@ -11,19 +14,19 @@ import {
   type MovePlan,
   type PlacedPartition,
   planReassignment,
-} from "../../core/reassignment/planner/plan_reassignment.ts";
-import { withAdmin } from "../../core/admin/connect.ts";
-import { parseBrokerIds } from "../../core/admin/broker_ids.ts";
+} from "../../core/tools/reassignment/planner/plan_reassignment.ts";
+import { withAdmin } from "../../core/tools/admin/connect.ts";
+import { parseBrokerIds } from "../../core/tools/admin/broker_ids.ts";
 import { dryRunFlag, printPlan, runPlan } from "./_plan.ts";
-import { targetOf } from "../../core/reassignment/checks.ts";
-import { parseThrottle } from "../../core/reassignment/throttle.ts";
-import { moveFlags } from "../../core/reassignment/execute.ts";
-import { openBrokers } from "../../core/reassignment/cordoned_brokers.ts";
-import { refusingPlans } from "../../core/reassignment/plan_errors.ts";
+import { targetOf } from "../../core/tools/reassignment/checks.ts";
+import { parseThrottle } from "../../core/tools/reassignment/throttle.ts";
+import { moveFlags } from "../../core/tools/reassignment/execute.ts";
+import { openBrokers } from "../../core/tools/reassignment/cordoned_brokers.ts";
+import { refusingPlans } from "../../core/tools/reassignment/plan_errors.ts";
 import {
   type Placement,
   readPlacement,
-} from "../../core/reassignment/placement.ts";
+} from "../../core/tools/reassignment/placement.ts";
 
 /** Topics may be made on it meanwhile where the cluster cannot be told to leave it out. */
 const ROUNDS_MAX = 5;

@@ -1,14 +1,20 @@
 // kq broker list
 
-import { command } from "../../core/cli/command.ts";
-import { connectionFlags, outputFlags } from "../../core/cli/args/flags.ts";
-import { printable, printRows } from "../../core/cli/formats/rows.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import {
+  connectionFlags,
+  outputFlags,
+} from "../../core/tools/cli/args/flags.ts";
+import { printable, printRows } from "../../core/tools/cli/formats/rows.ts";
 import type { Admin } from "../../core/client/admin.ts";
-import type { BrokerRow } from "../../core/console/rows.ts";
-import { joinHostPort } from "../../core/host/node/connection.ts";
-import { withAdmin } from "../../core/admin/connect.ts";
-import { mbeansOf } from "../../core/admin/broker_metrics.ts";
-import { brokerState, STATE_MBEANS } from "../../core/admin/broker_state.ts";
+import type { BrokerRow } from "../../core/broker/features/console/rows.ts";
+import { joinHostPort } from "../../core/platform/host/node/connection.ts";
+import { withAdmin } from "../../core/tools/admin/connect.ts";
+import { mbeansOf } from "../../core/tools/admin/broker_metrics.ts";
+import {
+  brokerState,
+  STATE_MBEANS,
+} from "../../core/tools/admin/broker_state.ts";
 
 export default command({
   details: "Includes offline brokers that have replicas. Only kq brokers " +

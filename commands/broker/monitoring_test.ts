@@ -1,8 +1,8 @@
 // Servers as `kq … start` makes them, seen as dashboards and collectors of logs see them.
 
 import { deepEqual, equal, match, ok } from "node:assert/strict";
-import { run } from "../../core/cli/run.ts";
-import { denoHost } from "../../core/host/deno_host.ts";
+import { run } from "../../core/tools/cli/run.ts";
+import { denoHost } from "../../core/platform/host/deno_host.ts";
 import {
   TestClient,
   until,
@@ -15,7 +15,7 @@ import { samplesOf, shapesOf } from "../../core/testing/fixtures/samples.ts";
 import {
   fetchRequest,
   fetchResponse,
-} from "../../core/wire/kafka/messages/fetch.ts";
+} from "../../core/platform/wire/kafka/messages/fetch.ts";
 import { commands } from "../mod.ts";
 
 const host = denoHost();

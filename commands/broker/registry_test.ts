@@ -1,11 +1,11 @@
 // A broker's schema registry with TLS, authentication and ACLs, and the commands that use it.
 
 import { deepEqual, equal, match, throws } from "node:assert/strict";
-import { loadBrokerConfig } from "../../core/config/broker/broker_config_load.ts";
-import { registryListeners } from "../../core/config/broker/registry_listeners.ts";
-import { denoHost } from "../../core/host/deno_host.ts";
-import { bodyText } from "../../core/http/body_text.ts";
-import { httpClient } from "../../core/http/http_client.ts";
+import { loadBrokerConfig } from "../../core/platform/config/broker/broker_config_load.ts";
+import { registryListeners } from "../../core/platform/config/broker/registry_listeners.ts";
+import { denoHost } from "../../core/platform/host/deno_host.ts";
+import { bodyText } from "../../core/platform/http/body_text.ts";
+import { httpClient } from "../../core/platform/http/http_client.ts";
 import {
   PASSWORDS,
   startSecuredConsole,

@@ -4,23 +4,26 @@
 // value. If the broker had no such override before, the override is removed at once, so
 // that its configuration file applies again.
 
-import { command } from "../../core/cli/command.ts";
-import { connectionFlags, outputFlags } from "../../core/cli/args/flags.ts";
-import { printRows } from "../../core/cli/formats/rows.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import {
+  connectionFlags,
+  outputFlags,
+} from "../../core/tools/cli/args/flags.ts";
+import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import {
   type ConfigChange,
   type ConfigEntry,
   ConfigSource,
 } from "../../core/client/admin/types.ts";
-import { listenerPrefix } from "../../core/config/broker/listener_keys.ts";
-import { KafkaError } from "../../core/wire/kafka/errors.ts";
+import { listenerPrefix } from "../../core/platform/config/broker/listener_keys.ts";
+import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 import {
   errorField,
   reportItems,
   withAdmin,
-} from "../../core/admin/connect.ts";
-import { parseBrokerIds } from "../../core/admin/broker_ids.ts";
+} from "../../core/tools/admin/connect.ts";
+import { parseBrokerIds } from "../../core/tools/admin/broker_ids.ts";
 import { configEntity } from "../shared/config_entity.ts";
 
 export default command({

@@ -1,7 +1,7 @@
 // Keys of TLS that change while a broker runs.
 
 import { doesNotMatch, equal, match } from "node:assert/strict";
-import type { TlsIdentity } from "../../core/host/tls/tls.ts";
+import type { TlsIdentity } from "../../core/platform/host/tls/tls.ts";
 import {
   identity,
   testAuthority,

@@ -2,33 +2,33 @@
 // an ensemble in its settings, an embedded coordinator runs in the same process.
 
 import { withDiskWriters } from "../../core/log/writer/queued_disk.ts";
-import { WARN } from "../../core/base/trace.ts";
-import { buildInfo } from "../../core/cli/build_info.ts";
-import { command } from "../../core/cli/command.ts";
-import { javaLogins } from "../../core/cli/jaas_file.ts";
-import { ExitCode, exitCodeOf } from "../../core/cli/exit_code.ts";
-import type { ServiceManager } from "../../core/cli/service_manager.ts";
-import { ExitError, UsageError } from "../../core/cli/usage_error.ts";
-import { openObjectStore } from "../../core/objects/open_store.ts";
+import { WARN } from "../../core/platform/base/trace.ts";
+import { buildInfo } from "../../core/tools/cli/build_info.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { javaLogins } from "../../core/tools/cli/jaas_file.ts";
+import { ExitCode, exitCodeOf } from "../../core/tools/cli/exit_code.ts";
+import type { ServiceManager } from "../../core/tools/cli/service_manager.ts";
+import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
+import { openObjectStore } from "../../core/platform/objects/open_store.ts";
 import type { RunningBroker } from "../../core/broker/lifecycle/broker_options.ts";
 import { startBroker } from "../../core/broker/server.ts";
-import { dataDirectories } from "../../core/config/broker/broker_checks.ts";
-import type { BrokerConfig } from "../../core/config/broker/broker_config.ts";
-import { speedUpCrc32c } from "../../core/base/crc32c.ts";
-import { speedUpZstd } from "../../core/compress/zlib_codecs.ts";
-import { propertyLines } from "../../core/config/properties.ts";
-import { BrokerLogger } from "../../core/config/log_levels.ts";
-import { processorCrc32c } from "../../core/host/linux/crc32c.ts";
-import { systemZstd } from "../../core/host/linux/zstd.ts";
-import { HostError } from "../../core/host/host.ts";
-import { kraftSettings } from "../../core/config/broker/kraft_settings.ts";
+import { dataDirectories } from "../../core/platform/config/broker/broker_checks.ts";
+import type { BrokerConfig } from "../../core/platform/config/broker/broker_config.ts";
+import { speedUpCrc32c } from "../../core/platform/base/crc32c.ts";
+import { speedUpZstd } from "../../core/platform/compress/zlib_codecs.ts";
+import { propertyLines } from "../../core/platform/config/properties.ts";
+import { BrokerLogger } from "../../core/platform/config/log_levels.ts";
+import { processorCrc32c } from "../../core/platform/host/linux/crc32c.ts";
+import { systemZstd } from "../../core/platform/host/linux/zstd.ts";
+import { HostError } from "../../core/platform/host/host.ts";
+import { kraftSettings } from "../../core/platform/config/broker/kraft_settings.ts";
 import {
   brokerConfigFlags,
   DEFAULT_DATA,
   type NamedBrokerConfig,
   namedBrokerConfig,
-} from "../../core/admin/broker_config.ts";
-import { configRemarks } from "../../core/admin/config_warnings.ts";
+} from "../../core/tools/admin/broker_config.ts";
+import { configRemarks } from "../../core/tools/admin/config_warnings.ts";
 import { consoleFlags, consoleOverrides } from "../shared/console_flags.ts";
 import {
   registryOverrides,
@@ -173,7 +173,8 @@ async function start(
     : null;
   const apply = await prepareApply(context, applyPath);
   const injector = config["fault.injection.enable"]
-    ? new (await import("../../core/faults/injector.ts")).FaultInjector(host)
+    ? new (await import("../../core/broker/features/faults/injector.ts"))
+      .FaultInjector(host)
     : null;
   if (injector !== null) {
     note("fault injection is enabled: use this broker for tests only");
@@ -209,7 +210,7 @@ async function start(
       forConsole: {
         startAnother: context.process.startAnother.bind(context.process),
         page: async () =>
-          (await import("../../core/host/deno/page.ts")).builtPage(),
+          (await import("../../core/platform/host/deno/page.ts")).builtPage(),
       },
       // Only once the listeners are bound, so that a port in use leaves no trace.
       connectZnodes: (trace) => coordinator.connect(trace),

@@ -1,7 +1,7 @@
 // What a broker says that cannot start, and how one stops.
 
 import { equal, match } from "node:assert/strict";
-import { denoHost } from "../../core/host/deno_host.ts";
+import { denoHost } from "../../core/platform/host/deno_host.ts";
 import {
   runCommand,
   startTestBroker,

@@ -1,18 +1,18 @@
 // kq certs create: creates certificates for a test or a small site, and prints the
 // settings that use them.
 
-import { encodeHex, encodeUtf8 } from "../../core/base/bytes.ts";
-import { command, type CommandContext } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { outputFlags } from "../../core/cli/args/flags.ts";
-import { printDocument } from "../../core/cli/formats/rows.ts";
-import { ExitError, UsageError } from "../../core/cli/usage_error.ts";
-import { type Disk, HostError } from "../../core/host/host.ts";
+import { encodeHex, encodeUtf8 } from "../../core/platform/base/bytes.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { outputFlags } from "../../core/tools/cli/args/flags.ts";
+import { printDocument } from "../../core/tools/cli/formats/rows.ts";
+import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
+import { type Disk, HostError } from "../../core/platform/host/host.ts";
 import {
   type Authority,
   knownAuthority,
   makeAuthority,
-} from "../../core/security/tls/issue.ts";
+} from "../../core/platform/security/tls/issue.ts";
 import {
   clientFiles,
   clusterFiles,

@@ -1,14 +1,14 @@
 // kq certs reissue
 
-import { decodeUtf8Lossy } from "../../core/base/bytes.ts";
-import { command } from "../../core/cli/command.ts";
-import { readNamedFile } from "../../core/cli/read_text.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
-import { Secret } from "../../core/config/secret.ts";
-import { certificatesIn } from "../../core/host/tls/chain.ts";
-import { reissueCertificate } from "../../core/security/tls/issue.ts";
-import { fromPem } from "../../core/security/tls/key_store.ts";
-import { pemBlocks } from "../../core/security/tls/pem.ts";
+import { decodeUtf8Lossy } from "../../core/platform/base/bytes.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { readNamedFile } from "../../core/tools/cli/read_text.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
+import { Secret } from "../../core/platform/config/secret.ts";
+import { certificatesIn } from "../../core/platform/host/tls/chain.ts";
+import { reissueCertificate } from "../../core/platform/security/tls/issue.ts";
+import { fromPem } from "../../core/platform/security/tls/key_store.ts";
+import { pemBlocks } from "../../core/platform/security/tls/pem.ts";
 
 export default command({
   details:

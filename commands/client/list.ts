@@ -1,18 +1,21 @@
 // kq client list
 
-import { errorText, withAdmin } from "../../core/admin/connect.ts";
-import { connectionFlags, outputFlags } from "../../core/cli/args/flags.ts";
-import { command } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { printRows, type Row } from "../../core/cli/formats/rows.ts";
+import { errorText, withAdmin } from "../../core/tools/admin/connect.ts";
+import {
+  connectionFlags,
+  outputFlags,
+} from "../../core/tools/cli/args/flags.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { printRows, type Row } from "../../core/tools/cli/formats/rows.ts";
 import type { Cluster } from "../../core/client/cluster.ts";
 import { asError, errorOfCode } from "../../core/client/client_error.ts";
-import { sleep } from "../../core/host/host.ts";
-import { exchange } from "../../core/rpc/exchange.ts";
+import { sleep } from "../../core/platform/host/host.ts";
+import { exchange } from "../../core/platform/rpc/exchange.ts";
 import {
   describeConnectionsRequest,
   describeConnectionsResponse,
-} from "../../core/wire/kafka/messages/describe_connections.ts";
+} from "../../core/platform/wire/kafka/messages/describe_connections.ts";
 
 const DESCRIBE_CONNECTIONS = exchange(
   describeConnectionsRequest,

@@ -7,15 +7,15 @@
 // The user's edits are kept. Only the settings that connect the cluster's servers are
 // rewritten at each start, so that the folder can be moved.
 
-import { decodeUtf8, encodeUtf8 } from "../../core/base/bytes.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
+import { decodeUtf8, encodeUtf8 } from "../../core/platform/base/bytes.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import {
   loadBrokerConfig,
   type LoadedBrokerConfig,
-} from "../../core/config/broker/broker_config_load.ts";
-import { parseAddresses } from "../../core/config/broker/listeners.ts";
-import { parseProperties } from "../../core/config/properties.ts";
-import type { Disk, Host } from "../../core/host/host.ts";
+} from "../../core/platform/config/broker/broker_config_load.ts";
+import { parseAddresses } from "../../core/platform/config/broker/listeners.ts";
+import { parseProperties } from "../../core/platform/config/properties.ts";
+import type { Disk, Host } from "../../core/platform/host/host.ts";
 import { readWhole, replaceFileUnsynced } from "../../core/log/replace_file.ts";
 import { freePorts, takenPort } from "../shared/free_ports.ts";
 

@@ -1,12 +1,12 @@
 // A local cluster: one process per coordinator and per broker, started and stopped
 // together.
 
-import type { CommandContext } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { ExitError } from "../../core/cli/usage_error.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import { createAdmin } from "../../core/client/admin.ts";
 import { ClusterUnreachableError } from "../../core/client/client_error.ts";
-import { type Host, HostError, sleep } from "../../core/host/host.ts";
+import { type Host, HostError, sleep } from "../../core/platform/host/host.ts";
 import {
   brokerData,
   checkOverrides,
@@ -16,7 +16,7 @@ import {
   DEFAULT_PORT,
   type LocalCluster,
 } from "./_cluster_files.ts";
-import { configRemarks } from "../../core/admin/config_warnings.ts";
+import { configRemarks } from "../../core/tools/admin/config_warnings.ts";
 import {
   configPath,
   configuredServers,

@@ -8,8 +8,8 @@ import {
   ok,
   rejects,
 } from "node:assert/strict";
-import { run } from "../../core/cli/run.ts";
-import { sleep } from "../../core/host/host.ts";
+import { run } from "../../core/tools/cli/run.ts";
+import { sleep } from "../../core/platform/host/host.ts";
 import {
   batchOf,
   produceOne,

@@ -1,15 +1,18 @@
 // kq cluster health
 
-import { command } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { connectionFlags, outputFlags } from "../../core/cli/args/flags.ts";
-import { printDocument } from "../../core/cli/formats/rows.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import {
+  connectionFlags,
+  outputFlags,
+} from "../../core/tools/cli/args/flags.ts";
+import { printDocument } from "../../core/tools/cli/formats/rows.ts";
 import type { DescribedPartition } from "../../core/client/admin/types.ts";
-import { withAdmin } from "../../core/admin/connect.ts";
+import { withAdmin } from "../../core/tools/admin/connect.ts";
 import {
   type ClusterHealth,
   clusterHealth,
-} from "../../core/admin/cluster_health.ts";
+} from "../../core/tools/admin/cluster_health.ts";
 
 export default command({
   details:

@@ -1,11 +1,14 @@
 // kq cluster info
 
-import { command, type CommandContext } from "../../core/cli/command.ts";
-import { connectionFlags, outputFlags } from "../../core/cli/args/flags.ts";
-import { printDocument, printRows } from "../../core/cli/formats/rows.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
+import {
+  connectionFlags,
+  outputFlags,
+} from "../../core/tools/cli/args/flags.ts";
+import { printDocument, printRows } from "../../core/tools/cli/formats/rows.ts";
 import type { Admin } from "../../core/client/admin.ts";
-import { apiRows } from "../../core/wire/kafka/api_keys.ts";
-import { reportItems, withAdmin } from "../../core/admin/connect.ts";
+import { apiRows } from "../../core/platform/wire/kafka/api_keys.ts";
+import { reportItems, withAdmin } from "../../core/tools/admin/connect.ts";
 
 const API_COLUMNS = [
   { field: "broker" },

@@ -3,22 +3,25 @@
 import {
   brokerConfigFlags,
   namedBrokerConfig,
-} from "../../core/admin/broker_config.ts";
-import { isConfirmed } from "../../core/admin/connect.ts";
+} from "../../core/tools/admin/broker_config.ts";
+import { isConfirmed } from "../../core/tools/admin/connect.ts";
 import { readParticipant } from "../../core/broker/recovery/join_coordinator.ts";
-import { outputFlags } from "../../core/cli/args/flags.ts";
-import { command } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { printRows } from "../../core/cli/formats/rows.ts";
-import { coordinatorLogin, javaLogins } from "../../core/cli/jaas_file.ts";
-import { ExitError, UsageError } from "../../core/cli/usage_error.ts";
+import { outputFlags } from "../../core/tools/cli/args/flags.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { printRows } from "../../core/tools/cli/formats/rows.ts";
+import {
+  coordinatorLogin,
+  javaLogins,
+} from "../../core/tools/cli/jaas_file.ts";
+import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import { brokerZnodes } from "../../core/client/zookeeper/broker_znodes.ts";
-import { describeChanges } from "../../core/controller/recovery/changes.ts";
-import { readCoordinatorState } from "../../core/controller/recovery/history.ts";
+import { describeChanges } from "../../core/replication/controller/recovery/changes.ts";
+import { readCoordinatorState } from "../../core/replication/controller/recovery/history.ts";
 import {
   beginRecovery,
   planMerge,
-} from "../../core/controller/recovery/metadata_recovery.ts";
+} from "../../core/replication/controller/recovery/metadata_recovery.ts";
 
 export default command({
   details:

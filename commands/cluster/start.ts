@@ -1,8 +1,8 @@
 // kq cluster start: an ensemble of coordinators and brokers on this machine.
 
-import { command, type CommandContext } from "../../core/cli/command.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
-import { HostError } from "../../core/host/host.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
+import { HostError } from "../../core/platform/host/host.ts";
 import { DEFAULT_BROKERS, DEFAULT_PORT } from "./_cluster_files.ts";
 import { consoleFlags, consolePort } from "../shared/console_flags.ts";
 import { registryPort, servedRegistryFlags } from "../shared/registry_flags.ts";

@@ -1,8 +1,8 @@
 // Shared code of the `kq compact` commands.
 
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import type { Row } from "../../core/cli/formats/rows.ts";
-import { ExitError } from "../../core/cli/usage_error.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import type { Row } from "../../core/tools/cli/formats/rows.ts";
+import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import {
   type CompactionOutcome,
   isNotServed,

@@ -1,23 +1,26 @@
 // kq compact
 
-import { nextBackoffMs } from "../../core/base/backoff.ts";
-import { command, type CommandContext } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { connectionFlags, outputFlags } from "../../core/cli/args/flags.ts";
-import { printRows } from "../../core/cli/formats/rows.ts";
-import { parseTopicSpec } from "../../core/cli/expressions/topic_spec.ts";
-import { ExitError } from "../../core/cli/usage_error.ts";
+import { nextBackoffMs } from "../../core/platform/base/backoff.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import {
+  connectionFlags,
+  outputFlags,
+} from "../../core/tools/cli/args/flags.ts";
+import { printRows } from "../../core/tools/cli/formats/rows.ts";
+import { parseTopicSpec } from "../../core/tools/cli/expressions/topic_spec.ts";
+import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import type { CompactionDescription } from "../../core/client/admin/compaction.ts";
 import type { PartitionResult } from "../../core/client/leader_calls.ts";
-import { sleep } from "../../core/host/host.ts";
+import { sleep } from "../../core/platform/host/host.ts";
 import {
   errorField,
   reportItems,
   withAdmin,
-} from "../../core/admin/connect.ts";
+} from "../../core/tools/admin/connect.ts";
 import { runFields, servedByKq } from "./_compaction.ts";
-import { partitionsOf } from "../../core/admin/topic_partitions.ts";
+import { partitionsOf } from "../../core/tools/admin/topic_partitions.ts";
 
 /** One partition, from the request to its end. */
 interface Job {

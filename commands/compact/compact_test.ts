@@ -1,7 +1,7 @@
 // kq compact and kq compact status, against a broker in this process.
 
 import { deepEqual, equal, match, ok } from "node:assert/strict";
-import { run } from "../../core/cli/run.ts";
+import { run } from "../../core/tools/cli/run.ts";
 import {
   startTestBroker,
   type TestBroker,

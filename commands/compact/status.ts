@@ -1,12 +1,15 @@
 // kq compact status
 
-import { command } from "../../core/cli/command.ts";
-import { connectionFlags, outputFlags } from "../../core/cli/args/flags.ts";
-import { printRows, type Row } from "../../core/cli/formats/rows.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import {
+  connectionFlags,
+  outputFlags,
+} from "../../core/tools/cli/args/flags.ts";
+import { printRows, type Row } from "../../core/tools/cli/formats/rows.ts";
 import {
   parseTopicSpec,
   type TopicSpec,
-} from "../../core/cli/expressions/topic_spec.ts";
+} from "../../core/tools/cli/expressions/topic_spec.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import type { CompactionDescription } from "../../core/client/admin/compaction.ts";
 import type { PartitionResult } from "../../core/client/leader_calls.ts";
@@ -14,9 +17,9 @@ import {
   errorField,
   reportItems,
   withAdmin,
-} from "../../core/admin/connect.ts";
+} from "../../core/tools/admin/connect.ts";
 import { runFields, servedByKq } from "./_compaction.ts";
-import { partitionsOf } from "../../core/admin/topic_partitions.ts";
+import { partitionsOf } from "../../core/tools/admin/topic_partitions.ts";
 
 export default command({
   details: "Shows each partition's dirty ratio, the result of the last " +

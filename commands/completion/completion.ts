@@ -1,19 +1,19 @@
 // kq completion
 
-import { command, type CommandContext } from "../../core/cli/command.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import {
   candidatesOf,
   type NameKind,
   type TypedFlags,
-} from "../../core/cli/args/completion.ts";
+} from "../../core/tools/cli/args/completion.ts";
 import {
   candidateLine,
   SCRIPTS,
   SHELLS,
   splitLine,
-} from "../../core/cli/args/completion_shells.ts";
-import { parseDuration } from "../../core/cli/expressions/time_expression.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
+} from "../../core/tools/cli/args/completion_shells.ts";
+import { parseDuration } from "../../core/tools/cli/expressions/time_expression.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin } from "../../core/client/admin.ts";
 
 /** Nobody wants to wait longer after a key. */
@@ -71,7 +71,7 @@ async function namesOf(
   kind: NameKind,
   flags: TypedFlags,
 ): Promise<string[]> {
-  const { withAdmin } = await import("../../core/admin/connect.ts");
+  const { withAdmin } = await import("../../core/tools/admin/connect.ts");
   // The shell has not put in its variables yet.
   const all = (wanted: string) =>
     flags.filter(([name]) => name === wanted).map(([, text]) =>

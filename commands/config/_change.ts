@@ -1,10 +1,10 @@
 // Shared code of `config set` and `config unset`: the change, the effective value
 // before and after it, and which entities override it.
 
-import type { CommandContext } from "../../core/cli/command.ts";
-import type { ConnectionFlags } from "../../core/cli/connection.ts";
-import type { OutputFormat } from "../../core/cli/args/flags.ts";
-import { printRows } from "../../core/cli/formats/rows.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
+import type { ConnectionFlags } from "../../core/tools/cli/connection.ts";
+import type { OutputFormat } from "../../core/tools/cli/args/flags.ts";
+import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import {
   type ConfigChange,
@@ -18,8 +18,8 @@ import {
   listItems,
   ownSource,
 } from "../../core/client/admin/legacy_alter_configs.ts";
-import { sleep } from "../../core/host/host.ts";
-import { withAdmin } from "../../core/admin/connect.ts";
+import { sleep } from "../../core/platform/host/host.ts";
+import { withAdmin } from "../../core/tools/admin/connect.ts";
 import { entityName } from "../shared/config_entity.ts";
 import {
   type ConfigView,

@@ -14,7 +14,7 @@ import {
   type ConfigSynonym,
 } from "../../core/client/admin/types.ts";
 import { ownSource } from "../../core/client/admin/legacy_alter_configs.ts";
-import { topicConfig } from "../../core/config/topic/topic_config.ts";
+import { topicConfig } from "../../core/platform/config/topic/topic_config.ts";
 
 const SOURCE_NAMES = new Map<number, string>([
   [ConfigSource.dynamicTopic, "DYNAMIC_TOPIC_CONFIG"],

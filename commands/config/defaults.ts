@@ -1,25 +1,28 @@
 // kq config defaults
 
-import { command, type CommandContext } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { outputFlags, type OutputFormat } from "../../core/cli/args/flags.ts";
-import { printRows } from "../../core/cli/formats/rows.ts";
-import { ExitError, UsageError } from "../../core/cli/usage_error.ts";
-import { brokerConfig } from "../../core/config/broker/broker_config.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import {
+  outputFlags,
+  type OutputFormat,
+} from "../../core/tools/cli/args/flags.ts";
+import { printRows } from "../../core/tools/cli/formats/rows.ts";
+import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
+import { brokerConfig } from "../../core/platform/config/broker/broker_config.ts";
 import {
   adminConfig,
   consumerConfig,
   producerConfig,
-} from "../../core/config/client/client_config.ts";
-import { didYouMean } from "../../core/config/did_you_mean.ts";
-import { formerDefaults } from "../../core/config/broker/former_defaults.ts";
-import { defaultValue } from "../../core/config/table.ts";
-import { type ConfigRow } from "../../core/config/row.ts";
-import { streamsConfig } from "../../core/config/client/streams_config.ts";
-import { groupConfig } from "../../core/config/group/group_config.ts";
-import { shareConsumerConfig } from "../../core/config/client/share_consumer_config.ts";
-import { topicConfig } from "../../core/config/topic/topic_config.ts";
-import { describeRow, formatValue } from "../../core/config/value.ts";
+} from "../../core/platform/config/client/client_config.ts";
+import { didYouMean } from "../../core/platform/config/did_you_mean.ts";
+import { formerDefaults } from "../../core/platform/config/broker/former_defaults.ts";
+import { defaultValue } from "../../core/platform/config/table.ts";
+import { type ConfigRow } from "../../core/platform/config/row.ts";
+import { streamsConfig } from "../../core/platform/config/client/streams_config.ts";
+import { groupConfig } from "../../core/platform/config/group/group_config.ts";
+import { shareConsumerConfig } from "../../core/platform/config/client/share_consumer_config.ts";
+import { topicConfig } from "../../core/platform/config/topic/topic_config.ts";
+import { describeRow, formatValue } from "../../core/platform/config/value.ts";
 
 const TABLES = {
   broker: brokerConfig,

@@ -1,9 +1,12 @@
 // kq config set
 
-import { command } from "../../core/cli/command.ts";
-import { connectionFlags, outputFlags } from "../../core/cli/args/flags.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import {
+  connectionFlags,
+  outputFlags,
+} from "../../core/tools/cli/args/flags.ts";
 import type { ConfigOperation } from "../../core/client/admin/types.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import { changeConfig } from "./_change.ts";
 import { configItems } from "../shared/config_items.ts";
 import { configEntity, ENTITY_ARGUMENTS } from "../shared/config_entity.ts";

@@ -1,8 +1,11 @@
 // kq config unset
 
-import { command } from "../../core/cli/command.ts";
-import { connectionFlags, outputFlags } from "../../core/cli/args/flags.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import {
+  connectionFlags,
+  outputFlags,
+} from "../../core/tools/cli/args/flags.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import { changeConfig } from "./_change.ts";
 import { configEntity, ENTITY_ARGUMENTS } from "../shared/config_entity.ts";
 

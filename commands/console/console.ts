@@ -1,19 +1,22 @@
 // kq console: the web console as a process of its own, for any Kafka cluster.
 
-import { withAdmin } from "../../core/admin/connect.ts";
-import { stackOf } from "../../core/base/trace.ts";
-import { connectionFlags } from "../../core/cli/args/flags.ts";
-import { registryFlags } from "../../core/cli/args/registry_flags.ts";
-import { isClientKey } from "../../core/config/client/client_keys.ts";
-import { command } from "../../core/cli/command.ts";
-import { clientConfig } from "../../core/cli/connection.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { USUAL_HTTP_PORT } from "../../core/config/broker/http_listeners.ts";
-import { checkPort, isStrictEnvironment } from "../../core/config/ports.ts";
-import { ConsoleRoutes } from "../../core/console/console_routes.ts";
-import { HttpUsers } from "../../core/console/http_users.ts";
-import { builtPage } from "../../core/host/deno/page.ts";
-import { startHttpServer } from "../../core/http/http_server.ts";
+import { withAdmin } from "../../core/tools/admin/connect.ts";
+import { stackOf } from "../../core/platform/base/trace.ts";
+import { connectionFlags } from "../../core/tools/cli/args/flags.ts";
+import { registryFlags } from "../../core/tools/cli/args/registry_flags.ts";
+import { isClientKey } from "../../core/platform/config/client/client_keys.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { clientConfig } from "../../core/tools/cli/connection.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { USUAL_HTTP_PORT } from "../../core/platform/config/broker/http_listeners.ts";
+import {
+  checkPort,
+  isStrictEnvironment,
+} from "../../core/platform/config/ports.ts";
+import { ConsoleRoutes } from "../../core/broker/features/console/console_routes.ts";
+import { HttpUsers } from "../../core/broker/features/console/http_users.ts";
+import { builtPage } from "../../core/platform/host/deno/page.ts";
+import { startHttpServer } from "../../core/platform/http/http_server.ts";
 import { serve } from "../shared/run_server.ts";
 
 export default command({

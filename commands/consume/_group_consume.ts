@@ -3,10 +3,10 @@
 // At least once: an offset is committed after the record before it has been
 // written to standard output, whatever ends the command.
 
-import type { CommandContext } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import type { OffsetExpression } from "../../core/cli/expressions/offset_expression.ts";
-import { ExitError } from "../../core/cli/usage_error.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import type { OffsetExpression } from "../../core/tools/cli/expressions/offset_expression.ts";
+import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import { Admin } from "../../core/client/admin.ts";
 import type { RecordChunk } from "../../core/client/consumer.ts";
 import {
@@ -18,21 +18,21 @@ import {
   partitionKey,
   type TopicPartition,
 } from "../../core/client/metadata.ts";
-import { noteEarlyEnds } from "../../core/admin/read_plan.ts";
-import { resolveOffsets } from "../../core/admin/offsets.ts";
-import { onlinePartitions } from "../../core/admin/online_partitions.ts";
+import { noteEarlyEnds } from "../../core/tools/admin/read_plan.ts";
+import { resolveOffsets } from "../../core/tools/admin/offsets.ts";
+import { onlinePartitions } from "../../core/tools/admin/online_partitions.ts";
 import { PrintedOffsets } from "../shared/printed_offsets.ts";
 import { startsOfLast } from "./_last_records.ts";
 import { LOOK_INTERVAL_MS } from "./_new_partitions.ts";
 import type { RecordPrinter } from "./_record_printer.ts";
-import { storedOffsets } from "../../core/admin/stored_offsets.ts";
+import { storedOffsets } from "../../core/tools/admin/stored_offsets.ts";
 import {
   LAST_WAIT_MS,
   lookingUp,
   sayingWaits,
   type WaitLimits,
   WaitReporter,
-} from "../../core/admin/wait_reporter.ts";
+} from "../../core/tools/admin/wait_reporter.ts";
 
 export interface GroupReading {
   readonly config: Map<string, string>;

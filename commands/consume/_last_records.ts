@@ -3,16 +3,16 @@
 // compaction leaves gaps. So the tail of the partition is read once, and a longer tail
 // if that had too few records.
 
-import type { CommandContext } from "../../core/cli/command.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import { createConsumer } from "../../core/client/consumer.ts";
 import type { IsolationLevel } from "../../core/client/list_offsets.ts";
 import type { TopicPartition } from "../../core/client/metadata.ts";
-import { resolveOffsets } from "../../core/admin/offsets.ts";
+import { resolveOffsets } from "../../core/tools/admin/offsets.ts";
 import {
   type WaitLimits,
   WaitReporter,
-} from "../../core/admin/wait_reporter.ts";
+} from "../../core/tools/admin/wait_reporter.ts";
 
 export interface LastRecordsRequest {
   readonly admin: Admin;

@@ -1,7 +1,7 @@
 // Checks periodically, in the background, for partitions that are added or removed
 // while a command reads their topics.
 
-import type { Clock } from "../../core/host/host.ts";
+import type { Clock } from "../../core/platform/host/host.ts";
 import type { TopicPartition } from "../../core/client/metadata.ts";
 
 /** How often to look unless `metadata.max.age.ms` says otherwise. */

@@ -1,23 +1,23 @@
 // The loop of `consume`: polls, prints, and detects when everything has been read.
 
-import type { CommandContext } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import type { PrintedRecord } from "../../core/cli/formats/printed_record.ts";
-import { ExitError } from "../../core/cli/usage_error.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import type { PrintedRecord } from "../../core/tools/cli/formats/printed_record.ts";
+import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import type { Consumer, RecordChunk } from "../../core/client/consumer.ts";
 import {
   NewPartitions,
   type PartitionChange,
   type PartitionSource,
 } from "./_new_partitions.ts";
-import type { Reading } from "../../core/admin/read_plan.ts";
+import type { Reading } from "../../core/tools/admin/read_plan.ts";
 import type { RecordPrinter } from "./_record_printer.ts";
 import type { RecordDecoder } from "./_record_decoder.ts";
 import type { RecordSearch } from "./_record_search.ts";
 import {
   type WaitLimits,
   WaitReporter,
-} from "../../core/admin/wait_reporter.ts";
+} from "../../core/tools/admin/wait_reporter.ts";
 
 export interface ReadingLoop {
   readonly consumer: Consumer;

@@ -1,15 +1,18 @@
 // Replaces registry-framed keys and values with their JSON.
 
-import { encodeUtf8 } from "../../core/base/bytes.ts";
-import type { CommandContext } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import type { PrintedRecord } from "../../core/cli/formats/printed_record.ts";
-import { readText } from "../../core/cli/read_text.ts";
-import { ExitError } from "../../core/cli/usage_error.ts";
-import { FRAME_BYTES, schemaIdOf } from "../../core/schemas/framing.ts";
-import { parseSchema } from "../../core/schemas/parse_schema.ts";
-import { schemaById } from "../../core/schemas/registry/resolve.ts";
-import { NO_REFERENCES } from "../../core/schemas/store.ts";
+import { encodeUtf8 } from "../../core/platform/base/bytes.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import type { PrintedRecord } from "../../core/tools/cli/formats/printed_record.ts";
+import { readText } from "../../core/tools/cli/read_text.ts";
+import { ExitError } from "../../core/tools/cli/usage_error.ts";
+import {
+  FRAME_BYTES,
+  schemaIdOf,
+} from "../../core/processing/schemas/framing.ts";
+import { parseSchema } from "../../core/processing/schemas/parse_schema.ts";
+import { schemaById } from "../../core/processing/schemas/registry/resolve.ts";
+import { NO_REFERENCES } from "../../core/processing/schemas/store.ts";
 import {
   kindOfFile,
   type RegistryFlags,

@@ -1,20 +1,20 @@
 // Prints records to standard output as they arrive, in any format.
 
-import type { OutputFormat } from "../../core/cli/args/flags.ts";
-import type { Output } from "../../core/cli/output.ts";
-import type { PrintedRecord } from "../../core/cli/formats/printed_record.ts";
+import type { OutputFormat } from "../../core/tools/cli/args/flags.ts";
+import type { Output } from "../../core/tools/cli/output.ts";
+import type { PrintedRecord } from "../../core/tools/cli/formats/printed_record.ts";
 import {
   recordText,
   recordToJson,
-} from "../../core/cli/formats/record_json.ts";
-import { recordWriter } from "../../core/cli/formats/record_writer.ts";
+} from "../../core/tools/cli/formats/record_json.ts";
+import { recordWriter } from "../../core/tools/cli/formats/record_writer.ts";
 import {
   cellText,
   csvLine,
   printable,
   type Row,
   toYaml,
-} from "../../core/cli/formats/rows.ts";
+} from "../../core/tools/cli/formats/rows.ts";
 
 /** Prints records one by one; `end` makes the document whole. */
 export interface RecordPrinter {

@@ -1,13 +1,13 @@
 // The record filter of `consume`: selects the records to print and counts those
 // scanned.
 
-import type { PrintedRecord } from "../../core/cli/formats/printed_record.ts";
-import { formatBytes } from "../../core/cli/expressions/rate_expression.ts";
+import type { PrintedRecord } from "../../core/tools/cli/formats/printed_record.ts";
+import { formatBytes } from "../../core/tools/cli/expressions/rate_expression.ts";
 import {
   type Condition,
   parseCondition,
-} from "../../core/cli/expressions/record_condition.ts";
-import { RecordFields } from "../../core/cli/formats/record_fields.ts";
+} from "../../core/tools/cli/expressions/record_condition.ts";
+import { RecordFields } from "../../core/tools/cli/formats/record_fields.ts";
 
 export interface SearchFlags {
   readonly grep: readonly string[];

@@ -1,16 +1,16 @@
 // `consume --share`: reads as a member of a share group. A record is accepted after it has
 // been written to standard output, so each is printed at least once.
 
-import { errorText } from "../../core/admin/connect.ts";
+import { errorText } from "../../core/tools/admin/connect.ts";
 import {
   ShareReader,
   type ShareReading,
-} from "../../core/admin/share_reading.ts";
-import { untilInterrupted } from "../../core/admin/wait_reporter.ts";
-import type { CommandContext } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { checkTopicName } from "../../core/cli/expressions/topic_spec.ts";
-import { ExitError, UsageError } from "../../core/cli/usage_error.ts";
+} from "../../core/tools/admin/share_reading.ts";
+import { untilInterrupted } from "../../core/tools/admin/wait_reporter.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { checkTopicName } from "../../core/tools/cli/expressions/topic_spec.ts";
+import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { RecordPrinter } from "./_record_printer.ts";
 
 const POLL_MS = 500;

@@ -1,18 +1,21 @@
 // kq consume
 
-import { command } from "../../core/cli/command.ts";
-import { clientConfig } from "../../core/cli/connection.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { registryFlags } from "../../core/cli/args/registry_flags.ts";
-import { connectionFlags, OUTPUT_FORMATS } from "../../core/cli/args/flags.ts";
-import { parseOffset } from "../../core/cli/expressions/offset_expression.ts";
-import { parseTopicSpec } from "../../core/cli/expressions/topic_spec.ts";
-import { ExitError, UsageError } from "../../core/cli/usage_error.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { clientConfig } from "../../core/tools/cli/connection.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { registryFlags } from "../../core/tools/cli/args/registry_flags.ts";
+import {
+  connectionFlags,
+  OUTPUT_FORMATS,
+} from "../../core/tools/cli/args/flags.ts";
+import { parseOffset } from "../../core/tools/cli/expressions/offset_expression.ts";
+import { parseTopicSpec } from "../../core/tools/cli/expressions/topic_spec.ts";
+import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import { Admin } from "../../core/client/admin.ts";
 import { createConsumer } from "../../core/client/consumer.ts";
 import type { IsolationLevel } from "../../core/client/list_offsets.ts";
 import type { TopicPartition } from "../../core/client/metadata.ts";
-import { chosenTopics, topicPattern } from "../../core/admin/connect.ts";
+import { chosenTopics, topicPattern } from "../../core/tools/admin/connect.ts";
 import { withBackupSource } from "../shared/backup_source.ts";
 import { startsOfLast } from "./_last_records.ts";
 import { LOOK_INTERVAL_MS } from "./_new_partitions.ts";
@@ -21,16 +24,16 @@ import {
   noteHeldBack,
   planReading,
   uncommittedEnds,
-} from "../../core/admin/read_plan.ts";
+} from "../../core/tools/admin/read_plan.ts";
 import {
   onlinePartitions,
   withoutSkipped,
-} from "../../core/admin/online_partitions.ts";
+} from "../../core/tools/admin/online_partitions.ts";
 import { readAll } from "./_poll_loop.ts";
 import { recordPrinter } from "./_record_printer.ts";
 import type { SearchFlags } from "./_record_search.ts";
-import { partitionsOf } from "../../core/admin/topic_partitions.ts";
-import { lookingUp, waitLimits } from "../../core/admin/wait_reporter.ts";
+import { partitionsOf } from "../../core/tools/admin/topic_partitions.ts";
+import { lookingUp, waitLimits } from "../../core/tools/admin/wait_reporter.ts";
 
 const FLAGS = {
   "from-offset": {

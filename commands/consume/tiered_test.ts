@@ -1,7 +1,7 @@
 // `kq consume` of offsets that are only in an object store that fails.
 
 import { equal, match } from "node:assert/strict";
-import { run } from "../../core/cli/run.ts";
+import { run } from "../../core/tools/cli/run.ts";
 import { FakeProcess } from "../../core/testing/fakes/fake_process.ts";
 import { TieredWorld } from "../../core/testing/fixtures/tiered_world.ts";
 import { commands } from "../mod.ts";

@@ -2,9 +2,9 @@
 // minutes pass at once.
 
 import { deepEqual, equal, match, ok } from "node:assert/strict";
-import { run } from "../../core/cli/run.ts";
-import { sleep } from "../../core/host/host.ts";
-import { encodeBatch } from "../../core/record/record_batch.ts";
+import { run } from "../../core/tools/cli/run.ts";
+import { sleep } from "../../core/platform/host/host.ts";
+import { encodeBatch } from "../../core/platform/record/record_batch.ts";
 import { FakeCluster } from "../../core/testing/fakes/fake_broker.ts";
 import type { FakePartition } from "../../core/testing/fakes/fake_cluster.ts";
 import { serveGroups } from "../../core/testing/fakes/fake_group.ts";

@@ -1,20 +1,20 @@
 // SASL authentication on a coordinator, for clients and other servers, configured by
 // the JAAS file that ZooKeeper would be given.
 
-import type { CommandContext } from "../../core/cli/command.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
 import {
   coordinatorLogin,
   javaLogins,
   PASSWORD_MODULES,
   ZOOKEEPER_VARIABLES,
-} from "../../core/cli/jaas_file.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
+} from "../../core/tools/cli/jaas_file.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { SaslUsers } from "../../core/ensemble/server/client_service.ts";
 import {
   type JaasSections,
   plainUsers,
-} from "../../core/security/sasl/jaas_logins.ts";
-import type { CoordinatorConfig } from "../../core/config/coordinator/coordinator_config.ts";
+} from "../../core/platform/security/sasl/jaas_logins.ts";
+import type { CoordinatorConfig } from "../../core/platform/config/coordinator/coordinator_config.ts";
 import type { QuorumLogins } from "../../core/ensemble/quorum/quorum_login.ts";
 
 const MODULE = "org.apache.zookeeper.server.auth.DigestLoginModule";

@@ -1,11 +1,11 @@
 // Shared code of the commands that reconfigure an ensemble: query its servers, print
 // the steps, execute them.
 
-import type { CommandContext } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { type FlagRows, outputFlags } from "../../core/cli/args/flags.ts";
-import { printRows } from "../../core/cli/formats/rows.ts";
-import { ExitError } from "../../core/cli/usage_error.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { type FlagRows, outputFlags } from "../../core/tools/cli/args/flags.ts";
+import { printRows } from "../../core/tools/cli/formats/rows.ts";
+import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import { serverText } from "../../core/client/zookeeper/connect_string.ts";
 import type { ZooKeeperClient } from "../../core/client/zookeeper/zookeeper_client.ts";
 import type { Member } from "../../core/ensemble/quorum/quorum_config.ts";
@@ -15,8 +15,8 @@ import {
   ensembleStatus,
   serverStatus,
 } from "../../core/ensemble/server_status.ts";
-import { sleep } from "../../core/host/host.ts";
-import { isZkError } from "../../core/wire/zookeeper/errors.ts";
+import { sleep } from "../../core/platform/host/host.ts";
+import { isZkError } from "../../core/platform/wire/zookeeper/errors.ts";
 import {
   askServers,
   type ServersFlags,

@@ -1,24 +1,24 @@
 // Selects the ensemble servers that a command contacts: from the command line, a
 // zoo.cfg, or the environment.
 
-import type { CommandContext } from "../../core/cli/command.ts";
-import type { FlagRows } from "../../core/cli/args/flags.ts";
-import { readWholeFile } from "../../core/cli/read_whole_file.ts";
-import { serversOfEnvironment } from "../../core/cli/environment.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
+import type { FlagRows } from "../../core/tools/cli/args/flags.ts";
+import { readWholeFile } from "../../core/tools/cli/read_whole_file.ts";
+import { serversOfEnvironment } from "../../core/tools/cli/environment.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import {
   parseConnectString,
   serverText,
 } from "../../core/client/zookeeper/connect_string.ts";
-import { ConfigError } from "../../core/config/config_error.ts";
-import { loadCoordinatorConfig } from "../../core/config/coordinator/coordinator_config_load.ts";
+import { ConfigError } from "../../core/platform/config/config_error.ts";
+import { loadCoordinatorConfig } from "../../core/platform/config/coordinator/coordinator_config_load.ts";
 import { parseMember } from "../../core/ensemble/quorum/quorum_config.ts";
 import {
   otherMembers,
   type ServerStatus,
   serverStatus,
 } from "../../core/ensemble/server_status.ts";
-import { type Address, HostError } from "../../core/host/host.ts";
+import { type Address, HostError } from "../../core/platform/host/host.ts";
 import {
   wayToCoordinator,
   type ZkTlsFlags,

@@ -1,8 +1,8 @@
 // A local ensemble for testing: one process per server, started and stopped together.
 
-import type { CommandContext } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { ExitError } from "../../core/cli/usage_error.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import {
   answerFields,
   askWord,
@@ -12,7 +12,7 @@ import {
   type Host,
   HostError,
   sleep,
-} from "../../core/host/host.ts";
+} from "../../core/platform/host/host.ts";
 import {
   configPath,
   configureEnsemble,

@@ -1,9 +1,12 @@
 // The log of a coordinator. ZooKeeper's protocol has no way to change its levels, so they
 // follow `log.level` in the configuration file while the server runs.
 
-import { WARN } from "../../core/base/trace.ts";
-import { CoordinatorLogger, logLevels } from "../../core/config/log_levels.ts";
-import { ServerLog } from "../../core/monitor/server_log.ts";
+import { WARN } from "../../core/platform/base/trace.ts";
+import {
+  CoordinatorLogger,
+  logLevels,
+} from "../../core/platform/config/log_levels.ts";
+import { ServerLog } from "../../core/platform/monitor/server_log.ts";
 import type { ServerContext } from "../shared/server_monitoring.ts";
 
 const LOOK_MS = 5000;

@@ -1,8 +1,8 @@
 // Logins at a coordinator, by the files that ZooKeeper and its clients are given.
 
 import { equal, match } from "node:assert/strict";
-import { run } from "../../core/cli/run.ts";
-import { denoHost } from "../../core/host/deno_host.ts";
+import { run } from "../../core/tools/cli/run.ts";
+import { denoHost } from "../../core/platform/host/deno_host.ts";
 import {
   runCommand,
   startTestBroker,

@@ -1,13 +1,13 @@
 // kq coordinator backup
 
-import { command } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { outputFlags } from "../../core/cli/args/flags.ts";
-import { printDocument } from "../../core/cli/formats/rows.ts";
-import { ExitError } from "../../core/cli/usage_error.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { outputFlags } from "../../core/tools/cli/args/flags.ts";
+import { printDocument } from "../../core/tools/cli/formats/rows.ts";
+import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import { backUp } from "../../core/ensemble/storage/backup_files.ts";
 import { filesFolder } from "../../core/ensemble/storage/verify_files.ts";
-import { HostError } from "../../core/host/host.ts";
+import { HostError } from "../../core/platform/host/host.ts";
 
 export default command({
   details: "Backs up the state of a coordinator (kq or ZooKeeper) from its " +

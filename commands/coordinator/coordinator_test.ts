@@ -1,8 +1,8 @@
 // What a coordinator says that starts, that cannot, and what its commands tell.
 
 import { deepEqual, equal, match, ok } from "node:assert/strict";
-import { run } from "../../core/cli/run.ts";
-import { denoHost } from "../../core/host/deno_host.ts";
+import { run } from "../../core/tools/cli/run.ts";
+import { denoHost } from "../../core/platform/host/deno_host.ts";
 import { runCommand } from "../../core/testing/fixtures/command_world.ts";
 import { FakeProcess } from "../../core/testing/fakes/fake_process.ts";
 import { commands } from "../mod.ts";

@@ -1,7 +1,7 @@
 // kq coordinator grow
 
-import { command } from "../../core/cli/command.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import { memberLine, planGrowth } from "../../core/ensemble/change_plan.ts";
 import {
   type Member,

@@ -1,7 +1,7 @@
 // kq coordinator restart-order
 
-import { command } from "../../core/cli/command.ts";
-import { outputFlags } from "../../core/cli/args/flags.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { outputFlags } from "../../core/tools/cli/args/flags.ts";
 import { restartOrder, restartSteps } from "../../core/ensemble/change_plan.ts";
 import { ensembleOf, planned, printSteps } from "./_ensemble_change.ts";
 import { serversArgument, serversFlags } from "./_ensemble_servers.ts";

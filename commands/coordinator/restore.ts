@@ -1,11 +1,11 @@
 // kq coordinator restore
 
-import { command } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { ExitError } from "../../core/cli/usage_error.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import { restore } from "../../core/ensemble/storage/backup_files.ts";
 import { noteMyid } from "../../core/ensemble/membership.ts";
-import { HostError } from "../../core/host/host.ts";
+import { HostError } from "../../core/platform/host/host.ts";
 
 export default command({
   details: "Restores a backup into the data directory of a stopped server. " +

@@ -1,7 +1,7 @@
 // kq coordinator shrink
 
-import { command } from "../../core/cli/command.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import { planShrinking } from "../../core/ensemble/change_plan.ts";
 import {
   ANY_CHANGE,

@@ -1,23 +1,23 @@
 // kq coordinator start: runs one coordinator server, standalone or in an ensemble. With
 // --ensemble it runs a whole ensemble on this machine.
 
-import { WARN } from "../../core/base/trace.ts";
-import { buildInfo } from "../../core/cli/build_info.ts";
-import { command, type CommandContext } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import type { FlagRows } from "../../core/cli/args/flags.ts";
-import { readWholeFile } from "../../core/cli/read_whole_file.ts";
-import { ExitError, UsageError } from "../../core/cli/usage_error.ts";
-import { coordinatorRowsUsed } from "../../core/config/coordinator/coordinator_config.ts";
-import { coordinatorRowsTls } from "../../core/config/coordinator/coordinator_config_tls.ts";
+import { WARN } from "../../core/platform/base/trace.ts";
+import { buildInfo } from "../../core/tools/cli/build_info.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import type { FlagRows } from "../../core/tools/cli/args/flags.ts";
+import { readWholeFile } from "../../core/tools/cli/read_whole_file.ts";
+import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
+import { coordinatorRowsUsed } from "../../core/platform/config/coordinator/coordinator_config.ts";
+import { coordinatorRowsTls } from "../../core/platform/config/coordinator/coordinator_config_tls.ts";
 import {
   type ConfigFile,
   loadCoordinatorConfig,
   type LoadedCoordinatorConfig,
   type Setting,
-} from "../../core/config/coordinator/coordinator_config_load.ts";
-import { CoordinatorLogger } from "../../core/config/log_levels.ts";
-import { coordinatorRowsMonitor } from "../../core/config/monitor_rows.ts";
+} from "../../core/platform/config/coordinator/coordinator_config_load.ts";
+import { CoordinatorLogger } from "../../core/platform/config/log_levels.ts";
+import { coordinatorRowsMonitor } from "../../core/platform/config/monitor_rows.ts";
 import {
   type RunningCoordinator,
   startCoordinator,
@@ -27,19 +27,19 @@ import {
   membershipOf,
   noteMyid,
 } from "../../core/ensemble/membership.ts";
-import type { ConfigRow } from "../../core/config/row.ts";
-import { HostError } from "../../core/host/host.ts";
+import type { ConfigRow } from "../../core/platform/config/row.ts";
+import { HostError } from "../../core/platform/host/host.ts";
 import { coordinatorLog } from "./_log.ts";
 import { coordinatorLogins, quorumLogins } from "./_authentication.ts";
 import { serve, serviceManager } from "../shared/run_server.ts";
 import { coordinatorStartError } from "../shared/start_error.ts";
-import { coordinatorRowsLogins } from "../../core/config/coordinator/coordinator_config_sasl.ts";
+import { coordinatorRowsLogins } from "../../core/platform/config/coordinator/coordinator_config_sasl.ts";
 import {
   inheritedJmxPort,
   thisProgram,
   withLog,
 } from "../shared/server_monitoring.ts";
-import { zookeeperProperties } from "../../core/cli/jaas_file.ts";
+import { zookeeperProperties } from "../../core/tools/cli/jaas_file.ts";
 
 const DEFAULT_DATA = "./kq-coordinator";
 const DEFAULT_CLIENT_PORT = "2181";

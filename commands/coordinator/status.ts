@@ -1,10 +1,10 @@
 // kq coordinator status
 
-import { command } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { outputFlags } from "../../core/cli/args/flags.ts";
-import { printRows, type Row } from "../../core/cli/formats/rows.ts";
-import { ExitError } from "../../core/cli/usage_error.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { outputFlags } from "../../core/tools/cli/args/flags.ts";
+import { printRows, type Row } from "../../core/tools/cli/formats/rows.ts";
+import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import { serverText } from "../../core/client/zookeeper/connect_string.ts";
 import {
   type EnsembleStatus,

@@ -1,40 +1,40 @@
 // kq doctor
 
-import { command, type CommandContext } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import {
   connectionFlags,
   type FlagValues,
   outputFlags,
-} from "../../core/cli/args/flags.ts";
-import { javaLogins } from "../../core/cli/jaas_file.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
+} from "../../core/tools/cli/args/flags.ts";
+import { javaLogins } from "../../core/tools/cli/jaas_file.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin } from "../../core/client/admin.ts";
-import { ConfigError } from "../../core/config/config_error.ts";
-import { denoNames as names } from "../../core/host/deno/names.ts";
-import { withAdmin } from "../../core/admin/connect.ts";
+import { ConfigError } from "../../core/platform/config/config_error.ts";
+import { denoNames as names } from "../../core/platform/host/deno/names.ts";
+import { withAdmin } from "../../core/tools/admin/connect.ts";
 import {
   brokerConfigFlags,
   namedBrokerConfig,
-} from "../../core/admin/broker_config.ts";
+} from "../../core/tools/admin/broker_config.ts";
 import {
   type Check,
   examine,
   type Examined,
   type Outcome,
   outcomesOf,
-} from "../../core/doctor/check.ts";
-import { CHECKS } from "../../core/doctor/checks.ts";
+} from "../../core/tools/doctor/check.ts";
+import { CHECKS } from "../../core/tools/doctor/checks.ts";
 import {
   ExaminedCluster,
   NotAvailableError,
-} from "../../core/doctor/examined_cluster.ts";
-import { readZooCfg } from "../../core/doctor/coordinator_checks.ts";
+} from "../../core/tools/doctor/examined_cluster.ts";
+import { readZooCfg } from "../../core/tools/doctor/coordinator_checks.ts";
 import {
   addressCheck,
   networkChecks,
-} from "../../core/doctor/network_checks.ts";
-import { isUnwell, printReport } from "../../core/doctor/report.ts";
+} from "../../core/tools/doctor/network_checks.ts";
+import { isUnwell, printReport } from "../../core/tools/doctor/report.ts";
 
 const checkFlag = {
   kind: "choice",

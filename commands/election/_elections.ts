@@ -1,25 +1,25 @@
 // Shared code of the leader election commands: selects the partitions and reports the
 // results.
 
-import type { CommandContext } from "../../core/cli/command.ts";
-import type { OutputFormat } from "../../core/cli/args/flags.ts";
-import { readText, sourceName } from "../../core/cli/read_text.ts";
-import { printRows } from "../../core/cli/formats/rows.ts";
-import { parseTopicSpec } from "../../core/cli/expressions/topic_spec.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
+import type { OutputFormat } from "../../core/tools/cli/args/flags.ts";
+import { readText, sourceName } from "../../core/tools/cli/read_text.ts";
+import { printRows } from "../../core/tools/cli/formats/rows.ts";
+import { parseTopicSpec } from "../../core/tools/cli/expressions/topic_spec.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import type { PartitionItemResult } from "../../core/client/admin/types.ts";
 import {
   partitionKey,
   type TopicPartition,
 } from "../../core/client/metadata.ts";
-import { errorField, reportItems } from "../../core/admin/connect.ts";
+import { errorField, reportItems } from "../../core/tools/admin/connect.ts";
 import {
   checkOnce,
   partitionsOf as itemsOf,
   placeOf,
-} from "../../core/reassignment/reassignment_file.ts";
-import { partitionsOf } from "../../core/admin/topic_partitions.ts";
+} from "../../core/tools/reassignment/reassignment_file.ts";
+import { partitionsOf } from "../../core/tools/admin/topic_partitions.ts";
 
 export const electionArguments = [{
   name: "TOPIC",

@@ -1,8 +1,11 @@
 // kq election preferred
 
-import { command } from "../../core/cli/command.ts";
-import { connectionFlags, outputFlags } from "../../core/cli/args/flags.ts";
-import { withAdmin } from "../../core/admin/connect.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import {
+  connectionFlags,
+  outputFlags,
+} from "../../core/tools/cli/args/flags.ts";
+import { withAdmin } from "../../core/tools/admin/connect.ts";
 import {
   chosenPartitions,
   electionArguments,

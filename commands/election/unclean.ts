@@ -1,18 +1,24 @@
 // kq election unclean
 
-import { command, type CommandContext } from "../../core/cli/command.ts";
-import { connectionFlags, outputFlags } from "../../core/cli/args/flags.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
+import {
+  connectionFlags,
+  outputFlags,
+} from "../../core/tools/cli/args/flags.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import type { DescribedPartition } from "../../core/client/admin/types.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
-import { isConfirmed, withAdmin } from "../../core/admin/connect.ts";
+import { isConfirmed, withAdmin } from "../../core/tools/admin/connect.ts";
 import {
   chosenPartitions,
   electionArguments,
   electionFlags,
   printElected,
 } from "./_elections.ts";
-import { bestLog, describeLoss } from "../../core/metadata/replica_logs.ts";
+import {
+  bestLog,
+  describeLoss,
+} from "../../core/replication/metadata/replica_logs.ts";
 
 export default command({
   details: "Elects an out-of-sync replica as leader if no in-sync replica is " +

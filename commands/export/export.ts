@@ -1,11 +1,11 @@
 // kq export
 
-import { withAdmin } from "../../core/admin/connect.ts";
-import { SECTIONS } from "../../core/apply/definition.ts";
-import { exportCluster } from "../../core/apply/export.ts";
-import { connectionFlags } from "../../core/cli/args/flags.ts";
-import { command } from "../../core/cli/command.ts";
-import { toYaml } from "../../core/cli/formats/rows.ts";
+import { withAdmin } from "../../core/tools/admin/connect.ts";
+import { SECTIONS } from "../../core/tools/apply/definition.ts";
+import { exportCluster } from "../../core/tools/apply/export.ts";
+import { connectionFlags } from "../../core/tools/cli/args/flags.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { toYaml } from "../../core/tools/cli/formats/rows.ts";
 
 export default command({
   details:

@@ -1,29 +1,29 @@
 // Shared by the `kq fault` commands.
 
-import { withAdmin } from "../../core/admin/connect.ts";
+import { withAdmin } from "../../core/tools/admin/connect.ts";
 import {
   connectionFlags,
   type OutputFormat,
-} from "../../core/cli/args/flags.ts";
+} from "../../core/tools/cli/args/flags.ts";
 import {
   type AnyCommand,
   command,
   type CommandContext,
-} from "../../core/cli/command.ts";
+} from "../../core/tools/cli/command.ts";
 import {
   clientConfig,
   type ConnectionFlags,
-} from "../../core/cli/connection.ts";
-import { printRows } from "../../core/cli/formats/rows.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
+} from "../../core/tools/cli/connection.ts";
+import { printRows } from "../../core/tools/cli/formats/rows.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import { type Admin, createAdmin } from "../../core/client/admin.ts";
-import { sendFault } from "../../core/faults/client.ts";
+import { sendFault } from "../../core/broker/features/faults/client.ts";
 import {
   type ActiveFault,
   type BrokerAction,
   FAULT_CLIENT_ID,
-} from "../../core/faults/types.ts";
-import { KafkaError } from "../../core/wire/kafka/errors.ts";
+} from "../../core/broker/features/faults/types.ts";
+import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 
 /** Runs `use` with a client that no fault rule affects. */
 export function withFaultAdmin<T>(

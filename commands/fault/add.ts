@@ -1,10 +1,13 @@
 // kq fault add
 
-import { encodeHex } from "../../core/base/bytes.ts";
-import { connectionFlags, outputFlags } from "../../core/cli/args/flags.ts";
-import { command } from "../../core/cli/command.ts";
-import { broadcastFault } from "../../core/faults/client.ts";
-import type { FaultRule } from "../../core/faults/types.ts";
+import { encodeHex } from "../../core/platform/base/bytes.ts";
+import {
+  connectionFlags,
+  outputFlags,
+} from "../../core/tools/cli/args/flags.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { broadcastFault } from "../../core/broker/features/faults/client.ts";
+import type { FaultRule } from "../../core/broker/features/faults/types.ts";
 import { printFaults, withFaultAdmin } from "./_faults.ts";
 
 export default command({

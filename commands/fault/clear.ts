@@ -1,10 +1,10 @@
 // kq fault clear
 
-import { connectionFlags } from "../../core/cli/args/flags.ts";
-import { command } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { ExitError } from "../../core/cli/usage_error.ts";
-import { broadcastFault } from "../../core/faults/client.ts";
+import { connectionFlags } from "../../core/tools/cli/args/flags.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { ExitError } from "../../core/tools/cli/usage_error.ts";
+import { broadcastFault } from "../../core/broker/features/faults/client.ts";
 import { withFaultAdmin } from "./_faults.ts";
 
 export default command({

@@ -1,8 +1,11 @@
 // kq fault list
 
-import { connectionFlags, outputFlags } from "../../core/cli/args/flags.ts";
-import { command } from "../../core/cli/command.ts";
-import { broadcastFault } from "../../core/faults/client.ts";
+import {
+  connectionFlags,
+  outputFlags,
+} from "../../core/tools/cli/args/flags.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { broadcastFault } from "../../core/broker/features/faults/client.ts";
 import { printFaults, withFaultAdmin } from "./_faults.ts";
 
 export default command({

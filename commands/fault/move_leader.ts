@@ -1,10 +1,10 @@
 // kq fault move-leader
 
-import { connectionFlags } from "../../core/cli/args/flags.ts";
-import { command } from "../../core/cli/command.ts";
-import { parseTopicSpec } from "../../core/cli/expressions/topic_spec.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
-import { moveLeader } from "../../core/faults/client.ts";
+import { connectionFlags } from "../../core/tools/cli/args/flags.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { parseTopicSpec } from "../../core/tools/cli/expressions/topic_spec.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
+import { moveLeader } from "../../core/broker/features/faults/client.ts";
 import { withFaultAdmin } from "./_faults.ts";
 
 export default command({

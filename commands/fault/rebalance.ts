@@ -1,8 +1,8 @@
 // kq fault rebalance
 
-import { connectionFlags } from "../../core/cli/args/flags.ts";
-import { command } from "../../core/cli/command.ts";
-import { forceRebalance } from "../../core/faults/client.ts";
+import { connectionFlags } from "../../core/tools/cli/args/flags.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { forceRebalance } from "../../core/broker/features/faults/client.ts";
 import { withFaultAdmin } from "./_faults.ts";
 
 export default command({

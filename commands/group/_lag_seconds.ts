@@ -1,8 +1,8 @@
 // Consumer lag in time: the age of the oldest record that a group has not read yet, and
 // how fast the group is catching up.
 
-import type { Host } from "../../core/host/host.ts";
-import { sleep } from "../../core/host/host.ts";
+import type { Host } from "../../core/platform/host/host.ts";
+import { sleep } from "../../core/platform/host/host.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import {
   configMap,
@@ -10,13 +10,13 @@ import {
 } from "../../core/client/client_settings.ts";
 import { createConsumer } from "../../core/client/consumer.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
-import { KafkaError } from "../../core/wire/kafka/errors.ts";
-import { groupPositions } from "../../core/admin/group_positions.ts";
+import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
+import { groupPositions } from "../../core/tools/admin/group_positions.ts";
 import {
   boundsOf,
   type GroupLag,
   type PartitionLag,
-} from "../../core/admin/groups.ts";
+} from "../../core/tools/admin/groups.ts";
 
 /** The longest that the records of all partitions are waited for. */
 const FETCH_MS = 3000;

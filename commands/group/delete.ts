@@ -1,20 +1,23 @@
 // kq group delete
 
-import { command } from "../../core/cli/command.ts";
-import { connectionFlags, outputFlags } from "../../core/cli/args/flags.ts";
-import { printRows } from "../../core/cli/formats/rows.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import {
+  connectionFlags,
+  outputFlags,
+} from "../../core/tools/cli/args/flags.ts";
+import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import {
   errorField,
   isConfirmed,
   reportItems,
   withAdmin,
-} from "../../core/admin/connect.ts";
+} from "../../core/tools/admin/connect.ts";
 import {
   chosenGroups,
   groupFlags,
   isActive,
   memberLabel,
-} from "../../core/admin/groups.ts";
+} from "../../core/tools/admin/groups.ts";
 
 export default command({
   details: "Deletes consumer groups and their offsets. A group with members " +

@@ -1,16 +1,16 @@
 // kq group describe
 
-import { command, type CommandContext } from "../../core/cli/command.ts";
-import { clientConfig } from "../../core/cli/connection.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
+import { clientConfig } from "../../core/tools/cli/connection.ts";
 import {
   connectionFlags,
   outputFlags,
   type OutputFormat,
-} from "../../core/cli/args/flags.ts";
-import { printRows, type Row } from "../../core/cli/formats/rows.ts";
+} from "../../core/tools/cli/args/flags.ts";
+import { printRows, type Row } from "../../core/tools/cli/formats/rows.ts";
 import { createAdmin } from "../../core/client/admin.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
-import { errorText, reportItems } from "../../core/admin/connect.ts";
+import { errorText, reportItems } from "../../core/tools/admin/connect.ts";
 import {
   chosenGroups,
   type FailedGroup,
@@ -20,9 +20,9 @@ import {
   isActive,
   memberLabel,
   sumOf,
-} from "../../core/admin/groups.ts";
+} from "../../core/tools/admin/groups.ts";
 import { type GroupRate, groupRates, unreadAges } from "./_lag_seconds.ts";
-import { sayingWaits } from "../../core/admin/wait_reporter.ts";
+import { sayingWaits } from "../../core/tools/admin/wait_reporter.ts";
 
 /** How long the rates are measured, where there is something to measure. */
 const SAMPLE_MS = 1000;

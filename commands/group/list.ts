@@ -1,18 +1,21 @@
 // kq group list
 
-import { command, type CommandContext } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { connectionFlags, outputFlags } from "../../core/cli/args/flags.ts";
-import { printRows, type Row } from "../../core/cli/formats/rows.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import {
+  connectionFlags,
+  outputFlags,
+} from "../../core/tools/cli/args/flags.ts";
+import { printRows, type Row } from "../../core/tools/cli/formats/rows.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import {
   errorField,
   errorText,
   topicPattern,
   withAdmin,
-} from "../../core/admin/connect.ts";
-import { groupLags, sumOf } from "../../core/admin/groups.ts";
+} from "../../core/tools/admin/connect.ts";
+import { groupLags, sumOf } from "../../core/tools/admin/groups.ts";
 
 export default command({
   args: [{

@@ -1,16 +1,16 @@
 // Requests that Kafka's tools send to brokers or, with --bootstrap-controller, to controllers.
 
-import type { FlagValues } from "../../core/cli/args/flags.ts";
-import type { CommandContext } from "../../core/cli/command.ts";
+import type { FlagValues } from "../../core/tools/cli/args/flags.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import type { Cluster } from "../../core/client/cluster.ts";
-import { exchange } from "../../core/rpc/exchange.ts";
-import { KafkaError } from "../../core/wire/kafka/errors.ts";
+import { exchange } from "../../core/platform/rpc/exchange.ts";
+import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 import {
   describeClusterRequest,
   type DescribeClusterResponse,
   describeClusterResponse,
-} from "../../core/wire/kafka/messages/describe_cluster.ts";
+} from "../../core/platform/wire/kafka/messages/describe_cluster.ts";
 import { connected, serverFlags, text } from "./_script.ts";
 
 const DESCRIBE_CLUSTER = exchange(

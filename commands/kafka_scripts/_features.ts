@@ -1,10 +1,10 @@
 // The flags --release-version and --feature of kafka-storage.sh and kafka-features.sh.
 
-import { UsageError } from "../../core/cli/usage_error.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import {
   KAFKA_RELEASES,
   parseMetadataVersion,
-} from "../../core/metadata_log/feature_levels.ts";
+} from "../../core/log/metadata_log/feature_levels.ts";
 
 /** The `metadata.version` of a release; by default that of the newest. */
 export function releaseLevel(text: string = KAFKA_RELEASES.at(-1)!): number {

@@ -1,10 +1,10 @@
 // The output of Kafka's DefaultMessageFormatter.
 
-import { concatBytes, encodeUtf8 } from "../../core/base/bytes.ts";
-import { formatJavaDouble } from "../../core/base/java_double.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
+import { concatBytes, encodeUtf8 } from "../../core/platform/base/bytes.ts";
+import { formatJavaDouble } from "../../core/platform/base/java_double.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { RecordChunk } from "../../core/client/consumer/fetched_data.ts";
-import type { Record as KafkaRecord } from "../../core/record/record.ts";
+import type { Record as KafkaRecord } from "../../core/platform/record/record.ts";
 
 /** Gives the bytes to print for a record. */
 export type MessageFormat = (

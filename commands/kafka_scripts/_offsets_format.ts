@@ -1,16 +1,16 @@
 // The output of Kafka's OffsetsMessageFormatter: a JSON object for each committed offset in
 // `__consumer_offsets`. As in Kafka 4.4, nothing separates the objects.
 
-import { encodeUtf8 } from "../../core/base/bytes.ts";
-import { jsonText } from "../../core/cli/formats/json_text.ts";
-import { codecFor } from "../../core/wire/kafka/codec.ts";
-import { toJson } from "../../core/wire/kafka/json.ts";
+import { encodeUtf8 } from "../../core/platform/base/bytes.ts";
+import { jsonText } from "../../core/tools/cli/formats/json_text.ts";
+import { codecFor } from "../../core/platform/wire/kafka/codec.ts";
+import { toJson } from "../../core/platform/wire/kafka/json.ts";
 import {
   offsetCommitKey,
   offsetCommitValue,
-} from "../../core/wire/kafka/messages/group_records.ts";
-import type { MessageSchema } from "../../core/wire/kafka/schema.ts";
-import { Reader } from "../../core/wire/reader.ts";
+} from "../../core/platform/wire/kafka/messages/group_records.ts";
+import type { MessageSchema } from "../../core/platform/wire/kafka/schema.ts";
+import { Reader } from "../../core/platform/wire/reader.ts";
 import type { MessageFormat } from "./_message_format.ts";
 
 const NOTHING = new Uint8Array(0);

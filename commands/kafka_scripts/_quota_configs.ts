@@ -1,15 +1,15 @@
 // The entities of kafka-configs.sh that have quotas or SCRAM credentials: users, clients and IPs.
 
-import { formatJavaDouble } from "../../core/base/java_double.ts";
-import type { CommandContext } from "../../core/cli/command.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
+import { formatJavaDouble } from "../../core/platform/base/java_double.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import type { ScramCredentialInfo } from "../../core/client/admin/types.ts";
-import { Secret } from "../../core/config/secret.ts";
+import { Secret } from "../../core/platform/config/secret.ts";
 import {
   SCRAM_ITERATIONS_MIN,
   scramMechanism,
-} from "../../core/security/sasl/scram_credential.ts";
+} from "../../core/platform/security/sasl/scram_credential.ts";
 import type { UserZnodes } from "../../core/broker/auth/user_znodes.ts";
 import { expectAll } from "./_script.ts";
 

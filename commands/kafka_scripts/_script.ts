@@ -1,16 +1,16 @@
 // What Apache Kafka's scripts share: connection flags, actions, tables, and calls of kq's
 // own commands.
 
-import { withAdminOf } from "../../core/admin/connect.ts";
-import { concatBytes, decodeUtf8 } from "../../core/base/bytes.ts";
-import type { FlagRows, FlagValues } from "../../core/cli/args/flags.ts";
-import type { CommandContext } from "../../core/cli/command.ts";
-import { clientConfig } from "../../core/cli/connection.ts";
-import { run } from "../../core/cli/run.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
+import { withAdminOf } from "../../core/tools/admin/connect.ts";
+import { concatBytes, decodeUtf8 } from "../../core/platform/base/bytes.ts";
+import type { FlagRows, FlagValues } from "../../core/tools/cli/args/flags.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
+import { clientConfig } from "../../core/tools/cli/connection.ts";
+import { run } from "../../core/tools/cli/run.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin } from "../../core/client/admin.ts";
-import { isClientKey } from "../../core/config/client/client_keys.ts";
-import { KafkaError } from "../../core/wire/kafka/errors.ts";
+import { isClientKey } from "../../core/platform/config/client/client_keys.ts";
+import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 
 /** Kafka's tools wait this long for a broker, and start-up scripts rely on it. */
 const TIMEOUT_MS = 60_000;

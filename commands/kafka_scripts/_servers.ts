@@ -4,10 +4,10 @@
 // user. The stop scripts signal only processes that hold their lock, so never one that
 // merely has the pid of an earlier server.
 
-import { decodeUtf8, encodeUtf8 } from "../../core/base/bytes.ts";
-import type { CommandContext } from "../../core/cli/command.ts";
-import { run } from "../../core/cli/run.ts";
-import { HostError } from "../../core/host/host.ts";
+import { decodeUtf8, encodeUtf8 } from "../../core/platform/base/bytes.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
+import { run } from "../../core/tools/cli/run.ts";
+import { HostError } from "../../core/platform/host/host.ts";
 import { readWhole, writeFileUnsynced } from "../../core/log/replace_file.ts";
 
 export type ServerKind = "broker" | "coordinator";

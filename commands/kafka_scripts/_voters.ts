@@ -1,21 +1,21 @@
 // kafka-metadata-quorum.sh add-controller and remove-controller
 
-import { namedBrokerConfig } from "../../core/admin/broker_config.ts";
-import type { FlagValues } from "../../core/cli/args/flags.ts";
-import type { CommandContext } from "../../core/cli/command.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
-import { kraftSettings } from "../../core/config/broker/kraft_settings.ts";
-import { metadataDirectory } from "../../core/kraft/storage.ts";
+import { namedBrokerConfig } from "../../core/tools/admin/broker_config.ts";
+import type { FlagValues } from "../../core/tools/cli/args/flags.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
+import { kraftSettings } from "../../core/platform/config/broker/kraft_settings.ts";
+import { metadataDirectory } from "../../core/broker/kraft/storage.ts";
 import { readMetaProperties } from "../../core/log/directories/meta_properties.ts";
-import { exchange } from "../../core/rpc/exchange.ts";
+import { exchange } from "../../core/platform/rpc/exchange.ts";
 import {
   addRaftVoterRequest,
   addRaftVoterResponse,
-} from "../../core/wire/kafka/messages/add_raft_voter.ts";
+} from "../../core/platform/wire/kafka/messages/add_raft_voter.ts";
 import {
   removeRaftVoterRequest,
   removeRaftVoterResponse,
-} from "../../core/wire/kafka/messages/remove_raft_voter.ts";
+} from "../../core/platform/wire/kafka/messages/remove_raft_voter.ts";
 import { expectSuccess, nodeFlags, withQuorum } from "./_controllers.ts";
 import { on, required, text, whole } from "./_script.ts";
 

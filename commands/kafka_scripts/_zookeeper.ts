@@ -2,21 +2,21 @@
 // containers and Testcontainers still pass. kq looks up a broker there and sends its
 // requests to that broker, so ACLs apply.
 
-import type { FlagValues } from "../../core/cli/args/flags.ts";
-import type { CommandContext } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { ExitError, UsageError } from "../../core/cli/usage_error.ts";
+import type { FlagValues } from "../../core/tools/cli/args/flags.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin } from "../../core/client/admin.ts";
-import type { ZnodeClient } from "../../core/coordination/znode_client.ts";
-import { childrenOf } from "../../core/controller/recovery/snapshot.ts";
-import { find } from "../../core/controller/recovery/history.ts";
-import { sleep } from "../../core/host/host.ts";
+import type { ZnodeClient } from "../../core/platform/coordination/znode_client.ts";
+import { childrenOf } from "../../core/replication/controller/recovery/snapshot.ts";
+import { find } from "../../core/replication/controller/recovery/history.ts";
+import { sleep } from "../../core/platform/host/host.ts";
 import {
   BROKER_IDS,
   brokerPath,
   parseBroker,
-} from "../../core/metadata/znode_layout.ts";
-import { formatAddress } from "../../core/rpc/client.ts";
+} from "../../core/replication/metadata/znode_layout.ts";
+import { formatAddress } from "../../core/platform/rpc/client.ts";
 import { withZnodes } from "../shared/with_znodes.ts";
 import { zkTlsFlags } from "../shared/zk_tls.ts";
 import { configOf, connected, serverFlags, text } from "./_script.ts";

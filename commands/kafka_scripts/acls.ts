@@ -1,8 +1,8 @@
 // kafka-acls.sh
 
-import type { FlagValues } from "../../core/cli/args/flags.ts";
-import { command, type CommandContext } from "../../core/cli/command.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
+import type { FlagValues } from "../../core/tools/cli/args/flags.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import type {
   AclEntry,
@@ -19,7 +19,7 @@ import {
   type ResourceType,
   resourceTypes,
   wordOf,
-} from "../../core/security/acl/rule.ts";
+} from "../../core/platform/security/acl/rule.ts";
 import {
   actionOf,
   connected,

@@ -1,8 +1,11 @@
 // kafka-broker-api-versions.sh
 
-import { command } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { apiByKey, OWN_API_KEY_MIN } from "../../core/wire/kafka/api_keys.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import {
+  apiByKey,
+  OWN_API_KEY_MIN,
+} from "../../core/platform/wire/kafka/api_keys.ts";
 import { connected, serverFlags } from "./_script.ts";
 
 const range = (min: number, max: number) =>

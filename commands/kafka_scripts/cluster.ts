@@ -1,12 +1,12 @@
 // kafka-cluster.sh
 
-import { command } from "../../core/cli/command.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
-import { exchange } from "../../core/rpc/exchange.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
+import { exchange } from "../../core/platform/rpc/exchange.ts";
 import {
   unregisterBrokerRequest,
   unregisterBrokerResponse,
-} from "../../core/wire/kafka/messages/unregister_broker.ts";
+} from "../../core/platform/wire/kafka/messages/unregister_broker.ts";
 import { expectSuccess, nodeFlags, withNodes } from "./_controllers.ts";
 import { on, required, table, whole } from "./_script.ts";
 

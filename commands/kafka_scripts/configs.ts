@@ -1,16 +1,16 @@
 // kafka-configs.sh
 
-import type { FlagValues } from "../../core/cli/args/flags.ts";
-import { command, type CommandContext } from "../../core/cli/command.ts";
-import { readNamedFile } from "../../core/cli/read_text.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
+import type { FlagValues } from "../../core/tools/cli/args/flags.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
+import { readNamedFile } from "../../core/tools/cli/read_text.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import {
   type Admin,
   ConfigResourceType,
   ConfigSource,
 } from "../../core/client/admin.ts";
-import { parseProperties } from "../../core/config/properties.ts";
-import { scramMechanism } from "../../core/security/sasl/scram_credential.ts";
+import { parseProperties } from "../../core/platform/config/properties.ts";
+import { scramMechanism } from "../../core/platform/security/sasl/scram_credential.ts";
 import { withZnodes } from "../shared/with_znodes.ts";
 import {
   alterCredentials,

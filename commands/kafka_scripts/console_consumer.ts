@@ -1,10 +1,13 @@
 // kafka-console-consumer.sh
 
-import { parseKeyValues, topicPattern } from "../../core/admin/connect.ts";
-import type { FlagValues } from "../../core/cli/args/flags.ts";
-import { command, type CommandContext } from "../../core/cli/command.ts";
-import { readNamedFile } from "../../core/cli/read_text.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
+import {
+  parseKeyValues,
+  topicPattern,
+} from "../../core/tools/admin/connect.ts";
+import type { FlagValues } from "../../core/tools/cli/args/flags.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
+import { readNamedFile } from "../../core/tools/cli/read_text.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import { asError } from "../../core/client/client_error.ts";
 import type { RecordChunk } from "../../core/client/consumer.ts";
 import {
@@ -12,7 +15,7 @@ import {
   type GroupConsumer,
 } from "../../core/client/group_consumer.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
-import { parseProperties } from "../../core/config/properties.ts";
+import { parseProperties } from "../../core/platform/config/properties.ts";
 import { PrintedOffsets } from "../shared/printed_offsets.ts";
 import { type MessageFormat, messageFormat } from "./_message_format.ts";
 import { offsetsFormat } from "./_offsets_format.ts";

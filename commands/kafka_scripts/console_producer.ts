@@ -1,20 +1,20 @@
 // kafka-console-producer.sh
 
-import { parseKeyValues } from "../../core/admin/connect.ts";
+import { parseKeyValues } from "../../core/tools/admin/connect.ts";
 import {
   concatBytes,
   decodeLatin1,
   encodeLatin1,
   encodeUtf8,
-} from "../../core/base/bytes.ts";
-import { KIB } from "../../core/base/units.ts";
-import { command, type CommandContext } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { readNamedFile } from "../../core/cli/read_text.ts";
+} from "../../core/platform/base/bytes.ts";
+import { KIB } from "../../core/platform/base/units.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { readNamedFile } from "../../core/tools/cli/read_text.ts";
 import { asError } from "../../core/client/client_error.ts";
 import { createProducer } from "../../core/client/producer.ts";
-import { parseProperties } from "../../core/config/properties.ts";
-import type { RecordHeader } from "../../core/record/record.ts";
+import { parseProperties } from "../../core/platform/config/properties.ts";
+import type { RecordHeader } from "../../core/platform/record/record.ts";
 import {
   configOf,
   exceptionText,

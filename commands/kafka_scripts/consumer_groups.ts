@@ -1,10 +1,10 @@
 // kafka-consumer-groups.sh
 
-import { type GroupLag, groupLags } from "../../core/admin/groups.ts";
-import type { FlagValues } from "../../core/cli/args/flags.ts";
-import { command, type CommandContext } from "../../core/cli/command.ts";
-import { parseTopicSpec } from "../../core/cli/expressions/topic_spec.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
+import { type GroupLag, groupLags } from "../../core/tools/admin/groups.ts";
+import type { FlagValues } from "../../core/tools/cli/args/flags.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
+import { parseTopicSpec } from "../../core/tools/cli/expressions/topic_spec.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import { inOrder } from "../../core/client/group/consumer_protocol.ts";
 import {

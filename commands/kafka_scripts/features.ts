@@ -1,9 +1,9 @@
 // kafka-features.sh
 
-import type { FlagValues } from "../../core/cli/args/flags.ts";
-import { command, type CommandContext } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
+import type { FlagValues } from "../../core/tools/cli/args/flags.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import {
   describeFeatures,
   featureLevel,
@@ -13,13 +13,13 @@ import {
   defaultFeatures,
   METADATA_VERSION,
   metadataVersionName,
-} from "../../core/metadata_log/feature_levels.ts";
-import { exchange } from "../../core/rpc/exchange.ts";
-import { errorByCode } from "../../core/wire/kafka/errors.ts";
+} from "../../core/log/metadata_log/feature_levels.ts";
+import { exchange } from "../../core/platform/rpc/exchange.ts";
+import { errorByCode } from "../../core/platform/wire/kafka/errors.ts";
 import {
   updateFeaturesRequest,
   updateFeaturesResponse,
-} from "../../core/wire/kafka/messages/update_features.ts";
+} from "../../core/platform/wire/kafka/messages/update_features.ts";
 import { nodeFlags, withQuorum } from "./_controllers.ts";
 import { featureLevels, releaseLevel } from "./_features.ts";
 import { on, text, texts } from "./_script.ts";

@@ -1,9 +1,9 @@
 // kafka-get-offsets.sh
 
-import { topicPattern } from "../../core/admin/connect.ts";
-import { command } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
+import { topicPattern } from "../../core/tools/admin/connect.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { TopicPartition } from "../../core/client/metadata.ts";
 import { inOrder } from "../../core/client/group/consumer_protocol.ts";
 import { connected, exceptionText, on, serverFlags, text } from "./_script.ts";

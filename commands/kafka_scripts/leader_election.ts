@@ -1,13 +1,13 @@
 // kafka-leader-election.sh
 
-import { command } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { readText } from "../../core/cli/read_text.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { readText } from "../../core/tools/cli/read_text.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import {
   partitionsOf,
   placeOf,
-} from "../../core/reassignment/reassignment_file.ts";
+} from "../../core/tools/reassignment/reassignment_file.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
 import {
   actionOf,

@@ -1,7 +1,7 @@
 // kafka-log-dirs.sh
 
-import { parseBrokerIds } from "../../core/admin/broker_ids.ts";
-import { command } from "../../core/cli/command.ts";
+import { parseBrokerIds } from "../../core/tools/admin/broker_ids.ts";
+import { command } from "../../core/tools/cli/command.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
 import {
   actionOf,

@@ -1,14 +1,14 @@
 // kafka-metadata-quorum.sh
 
-import { command } from "../../core/cli/command.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
-import { ZERO_UUID } from "../../core/metadata/uuid.ts";
-import { exchange } from "../../core/rpc/exchange.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
+import { ZERO_UUID } from "../../core/replication/metadata/uuid.ts";
+import { exchange } from "../../core/platform/rpc/exchange.ts";
 import {
   describeQuorumRequest,
   type DescribeQuorumResponse,
   describeQuorumResponse,
-} from "../../core/wire/kafka/messages/describe_quorum.ts";
+} from "../../core/platform/wire/kafka/messages/describe_quorum.ts";
 import { expectSuccess, withQuorum } from "./_controllers.ts";
 import { actionOf, on, table } from "./_script.ts";
 import { addController, removeController, voterFlags } from "./_voters.ts";

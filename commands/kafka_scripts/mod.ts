@@ -1,6 +1,6 @@
 // Apache Kafka's and ZooKeeper's scripts, as commands with their flags and output.
 
-import type { CommandTable } from "../../core/cli/command.ts";
+import type { CommandTable } from "../../core/tools/cli/command.ts";
 
 export const kafkaScripts: CommandTable = [
   {

@@ -1,9 +1,9 @@
 // kafka-reassign-partitions.sh
 
-import type { FlagValues } from "../../core/cli/args/flags.ts";
-import { command, type CommandContext } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { readText, sourceName } from "../../core/cli/read_text.ts";
+import type { FlagValues } from "../../core/tools/cli/args/flags.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { readText, sourceName } from "../../core/tools/cli/read_text.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import {
   partitionKey,
@@ -12,7 +12,7 @@ import {
 import {
   parseReassignments,
   type Reassignment,
-} from "../../core/reassignment/reassignment_file.ts";
+} from "../../core/tools/reassignment/reassignment_file.ts";
 import { inOrder } from "../../core/client/group/consumer_protocol.ts";
 import {
   actionOf,

@@ -1,8 +1,8 @@
 // kafka-run-class.sh. `runScript` replaces a class that has a script with that script, so
 // this command only explains the others.
 
-import { command } from "../../core/cli/command.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
 
 export default command({
   details:

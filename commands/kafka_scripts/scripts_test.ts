@@ -1,10 +1,10 @@
 // The scripts' output is compared with Apache Kafka's by scripts/conformance/kafka_scripts.
 
 import { deepEqual, equal, match } from "node:assert/strict";
-import { encodeUtf8 } from "../../core/base/bytes.ts";
-import { runScript } from "../../core/cli/run_script.ts";
+import { encodeUtf8 } from "../../core/platform/base/bytes.ts";
+import { runScript } from "../../core/tools/cli/run_script.ts";
 import { writeFileUnsynced } from "../../core/log/replace_file.ts";
-import { ZERO_UUID } from "../../core/metadata/uuid.ts";
+import { ZERO_UUID } from "../../core/replication/metadata/uuid.ts";
 import { FakeProcess } from "../../core/testing/fakes/fake_process.ts";
 import {
   type BrokerWorld,

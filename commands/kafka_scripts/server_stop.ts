@@ -1,7 +1,7 @@
 // kafka-server-stop.sh
 
-import { command } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { text } from "./_script.ts";
 import { startedServers } from "./_servers.ts";
 

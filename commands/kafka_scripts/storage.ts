@@ -1,24 +1,27 @@
 // kafka-storage.sh
 
-import { namedBrokerConfig } from "../../core/admin/broker_config.ts";
-import { decodeBase64 } from "../../core/base/bytes.ts";
-import type { FlagValues } from "../../core/cli/args/flags.ts";
-import { command, type CommandContext } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
+import { namedBrokerConfig } from "../../core/tools/admin/broker_config.ts";
+import { decodeBase64 } from "../../core/platform/base/bytes.ts";
+import type { FlagValues } from "../../core/tools/cli/args/flags.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import { saltedPassword } from "../../core/client/admin/users.ts";
-import type { BrokerConfig } from "../../core/config/broker/broker_config.ts";
+import type { BrokerConfig } from "../../core/platform/config/broker/broker_config.ts";
 import {
   kraftSettings,
   parseVoters,
-} from "../../core/config/broker/kraft_settings.ts";
-import { parseProperties } from "../../core/config/properties.ts";
-import { Secret } from "../../core/config/secret.ts";
-import { type FormatOptions, formatStorage } from "../../core/kraft/format.ts";
+} from "../../core/platform/config/broker/kraft_settings.ts";
+import { parseProperties } from "../../core/platform/config/properties.ts";
+import { Secret } from "../../core/platform/config/secret.ts";
+import {
+  type FormatOptions,
+  formatStorage,
+} from "../../core/broker/kraft/format.ts";
 import {
   metadataDirectory,
   nodeDirectories,
-} from "../../core/kraft/storage.ts";
+} from "../../core/broker/kraft/storage.ts";
 import { META_PROPERTIES } from "../../core/log/directories/meta_properties.ts";
 import { readWhole } from "../../core/log/replace_file.ts";
 import {
@@ -26,14 +29,14 @@ import {
   MAX_FEATURE_LEVELS,
   METADATA_VERSION,
   metadataVersionName,
-} from "../../core/metadata_log/feature_levels.ts";
-import { randomUuid } from "../../core/metadata/uuid.ts";
+} from "../../core/log/metadata_log/feature_levels.ts";
+import { randomUuid } from "../../core/replication/metadata/uuid.ts";
 import {
   SCRAM_ITERATIONS_MAX,
   SCRAM_ITERATIONS_MIN,
   scramCredential,
   scramMechanism,
-} from "../../core/security/sasl/scram_credential.ts";
+} from "../../core/platform/security/sasl/scram_credential.ts";
 import { featureLevels, releaseLevel } from "./_features.ts";
 import { on, required, text, texts } from "./_script.ts";
 

@@ -1,10 +1,13 @@
 // kafka-topics.sh
 
-import { parseKeyValues, topicPattern } from "../../core/admin/connect.ts";
-import type { FlagValues } from "../../core/cli/args/flags.ts";
-import { command, type CommandContext } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
+import {
+  parseKeyValues,
+  topicPattern,
+} from "../../core/tools/admin/connect.ts";
+import type { FlagValues } from "../../core/tools/cli/args/flags.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import {
   type Admin,
   ConfigResourceType,

@@ -1,13 +1,13 @@
 // zkServer.sh
 
-import { decodeUtf8 } from "../../core/base/bytes.ts";
-import { command, type CommandContext } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { readNamedFile } from "../../core/cli/read_text.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
-import { parseProperties } from "../../core/config/properties.ts";
+import { decodeUtf8 } from "../../core/platform/base/bytes.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { readNamedFile } from "../../core/tools/cli/read_text.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
+import { parseProperties } from "../../core/platform/config/properties.ts";
 import { serverStatus } from "../../core/ensemble/server_status.ts";
-import { sleep } from "../../core/host/host.ts";
+import { sleep } from "../../core/platform/host/host.ts";
 import { text } from "./_script.ts";
 import { runServer, startDaemon, startedServers } from "./_servers.ts";
 

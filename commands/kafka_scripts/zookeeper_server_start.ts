@@ -1,6 +1,6 @@
 // zookeeper-server-start.sh, of Apache Kafka 3
 
-import { command } from "../../core/cli/command.ts";
+import { command } from "../../core/tools/cli/command.ts";
 import { on } from "./_script.ts";
 import { runServer, startDaemon } from "./_servers.ts";
 

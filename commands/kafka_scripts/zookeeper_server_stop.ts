@@ -1,7 +1,7 @@
 // zookeeper-server-stop.sh, of Apache Kafka 3
 
-import { command } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { startedServers } from "./_servers.ts";
 
 export default command({

@@ -3,31 +3,31 @@
 import {
   brokerConfigFlags,
   namedBrokerConfig,
-} from "../../core/admin/broker_config.ts";
+} from "../../core/tools/admin/broker_config.ts";
 import {
   exportNode,
   type ExportResult,
-} from "../../core/adoption/export_node.ts";
+} from "../../core/broker/adoption/export_node.ts";
 import {
   type ExportedSnapshot,
   ExportError,
-} from "../../core/adoption/export_snapshot.ts";
-import { describeImage } from "../../core/adoption/inspect_node.ts";
-import { localNode } from "../../core/adoption/local_node.ts";
-import { openEnsemble } from "../../core/adoption/open_node.ts";
-import { command } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { javaLogins } from "../../core/cli/jaas_file.ts";
-import { ExitError, UsageError } from "../../core/cli/usage_error.ts";
-import { type Disk, HostError } from "../../core/host/host.ts";
+} from "../../core/broker/adoption/export_snapshot.ts";
+import { describeImage } from "../../core/broker/adoption/inspect_node.ts";
+import { localNode } from "../../core/broker/adoption/local_node.ts";
+import { openEnsemble } from "../../core/broker/adoption/open_node.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { javaLogins } from "../../core/tools/cli/jaas_file.ts";
+import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
+import { type Disk, HostError } from "../../core/platform/host/host.ts";
 import { readWhole } from "../../core/log/replace_file.ts";
 import {
   KAFKA_RELEASES,
   METADATA_VERSION,
   releaseOf,
-} from "../../core/metadata_log/feature_levels.ts";
-import { MetadataLogError } from "../../core/metadata_log/read_log.ts";
-import { parseSnapshotName } from "../../core/metadata_log/snapshot_file.ts";
+} from "../../core/log/metadata_log/feature_levels.ts";
+import { MetadataLogError } from "../../core/log/metadata_log/read_log.ts";
+import { parseSnapshotName } from "../../core/log/metadata_log/snapshot_file.ts";
 
 const TIMEOUT_MS = 120_000;
 const HINT_MS = 10_000;

@@ -1,16 +1,19 @@
 // kq log dirs
 
-import { command } from "../../core/cli/command.ts";
-import { connectionFlags, outputFlags } from "../../core/cli/args/flags.ts";
-import { printRows, type Row } from "../../core/cli/formats/rows.ts";
-import { parseTopicSpec } from "../../core/cli/expressions/topic_spec.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import {
+  connectionFlags,
+  outputFlags,
+} from "../../core/tools/cli/args/flags.ts";
+import { printRows, type Row } from "../../core/tools/cli/formats/rows.ts";
+import { parseTopicSpec } from "../../core/tools/cli/expressions/topic_spec.ts";
 import type { BrokerLogDirs } from "../../core/client/admin/types.ts";
 import {
   errorField,
   reportItems,
   withAdmin,
-} from "../../core/admin/connect.ts";
-import { parseBrokerIds } from "../../core/admin/broker_ids.ts";
+} from "../../core/tools/admin/connect.ts";
+import { parseBrokerIds } from "../../core/tools/admin/broker_ids.ts";
 
 export default command({
   args: [{

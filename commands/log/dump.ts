@@ -1,16 +1,20 @@
 // kq log dump
 
-import { command } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { jsonText } from "../../core/cli/formats/json_text.ts";
-import { jsonBytes } from "../../core/cli/formats/record_json.ts";
-import { cellText, printable, type Row } from "../../core/cli/formats/rows.ts";
-import { ExitError, UsageError } from "../../core/cli/usage_error.ts";
-import { type Disk, HostError } from "../../core/host/host.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { jsonText } from "../../core/tools/cli/formats/json_text.ts";
+import { jsonBytes } from "../../core/tools/cli/formats/record_json.ts";
+import {
+  cellText,
+  printable,
+  type Row,
+} from "../../core/tools/cli/formats/rows.ts";
+import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
+import { type Disk, HostError } from "../../core/platform/host/host.ts";
 import { CorruptFileError } from "../../core/log/corrupt_file_error.ts";
 import { dumpableFiles, dumpFile } from "../../core/log/verify/dump.ts";
 import type { DumpRow } from "../../core/log/verify/dump_rows.ts";
-import { timeOf } from "../../core/record/record.ts";
+import { timeOf } from "../../core/platform/record/record.ts";
 
 export default command({
   details: "Reads .log, .index, .timeindex, .txnindex, .snapshot and " +

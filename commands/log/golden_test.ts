@@ -2,9 +2,9 @@
 
 import { deepEqual, equal } from "node:assert/strict";
 import { gunzipSync } from "node:zlib";
-import { encodeBase64, encodeUtf8 } from "../../core/base/bytes.ts";
-import type { JsonBytes } from "../../core/cli/formats/record_json.ts";
-import { run } from "../../core/cli/run.ts";
+import { encodeBase64, encodeUtf8 } from "../../core/platform/base/bytes.ts";
+import type { JsonBytes } from "../../core/tools/cli/formats/record_json.ts";
+import { run } from "../../core/tools/cli/run.ts";
 import { FakeProcess } from "../../core/testing/fakes/fake_process.ts";
 import { simHost } from "../../core/testing/sim/host.ts";
 import { readTar } from "../../core/testing/tar.ts";

@@ -1,16 +1,16 @@
 // kq log verify
 
-import { command } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { outputFlags } from "../../core/cli/args/flags.ts";
-import { printRows } from "../../core/cli/formats/rows.ts";
-import { ExitError, UsageError } from "../../core/cli/usage_error.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { outputFlags } from "../../core/tools/cli/args/flags.ts";
+import { printRows } from "../../core/tools/cli/formats/rows.ts";
+import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import {
   type Disk,
   type Host,
   HostError,
   sleep,
-} from "../../core/host/host.ts";
+} from "../../core/platform/host/host.ts";
 import { LOCK_FILE } from "../../core/log/directories/checkpoint_kinds.ts";
 import { META_PROPERTIES } from "../../core/log/directories/meta_properties.ts";
 import { TEMPORARY_SUFFIX } from "../../core/log/replace_file.ts";

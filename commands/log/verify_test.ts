@@ -2,8 +2,8 @@
 
 import { deepEqual, equal, match } from "node:assert/strict";
 import { gunzipSync } from "node:zlib";
-import { run } from "../../core/cli/run.ts";
-import type { Disk } from "../../core/host/host.ts";
+import { run } from "../../core/tools/cli/run.ts";
+import type { Disk } from "../../core/platform/host/host.ts";
 import {
   runCommand,
   startTestBroker,

@@ -1,32 +1,32 @@
 // Shared code of the `kq mirror` commands: reads flows from a file, from flags, or from
 // both.
 
-import type { CommandContext } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import {
   connectionFlags,
   type FlagRows,
   type FlagValues,
-} from "../../core/cli/args/flags.ts";
-import { parseRate } from "../../core/cli/expressions/rate_expression.ts";
-import { readNamedFile } from "../../core/cli/read_text.ts";
-import { ExitError, UsageError } from "../../core/cli/usage_error.ts";
+} from "../../core/tools/cli/args/flags.ts";
+import { parseRate } from "../../core/tools/cli/expressions/rate_expression.ts";
+import { readNamedFile } from "../../core/tools/cli/read_text.ts";
+import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import {
   parseProperties,
   type Properties,
-} from "../../core/config/properties.ts";
-import { flowConfig } from "../../core/mirror/flow_config.ts";
-import { type Flow, readFlows } from "../../core/mirror/flows.ts";
-import { Link } from "../../core/mirror/link.ts";
-import { RateLimit } from "../../core/mirror/rate_limit.ts";
-import { withProvided } from "../../core/mirror/providers.ts";
+} from "../../core/platform/config/properties.ts";
+import { flowConfig } from "../../core/tools/mirror/flow_config.ts";
+import { type Flow, readFlows } from "../../core/tools/mirror/flows.ts";
+import { Link } from "../../core/tools/mirror/link.ts";
+import { RateLimit } from "../../core/tools/mirror/rate_limit.ts";
+import { withProvided } from "../../core/tools/mirror/providers.ts";
 import {
   checkNamed,
   type FlowStatus,
   survey,
-} from "../../core/mirror/flow_status.ts";
-import { parsePairs } from "../../core/admin/connect.ts";
-import { sayingWaits } from "../../core/admin/wait_reporter.ts";
+} from "../../core/tools/mirror/flow_status.ts";
+import { parsePairs } from "../../core/tools/admin/connect.ts";
+import { sayingWaits } from "../../core/tools/admin/wait_reporter.ts";
 
 export const fileArgument = {
   name: "FILE",

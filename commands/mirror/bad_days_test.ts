@@ -1,5 +1,5 @@
 import { deepEqual, equal, match } from "node:assert/strict";
-import { shareOf } from "../../core/mirror/offsets/ledger.ts";
+import { shareOf } from "../../core/tools/mirror/offsets/ledger.ts";
 import {
   testBothWays,
   values,

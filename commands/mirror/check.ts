@@ -1,18 +1,18 @@
 // kq mirror check
 
-import { command } from "../../core/cli/command.ts";
-import { outputFlags } from "../../core/cli/args/flags.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { outputFlags } from "../../core/tools/cli/args/flags.ts";
 import {
   type OffsetExpression,
   parseOffset,
-} from "../../core/cli/expressions/offset_expression.ts";
-import { printRows } from "../../core/cli/formats/rows.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
+} from "../../core/tools/cli/expressions/offset_expression.ts";
+import { printRows } from "../../core/tools/cli/formats/rows.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import { asError } from "../../core/client/client_error.ts";
-import { checkPartition, type Verdict } from "../../core/mirror/check.ts";
-import { inSlices } from "../../core/mirror/link.ts";
-import type { Mirrored } from "../../core/mirror/flow_status.ts";
-import { errorField, reportItems } from "../../core/admin/connect.ts";
+import { checkPartition, type Verdict } from "../../core/tools/mirror/check.ts";
+import { inSlices } from "../../core/tools/mirror/link.ts";
+import type { Mirrored } from "../../core/tools/mirror/flow_status.ts";
+import { errorField, reportItems } from "../../core/tools/admin/connect.ts";
 import {
   checkSources,
   fileArgument,
@@ -20,7 +20,7 @@ import {
   lookFlags,
   withSurveys,
 } from "./_mirror.ts";
-import { resolveOffsets } from "../../core/admin/offsets.ts";
+import { resolveOffsets } from "../../core/tools/admin/offsets.ts";
 
 const TOPICS_AT_ONCE = 8;
 

@@ -1,14 +1,20 @@
 // kq mirror promote
 
-import { command, type CommandContext } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { type FlagValues, outputFlags } from "../../core/cli/args/flags.ts";
-import { printable, printRows } from "../../core/cli/formats/rows.ts";
-import { formatMoment } from "../../core/cli/expressions/time_expression.ts";
-import { ExitError } from "../../core/cli/usage_error.ts";
-import { sum } from "../../core/mirror/link.ts";
-import { type Cost, Promotion } from "../../core/mirror/failover/promotion.ts";
-import { isConfirmed } from "../../core/admin/connect.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import {
+  type FlagValues,
+  outputFlags,
+} from "../../core/tools/cli/args/flags.ts";
+import { printable, printRows } from "../../core/tools/cli/formats/rows.ts";
+import { formatMoment } from "../../core/tools/cli/expressions/time_expression.ts";
+import { ExitError } from "../../core/tools/cli/usage_error.ts";
+import { sum } from "../../core/tools/mirror/link.ts";
+import {
+  type Cost,
+  Promotion,
+} from "../../core/tools/mirror/failover/promotion.ts";
+import { isConfirmed } from "../../core/tools/admin/connect.ts";
 import {
   askingFlags,
   fileArgument,

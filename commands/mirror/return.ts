@@ -1,24 +1,27 @@
 // kq mirror return
 
-import { command, type CommandContext } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import {
   type FlagRows,
   type FlagValues,
   outputFlags,
-} from "../../core/cli/args/flags.ts";
-import { printable, printRows } from "../../core/cli/formats/rows.ts";
-import { ExitError } from "../../core/cli/usage_error.ts";
-import { type Flow, returnOf } from "../../core/mirror/flows.ts";
-import type { GroupOffset } from "../../core/mirror/offsets/groups.ts";
-import { countOf } from "../../core/mirror/offsets/lag.ts";
-import { Link } from "../../core/mirror/link.ts";
-import { Failback, isReturnable } from "../../core/mirror/failover/failback.ts";
+} from "../../core/tools/cli/args/flags.ts";
+import { printable, printRows } from "../../core/tools/cli/formats/rows.ts";
+import { ExitError } from "../../core/tools/cli/usage_error.ts";
+import { type Flow, returnOf } from "../../core/tools/mirror/flows.ts";
+import type { GroupOffset } from "../../core/tools/mirror/offsets/groups.ts";
+import { countOf } from "../../core/tools/mirror/offsets/lag.ts";
+import { Link } from "../../core/tools/mirror/link.ts";
+import {
+  Failback,
+  isReturnable,
+} from "../../core/tools/mirror/failover/failback.ts";
 import {
   type FailbackMethod,
   InUse,
-} from "../../core/mirror/failover/failback_method.ts";
-import { isConfirmed } from "../../core/admin/connect.ts";
+} from "../../core/tools/mirror/failover/failback_method.ts";
+import { isConfirmed } from "../../core/tools/admin/connect.ts";
 import {
   askingFlags,
   fileArgument,

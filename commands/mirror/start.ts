@@ -1,11 +1,11 @@
 // kq mirror start
 
-import { speedUpCrc32c } from "../../core/base/crc32c.ts";
-import { command } from "../../core/cli/command.ts";
-import { printable } from "../../core/cli/formats/rows.ts";
-import { processorCrc32c } from "../../core/host/linux/crc32c.ts";
-import { Link } from "../../core/mirror/link.ts";
-import { RunningFlow } from "../../core/mirror/running_flow.ts";
+import { speedUpCrc32c } from "../../core/platform/base/crc32c.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { printable } from "../../core/tools/cli/formats/rows.ts";
+import { processorCrc32c } from "../../core/platform/host/linux/crc32c.ts";
+import { Link } from "../../core/tools/mirror/link.ts";
+import { RunningFlow } from "../../core/tools/mirror/running_flow.ts";
 import {
   fileArgument,
   flowFlags,

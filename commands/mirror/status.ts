@@ -1,19 +1,19 @@
 // kq mirror status
 
-import { command, type CommandContext } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { outputFlags } from "../../core/cli/args/flags.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { outputFlags } from "../../core/tools/cli/args/flags.ts";
 import {
   printable,
   printRows,
   type RowShape,
-} from "../../core/cli/formats/rows.ts";
+} from "../../core/tools/cli/formats/rows.ts";
 import { asError } from "../../core/client/client_error.ts";
-import { isReturning } from "../../core/mirror/failover/failback_by_truncation.ts";
-import { lagOf } from "../../core/mirror/offsets/lag.ts";
-import { mapAtOnce } from "../../core/mirror/link.ts";
-import type { Mirrored } from "../../core/mirror/flow_status.ts";
-import { errorField } from "../../core/admin/connect.ts";
+import { isReturning } from "../../core/tools/mirror/failover/failback_by_truncation.ts";
+import { lagOf } from "../../core/tools/mirror/offsets/lag.ts";
+import { mapAtOnce } from "../../core/tools/mirror/link.ts";
+import type { Mirrored } from "../../core/tools/mirror/flow_status.ts";
+import { errorField } from "../../core/tools/admin/connect.ts";
 import {
   checkSources,
   fileArgument,

@@ -1,20 +1,20 @@
 // Reads the committed offsets of groups, for the commands that show or copy them.
 
-import type { OutputFormat } from "../../core/cli/args/flags.ts";
-import type { Row } from "../../core/cli/formats/rows.ts";
-import { parseTopicSpec } from "../../core/cli/expressions/topic_spec.ts";
+import type { OutputFormat } from "../../core/tools/cli/args/flags.ts";
+import type { Row } from "../../core/tools/cli/formats/rows.ts";
+import { parseTopicSpec } from "../../core/tools/cli/expressions/topic_spec.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import { inOrder } from "../../core/client/group/consumer_protocol.ts";
 import { exactOffset } from "../../core/client/group/group_offsets.ts";
-import type { Int64 } from "../../core/base/int64.ts";
+import type { Int64 } from "../../core/platform/base/int64.ts";
 import type { TopicPartition } from "../../core/client/metadata.ts";
-import { KafkaError } from "../../core/wire/kafka/errors.ts";
+import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 
-import { errorField } from "../../core/admin/connect.ts";
+import { errorField } from "../../core/tools/admin/connect.ts";
 import {
   type GroupPosition,
   groupPositions,
-} from "../../core/admin/group_positions.ts";
+} from "../../core/tools/admin/group_positions.ts";
 
 export type GroupCommitted =
   & Omit<GroupPosition, "offset" | "wideOffset">

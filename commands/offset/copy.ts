@@ -1,9 +1,12 @@
 // kq offset copy
 
-import { command } from "../../core/cli/command.ts";
-import { connectionFlags, outputFlags } from "../../core/cli/args/flags.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
-import { withAdmin } from "../../core/admin/connect.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import {
+  connectionFlags,
+  outputFlags,
+} from "../../core/tools/cli/args/flags.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
+import { withAdmin } from "../../core/tools/admin/connect.ts";
 import { committedOf, topicFilter } from "./_committed.ts";
 import { changeFlags, changeOffsets } from "../shared/offset_changes.ts";
 import { planGiven } from "../shared/offset_file.ts";

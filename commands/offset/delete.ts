@@ -1,21 +1,24 @@
 // kq offset delete
 
-import { command } from "../../core/cli/command.ts";
-import { connectionFlags, outputFlags } from "../../core/cli/args/flags.ts";
-import { printRows } from "../../core/cli/formats/rows.ts";
-import { parseTopicSpec } from "../../core/cli/expressions/topic_spec.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import {
+  connectionFlags,
+  outputFlags,
+} from "../../core/tools/cli/args/flags.ts";
+import { printRows } from "../../core/tools/cli/formats/rows.ts";
+import { parseTopicSpec } from "../../core/tools/cli/expressions/topic_spec.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
-import { KafkaError } from "../../core/wire/kafka/errors.ts";
+import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 import {
   errorField,
   isConfirmed,
   reportItems,
   withAdmin,
-} from "../../core/admin/connect.ts";
+} from "../../core/tools/admin/connect.ts";
 import { committedOf, failedRows, topicFilter } from "./_committed.ts";
-import { chosenGroups, groupFlags } from "../../core/admin/groups.ts";
+import { chosenGroups, groupFlags } from "../../core/tools/admin/groups.ts";
 import type { GroupOffset } from "../shared/offset_csv.ts";
 
 interface Deletion extends GroupOffset {

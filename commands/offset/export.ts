@@ -1,10 +1,10 @@
 // kq offset export
 
-import { command } from "../../core/cli/command.ts";
-import { connectionFlags } from "../../core/cli/args/flags.ts";
-import { reportItems, withAdmin } from "../../core/admin/connect.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { connectionFlags } from "../../core/tools/cli/args/flags.ts";
+import { reportItems, withAdmin } from "../../core/tools/admin/connect.ts";
 import { committedOf, topicFilter } from "./_committed.ts";
-import { chosenGroups, groupFlags } from "../../core/admin/groups.ts";
+import { chosenGroups, groupFlags } from "../../core/tools/admin/groups.ts";
 import { offsetCsv } from "../shared/offset_csv.ts";
 
 export default command({

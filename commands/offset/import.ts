@@ -1,8 +1,11 @@
 // kq offset import
 
-import { command } from "../../core/cli/command.ts";
-import { connectionFlags, outputFlags } from "../../core/cli/args/flags.ts";
-import { withAdmin } from "../../core/admin/connect.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import {
+  connectionFlags,
+  outputFlags,
+} from "../../core/tools/cli/args/flags.ts";
+import { withAdmin } from "../../core/tools/admin/connect.ts";
 import { changeFlags, changeOffsets } from "../shared/offset_changes.ts";
 import { planGiven, readOffsetFile } from "../shared/offset_file.ts";
 

@@ -1,10 +1,13 @@
 // kq offset list
 
-import { command } from "../../core/cli/command.ts";
-import { connectionFlags, outputFlags } from "../../core/cli/args/flags.ts";
-import { printRows } from "../../core/cli/formats/rows.ts";
-import { reportItems, withAdmin } from "../../core/admin/connect.ts";
-import { chosenGroups, groupFlags } from "../../core/admin/groups.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import {
+  connectionFlags,
+  outputFlags,
+} from "../../core/tools/cli/args/flags.ts";
+import { printRows } from "../../core/tools/cli/formats/rows.ts";
+import { reportItems, withAdmin } from "../../core/tools/admin/connect.ts";
+import { chosenGroups, groupFlags } from "../../core/tools/admin/groups.ts";
 import { committedOf, failedRows, topicFilter } from "./_committed.ts";
 
 export default command({

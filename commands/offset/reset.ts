@@ -1,13 +1,16 @@
 // kq offset reset
 
-import { command } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { connectionFlags, outputFlags } from "../../core/cli/args/flags.ts";
-import { parseTopicSpec } from "../../core/cli/expressions/topic_spec.ts";
-import { ExitError, UsageError } from "../../core/cli/usage_error.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import {
+  connectionFlags,
+  outputFlags,
+} from "../../core/tools/cli/args/flags.ts";
+import { parseTopicSpec } from "../../core/tools/cli/expressions/topic_spec.ts";
+import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin } from "../../core/client/admin.ts";
-import { withAdmin } from "../../core/admin/connect.ts";
-import { chosenGroups, groupFlags } from "../../core/admin/groups.ts";
+import { withAdmin } from "../../core/tools/admin/connect.ts";
+import { chosenGroups, groupFlags } from "../../core/tools/admin/groups.ts";
 import {
   changeFlags,
   changeOffsets,
@@ -20,7 +23,7 @@ import {
   SCENARIOS,
   targetOf,
 } from "../shared/offset_scenarios.ts";
-import { partitionsOf } from "../../core/admin/topic_partitions.ts";
+import { partitionsOf } from "../../core/tools/admin/topic_partitions.ts";
 
 export default command({
   details: "Resets the offsets of groups that have no members. Shows the old " +

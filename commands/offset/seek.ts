@@ -1,18 +1,21 @@
 // kq offset seek
 
-import { command } from "../../core/cli/command.ts";
-import { connectionFlags, outputFlags } from "../../core/cli/args/flags.ts";
-import { parseOffset } from "../../core/cli/expressions/offset_expression.ts";
-import { parseTopicSpec } from "../../core/cli/expressions/topic_spec.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
-import { withAdmin } from "../../core/admin/connect.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import {
+  connectionFlags,
+  outputFlags,
+} from "../../core/tools/cli/args/flags.ts";
+import { parseOffset } from "../../core/tools/cli/expressions/offset_expression.ts";
+import { parseTopicSpec } from "../../core/tools/cli/expressions/topic_spec.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
+import { withAdmin } from "../../core/tools/admin/connect.ts";
 import {
   changeFlags,
   changeOffsets,
   noteMoment,
 } from "../shared/offset_changes.ts";
 import { planOffsets } from "../shared/offset_plan.ts";
-import { partitionsOf } from "../../core/admin/topic_partitions.ts";
+import { partitionsOf } from "../../core/tools/admin/topic_partitions.ts";
 
 export default command({
   details: "Sets a group's offset in the given partitions. Shows the old and " +

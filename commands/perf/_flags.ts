@@ -1,14 +1,14 @@
 // Shared flags of `perf produce` and `perf consume`: the topic, as an argument or a
 // flag, and client settings in the form that Kafka's tools accept.
 
-import type { CommandContext } from "../../core/cli/command.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
 import {
   clientConfig,
   type ConnectionFlags,
-} from "../../core/cli/connection.ts";
-import { checkTopicName } from "../../core/cli/expressions/topic_spec.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
-import { parseKeyValues } from "../../core/admin/connect.ts";
+} from "../../core/tools/cli/connection.ts";
+import { checkTopicName } from "../../core/tools/cli/expressions/topic_spec.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
+import { parseKeyValues } from "../../core/tools/admin/connect.ts";
 
 /** How often a line is printed. */
 export const REPORT_INTERVAL_MS = 5000;

@@ -1,18 +1,18 @@
 // kq perf consume
 
-import { command, type CommandContext } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { connectionFlags } from "../../core/cli/args/flags.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { connectionFlags } from "../../core/tools/cli/args/flags.ts";
 import {
   type ConsumedUpTo,
   consumerHeader,
   consumerIntervalLine,
   consumerTotalLine,
-} from "../../core/cli/perf_stats.ts";
-import { ExitError } from "../../core/cli/usage_error.ts";
+} from "../../core/tools/cli/perf_stats.ts";
+import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import { type Consumer, createConsumer } from "../../core/client/consumer.ts";
 import { perfConfig, perfTopic, REPORT_INTERVAL_MS } from "./_flags.ts";
-import { lookingUp } from "../../core/admin/wait_reporter.ts";
+import { lookingUp } from "../../core/tools/admin/wait_reporter.ts";
 
 export default command({
   details: "Consumes all partitions without a group, and prints results in " +

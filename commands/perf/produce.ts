@@ -1,14 +1,17 @@
 // kq perf produce
 
-import { command, type CommandContext } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { connectionFlags } from "../../core/cli/args/flags.ts";
-import { ProducerStats } from "../../core/cli/perf_stats.ts";
-import { ExitError } from "../../core/cli/usage_error.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { connectionFlags } from "../../core/tools/cli/args/flags.ts";
+import { ProducerStats } from "../../core/tools/cli/perf_stats.ts";
+import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import { createProducer, type Producer } from "../../core/client/producer.ts";
-import { sleep } from "../../core/host/host.ts";
+import { sleep } from "../../core/platform/host/host.ts";
 import { perfConfig, perfTopic, REPORT_INTERVAL_MS } from "./_flags.ts";
-import { lookingUp, sayingWaits } from "../../core/admin/wait_reporter.ts";
+import {
+  lookingUp,
+  sayingWaits,
+} from "../../core/tools/admin/wait_reporter.ts";
 
 export default command({
   details: "Prints results in the format of kafka-producer-perf-test.",

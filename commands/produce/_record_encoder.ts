@@ -1,24 +1,24 @@
 // Encodes JSON keys and values with registered schemas, or with a schema file.
 
-import { decodeUtf8 } from "../../core/base/bytes.ts";
-import type { CommandContext } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import type { InputRecord } from "../../core/cli/formats/printed_record.ts";
-import { readText } from "../../core/cli/read_text.ts";
-import { ExitError, UsageError } from "../../core/cli/usage_error.ts";
-import { SchemaError } from "../../core/schemas/errors.ts";
-import { parseExactJson } from "../../core/schemas/exact_json.ts";
-import { framed } from "../../core/schemas/framing.ts";
-import { parseSchema } from "../../core/schemas/parse_schema.ts";
-import { RegistryError } from "../../core/schemas/registry/registry_rules.ts";
+import { decodeUtf8 } from "../../core/platform/base/bytes.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import type { InputRecord } from "../../core/tools/cli/formats/printed_record.ts";
+import { readText } from "../../core/tools/cli/read_text.ts";
+import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
+import { SchemaError } from "../../core/processing/schemas/errors.ts";
+import { parseExactJson } from "../../core/processing/schemas/exact_json.ts";
+import { framed } from "../../core/processing/schemas/framing.ts";
+import { parseSchema } from "../../core/processing/schemas/parse_schema.ts";
+import { RegistryError } from "../../core/processing/schemas/registry/registry_rules.ts";
 import {
   latestSchema,
   schemaById,
-} from "../../core/schemas/registry/resolve.ts";
+} from "../../core/processing/schemas/registry/resolve.ts";
 import {
   NO_REFERENCES,
   type RegisteredSchema,
-} from "../../core/schemas/store.ts";
+} from "../../core/processing/schemas/store.ts";
 import {
   kindOfFile,
   type RegistryFlags,

@@ -1,23 +1,26 @@
 // The input of `produce`: standard input or files, as formatted text or JSON lines.
 
-import { decodeUtf8 } from "../../core/base/bytes.ts";
+import { decodeUtf8 } from "../../core/platform/base/bytes.ts";
 import {
   ByteScanner,
   type ReadChunk,
   type TakeLimit,
-} from "../../core/cli/formats/byte_scanner.ts";
-import type { CommandContext } from "../../core/cli/command.ts";
-import { lineEndsOf } from "../../core/cli/formats/line_record.ts";
-import type { InputRecord } from "../../core/cli/formats/printed_record.ts";
-import { recordFromJson } from "../../core/cli/formats/record_json.ts";
+} from "../../core/tools/cli/formats/byte_scanner.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
+import { lineEndsOf } from "../../core/tools/cli/formats/line_record.ts";
+import type { InputRecord } from "../../core/tools/cli/formats/printed_record.ts";
+import { recordFromJson } from "../../core/tools/cli/formats/record_json.ts";
 import {
   type FormatPart,
   parseRecordFormat,
-} from "../../core/cli/formats/record_format.ts";
-import { placed, RecordReader } from "../../core/cli/formats/record_reader.ts";
-import { textStream } from "../../core/cli/formats/text_stream.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
-import { type File, HostError } from "../../core/host/host.ts";
+} from "../../core/tools/cli/formats/record_format.ts";
+import {
+  placed,
+  RecordReader,
+} from "../../core/tools/cli/formats/record_reader.ts";
+import { textStream } from "../../core/tools/cli/formats/text_stream.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
+import { type File, HostError } from "../../core/platform/host/host.ts";
 
 export interface SourceOptions {
   readonly input: "text" | "ndjson";

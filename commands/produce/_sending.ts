@@ -1,17 +1,17 @@
 // Sends records from an input to a topic and tracks the results.
 
-import type { CommandContext } from "../../core/cli/command.ts";
-import { ExitCode, exitCodeOf } from "../../core/cli/exit_code.ts";
-import type { InputRecord } from "../../core/cli/formats/printed_record.ts";
-import { ExitError, UsageError } from "../../core/cli/usage_error.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
+import { ExitCode, exitCodeOf } from "../../core/tools/cli/exit_code.ts";
+import type { InputRecord } from "../../core/tools/cli/formats/printed_record.ts";
+import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Producer } from "../../core/client/producer.ts";
 import {
   AbortableTransactionError,
   FatalTransactionError,
 } from "../../core/client/transactions/transaction_errors.ts";
-import { sleep } from "../../core/host/host.ts";
-import { KafkaError } from "../../core/wire/kafka/errors.ts";
-import { errorText } from "../../core/admin/connect.ts";
+import { sleep } from "../../core/platform/host/host.ts";
+import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
+import { errorText } from "../../core/tools/admin/connect.ts";
 import type { Committing } from "./_transactions.ts";
 import type { RecordSource } from "./_record_source.ts";
 import { SentRecords } from "./_sent_records.ts";

@@ -7,7 +7,7 @@ import {
   AbortableTransactionError,
   FatalTransactionError,
 } from "../../core/client/transactions/transaction_errors.ts";
-import { KafkaError } from "../../core/wire/kafka/errors.ts";
+import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 import { SentRecords } from "./_sent_records.ts";
 
 /** A transaction from its first record to its end. */

@@ -1,16 +1,16 @@
 // kq produce
 
-import { encodeUtf8 } from "../../core/base/bytes.ts";
-import { command, type CommandContext } from "../../core/cli/command.ts";
-import { clientConfig } from "../../core/cli/connection.ts";
-import { registryFlags } from "../../core/cli/args/registry_flags.ts";
-import { connectionFlags } from "../../core/cli/args/flags.ts";
-import { checkTopicName } from "../../core/cli/expressions/topic_spec.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
-import { producerConfig } from "../../core/config/client/client_config.ts";
-import { readConfig } from "../../core/config/table.ts";
+import { encodeUtf8 } from "../../core/platform/base/bytes.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
+import { clientConfig } from "../../core/tools/cli/connection.ts";
+import { registryFlags } from "../../core/tools/cli/args/registry_flags.ts";
+import { connectionFlags } from "../../core/tools/cli/args/flags.ts";
+import { checkTopicName } from "../../core/tools/cli/expressions/topic_spec.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
+import { producerConfig } from "../../core/platform/config/client/client_config.ts";
+import { readConfig } from "../../core/platform/config/table.ts";
 import { createProducer, type Producer } from "../../core/client/producer.ts";
-import { parsePairs } from "../../core/admin/connect.ts";
+import { parsePairs } from "../../core/tools/admin/connect.ts";
 import { Committing } from "./_transactions.ts";
 import { recordSources } from "./_record_source.ts";
 import { Sending } from "./_sending.ts";
@@ -18,7 +18,7 @@ import {
   LAST_WAIT_MS,
   sayingWaits,
   untilInterrupted,
-} from "../../core/admin/wait_reporter.ts";
+} from "../../core/tools/admin/wait_reporter.ts";
 
 const FLAGS = {
   key: { kind: "text", value: "KEY", doc: "The key of every record" },

@@ -4,14 +4,14 @@
 import {
   DEAD_LETTER_PREFIX,
   type DeadLetterSource,
-} from "../../core/admin/dead_letters.ts";
-import { type Bounds, boundsOf } from "../../core/admin/groups.ts";
-import { bytesEqual } from "../../core/base/bytes.ts";
+} from "../../core/tools/admin/dead_letters.ts";
+import { type Bounds, boundsOf } from "../../core/tools/admin/groups.ts";
+import { bytesEqual } from "../../core/platform/base/bytes.ts";
 import { Admin } from "../../core/client/admin.ts";
 import type { Consumer } from "../../core/client/consumer.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
-import type { Record } from "../../core/record/record.ts";
-import { KafkaError } from "../../core/wire/kafka/errors.ts";
+import type { Record } from "../../core/platform/record/record.ts";
+import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 
 const POLL_MS = 100;
 

@@ -7,17 +7,17 @@ import {
   headerText,
   REDRIVE_GROUP,
   RedriveProgress,
-} from "../../core/admin/dead_letters.ts";
-import { type Bounds, boundsOf } from "../../core/admin/groups.ts";
-import { partitionsOf } from "../../core/admin/topic_partitions.ts";
-import type { CommandContext } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import type { Condition } from "../../core/cli/expressions/record_condition.ts";
-import type { TopicSpec } from "../../core/cli/expressions/topic_spec.ts";
-import type { PrintedRecord } from "../../core/cli/formats/printed_record.ts";
-import { RecordFields } from "../../core/cli/formats/record_fields.ts";
-import type { Row } from "../../core/cli/formats/rows.ts";
-import { ExitError } from "../../core/cli/usage_error.ts";
+} from "../../core/tools/admin/dead_letters.ts";
+import { type Bounds, boundsOf } from "../../core/tools/admin/groups.ts";
+import { partitionsOf } from "../../core/tools/admin/topic_partitions.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import type { Condition } from "../../core/tools/cli/expressions/record_condition.ts";
+import type { TopicSpec } from "../../core/tools/cli/expressions/topic_spec.ts";
+import type { PrintedRecord } from "../../core/tools/cli/formats/printed_record.ts";
+import { RecordFields } from "../../core/tools/cli/formats/record_fields.ts";
+import type { Row } from "../../core/tools/cli/formats/rows.ts";
+import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import { Admin } from "../../core/client/admin.ts";
 import { asError } from "../../core/client/client_error.ts";
 import type { Consumer } from "../../core/client/consumer.ts";

@@ -1,18 +1,18 @@
 // The loop of `kq queue work`: acquires no more records than it has free slots, runs a
 // job for each, and acknowledges by the job's exit code.
 
-import { errorText } from "../../core/admin/connect.ts";
-import type { ShareReader } from "../../core/admin/share_reading.ts";
-import { decodeUtf8Lossy } from "../../core/base/bytes.ts";
-import type { CommandContext } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { ExitError } from "../../core/cli/usage_error.ts";
+import { errorText } from "../../core/tools/admin/connect.ts";
+import type { ShareReader } from "../../core/tools/admin/share_reading.ts";
+import { decodeUtf8Lossy } from "../../core/platform/base/bytes.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import { asError } from "../../core/client/client_error.ts";
 import type {
   AcknowledgeType,
   ShareRecord,
 } from "../../core/client/share/share_consumer.ts";
-import type { Job } from "../../core/host/deno/commands.ts";
+import type { Job } from "../../core/platform/host/deno/commands.ts";
 
 const POLL_MS = 500;
 /** Between SIGTERM and SIGKILL. */

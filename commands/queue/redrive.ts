@@ -1,18 +1,21 @@
 // kq queue redrive
 
-import { connectionFlags, outputFlags } from "../../core/cli/args/flags.ts";
-import { command } from "../../core/cli/command.ts";
-import { clientConfig } from "../../core/cli/connection.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
+import {
+  connectionFlags,
+  outputFlags,
+} from "../../core/tools/cli/args/flags.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { clientConfig } from "../../core/tools/cli/connection.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import {
   type Condition,
   parseCondition,
-} from "../../core/cli/expressions/record_condition.ts";
+} from "../../core/tools/cli/expressions/record_condition.ts";
 import {
   checkTopicName,
   parseTopicSpec,
-} from "../../core/cli/expressions/topic_spec.ts";
-import { printRows } from "../../core/cli/formats/rows.ts";
+} from "../../core/tools/cli/expressions/topic_spec.ts";
+import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { createConsumer } from "../../core/client/consumer.ts";
 import { createProducer } from "../../core/client/producer.ts";
 import { Originals } from "./_originals.ts";

@@ -1,13 +1,16 @@
 // kq queue work
 
-import { ShareReader } from "../../core/admin/share_reading.ts";
-import { connectionFlags } from "../../core/cli/args/flags.ts";
-import { command } from "../../core/cli/command.ts";
-import { clientConfig } from "../../core/cli/connection.ts";
-import { checkTopicName } from "../../core/cli/expressions/topic_spec.ts";
-import { recordWriter } from "../../core/cli/formats/record_writer.ts";
-import { ExitError, UsageError } from "../../core/cli/usage_error.ts";
-import { isExecutable, startJob } from "../../core/host/deno/commands.ts";
+import { ShareReader } from "../../core/tools/admin/share_reading.ts";
+import { connectionFlags } from "../../core/tools/cli/args/flags.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { clientConfig } from "../../core/tools/cli/connection.ts";
+import { checkTopicName } from "../../core/tools/cli/expressions/topic_spec.ts";
+import { recordWriter } from "../../core/tools/cli/formats/record_writer.ts";
+import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
+import {
+  isExecutable,
+  startJob,
+} from "../../core/platform/host/deno/commands.ts";
 import { recordVariables, Worker } from "./_worker.ts";
 
 /** EX_DATAERR of sysexits.h. */

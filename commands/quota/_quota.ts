@@ -1,14 +1,14 @@
 // Shared code of the `kq quota` commands: quota entities and quota names.
 
-import type { FlagRows, FlagValues } from "../../core/cli/args/flags.ts";
-import { parseRate } from "../../core/cli/expressions/rate_expression.ts";
-import type { Row, RowShape } from "../../core/cli/formats/rows.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
+import type { FlagRows, FlagValues } from "../../core/tools/cli/args/flags.ts";
+import { parseRate } from "../../core/tools/cli/expressions/rate_expression.ts";
+import type { Row, RowShape } from "../../core/tools/cli/formats/rows.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type {
   QuotaDescription,
   QuotaEntityPart,
 } from "../../core/client/admin/acls_and_quotas.ts";
-import { didYouMean } from "../../core/config/did_you_mean.ts";
+import { didYouMean } from "../../core/platform/config/did_you_mean.ts";
 
 /** Kafka's names by those that are typed here. */
 const KEYS: Readonly<Record<string, string>> = {

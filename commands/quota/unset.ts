@@ -1,8 +1,8 @@
 // kq quota unset
 
-import { command } from "../../core/cli/command.ts";
-import { connectionFlags } from "../../core/cli/args/flags.ts";
-import { withAdmin } from "../../core/admin/connect.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { connectionFlags } from "../../core/tools/cli/args/flags.ts";
+import { withAdmin } from "../../core/tools/admin/connect.ts";
 import { entityFlags, isSameEntity, neededEntity, quotaKey } from "./_quota.ts";
 
 export default command({

@@ -1,24 +1,27 @@
 // kq reassign cancel
 
-import { command } from "../../core/cli/command.ts";
-import { connectionFlags, outputFlags } from "../../core/cli/args/flags.ts";
-import { readText, sourceName } from "../../core/cli/read_text.ts";
-import { printRows } from "../../core/cli/formats/rows.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import {
+  connectionFlags,
+  outputFlags,
+} from "../../core/tools/cli/args/flags.ts";
+import { readText, sourceName } from "../../core/tools/cli/read_text.ts";
+import { printRows } from "../../core/tools/cli/formats/rows.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
 import {
   errorField,
   reportItems,
   withAdmin,
-} from "../../core/admin/connect.ts";
-import { originOf } from "../../core/reassignment/checks.ts";
-import { clearThrottles } from "../../core/reassignment/throttle.ts";
+} from "../../core/tools/admin/connect.ts";
+import { originOf } from "../../core/tools/reassignment/checks.ts";
+import { clearThrottles } from "../../core/tools/reassignment/throttle.ts";
 import {
   parseReassignments,
   type Reassignment,
-} from "../../core/reassignment/reassignment_file.ts";
-import { directoriesOf } from "../../core/reassignment/replica_directories.ts";
+} from "../../core/tools/reassignment/reassignment_file.ts";
+import { directoriesOf } from "../../core/tools/reassignment/replica_directories.ts";
 
 export default command({
   details: "Cancels reassignments: partitions return to their original " +

@@ -1,12 +1,15 @@
 // kq reassign execute
 
-import { command } from "../../core/cli/command.ts";
-import { connectionFlags, outputFlags } from "../../core/cli/args/flags.ts";
-import { readText, sourceName } from "../../core/cli/read_text.ts";
-import { withAdmin } from "../../core/admin/connect.ts";
-import { parseThrottle } from "../../core/reassignment/throttle.ts";
-import { moveFlags, runMoves } from "../../core/reassignment/execute.ts";
-import { parseReassignments } from "../../core/reassignment/reassignment_file.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import {
+  connectionFlags,
+  outputFlags,
+} from "../../core/tools/cli/args/flags.ts";
+import { readText, sourceName } from "../../core/tools/cli/read_text.ts";
+import { withAdmin } from "../../core/tools/admin/connect.ts";
+import { parseThrottle } from "../../core/tools/reassignment/throttle.ts";
+import { moveFlags, runMoves } from "../../core/tools/reassignment/execute.ts";
+import { parseReassignments } from "../../core/tools/reassignment/reassignment_file.ts";
 
 export default command({
   details: "Executes a reassignment plan and waits for it to complete. " +

@@ -1,36 +1,36 @@
 // kq reassign plan
 
-import { encodeUtf8 } from "../../core/base/bytes.ts";
-import { command, type CommandContext } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
+import { encodeUtf8 } from "../../core/platform/base/bytes.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import {
   connectionFlags,
   OUTPUT_FORMATS,
   type OutputFormat,
-} from "../../core/cli/args/flags.ts";
-import { readText, sourceName } from "../../core/cli/read_text.ts";
-import { printRows } from "../../core/cli/formats/rows.ts";
-import { ExitError, UsageError } from "../../core/cli/usage_error.ts";
-import { HostError } from "../../core/host/host.ts";
+} from "../../core/tools/cli/args/flags.ts";
+import { readText, sourceName } from "../../core/tools/cli/read_text.ts";
+import { printRows } from "../../core/tools/cli/formats/rows.ts";
+import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
+import { HostError } from "../../core/platform/host/host.ts";
 import { writeFileUnsynced } from "../../core/log/replace_file.ts";
 import {
   type MovePlan,
   planReassignment,
-} from "../../core/reassignment/planner/plan_reassignment.ts";
-import { topicPattern, withAdmin } from "../../core/admin/connect.ts";
-import { parseBrokerIds } from "../../core/admin/broker_ids.ts";
-import { parseObject } from "../../core/admin/json_file.ts";
-import { summaryOf } from "../../core/reassignment/summary.ts";
+} from "../../core/tools/reassignment/planner/plan_reassignment.ts";
+import { topicPattern, withAdmin } from "../../core/tools/admin/connect.ts";
+import { parseBrokerIds } from "../../core/tools/admin/broker_ids.ts";
+import { parseObject } from "../../core/tools/admin/json_file.ts";
+import { summaryOf } from "../../core/tools/reassignment/summary.ts";
 import {
   parseThrottle,
   throttleFlag,
-} from "../../core/reassignment/throttle.ts";
-import { refusingPlans } from "../../core/reassignment/plan_errors.ts";
+} from "../../core/tools/reassignment/throttle.ts";
+import { refusingPlans } from "../../core/tools/reassignment/plan_errors.ts";
 import {
   type Placement,
   readPlacement,
-} from "../../core/reassignment/placement.ts";
-import { formatReassignments } from "../../core/reassignment/reassignment_file.ts";
+} from "../../core/tools/reassignment/placement.ts";
+import { formatReassignments } from "../../core/tools/reassignment/reassignment_file.ts";
 
 export default command({
   details: "Plans the fewest replica moves that balance replicas and " +

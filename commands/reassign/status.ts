@@ -1,24 +1,24 @@
 // kq reassign status
 
-import { command, type CommandContext } from "../../core/cli/command.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import {
   connectionFlags,
   outputFlags,
   type OutputFormat,
-} from "../../core/cli/args/flags.ts";
-import { formatBytes } from "../../core/cli/expressions/rate_expression.ts";
-import { printRows, type Row } from "../../core/cli/formats/rows.ts";
+} from "../../core/tools/cli/args/flags.ts";
+import { formatBytes } from "../../core/tools/cli/expressions/rate_expression.ts";
+import { printRows, type Row } from "../../core/tools/cli/formats/rows.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
-import { sleep } from "../../core/host/host.ts";
-import { withAdmin } from "../../core/admin/connect.ts";
-import { lookAtMoves } from "../../core/reassignment/poll.ts";
+import { sleep } from "../../core/platform/host/host.ts";
+import { withAdmin } from "../../core/tools/admin/connect.ts";
+import { lookAtMoves } from "../../core/tools/reassignment/poll.ts";
 import {
   type MoveLook,
   type MoveProgress,
   progressOf,
   secondsLeft,
-} from "../../core/reassignment/progress.ts";
-import { formatClock } from "../../core/reassignment/summary.ts";
+} from "../../core/tools/reassignment/progress.ts";
+import { formatClock } from "../../core/tools/reassignment/summary.ts";
 
 /** Between the two looks that tell the rate. */
 const SAMPLE_MS = 1000;

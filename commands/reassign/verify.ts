@@ -1,15 +1,18 @@
 // kq reassign verify
 
-import { command } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { connectionFlags, outputFlags } from "../../core/cli/args/flags.ts";
-import { readText, sourceName } from "../../core/cli/read_text.ts";
-import { printRows } from "../../core/cli/formats/rows.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import {
+  connectionFlags,
+  outputFlags,
+} from "../../core/tools/cli/args/flags.ts";
+import { readText, sourceName } from "../../core/tools/cli/read_text.ts";
+import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
-import { withAdmin } from "../../core/admin/connect.ts";
-import { clearThrottles } from "../../core/reassignment/throttle.ts";
-import { parseReassignments } from "../../core/reassignment/reassignment_file.ts";
-import { misplacedPartitions } from "../../core/reassignment/replica_directories.ts";
+import { withAdmin } from "../../core/tools/admin/connect.ts";
+import { clearThrottles } from "../../core/tools/reassignment/throttle.ts";
+import { parseReassignments } from "../../core/tools/reassignment/reassignment_file.ts";
+import { misplacedPartitions } from "../../core/tools/reassignment/replica_directories.ts";
 
 export default command({
   details: "Checks whether each partition has the replicas that the plan " +

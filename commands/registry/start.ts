@@ -1,13 +1,16 @@
 // kq registry start
 
-import { untilInterrupted } from "../../core/admin/wait_reporter.ts";
-import { connectionFlags } from "../../core/cli/args/flags.ts";
-import { command } from "../../core/cli/command.ts";
-import { clientConfig } from "../../core/cli/connection.ts";
-import { checkPort, isStrictEnvironment } from "../../core/config/ports.ts";
-import { serveRegistry } from "../../core/schemas/registry/registry_server.ts";
-import { TopicRegistry } from "../../core/sql/registry/topic_registry.ts";
-import { SqlTopics } from "../../core/sql_shell/topics.ts";
+import { untilInterrupted } from "../../core/tools/admin/wait_reporter.ts";
+import { connectionFlags } from "../../core/tools/cli/args/flags.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { clientConfig } from "../../core/tools/cli/connection.ts";
+import {
+  checkPort,
+  isStrictEnvironment,
+} from "../../core/platform/config/ports.ts";
+import { serveRegistry } from "../../core/processing/schemas/registry/registry_server.ts";
+import { TopicRegistry } from "../../core/processing/sql/registry/topic_registry.ts";
+import { SqlTopics } from "../../core/tools/sql_shell/topics.ts";
 import { listenAddress, loginsOf, servedTls } from "../shared/rest_server.ts";
 
 export default command({

@@ -1,15 +1,15 @@
 // kq run: runs a command against a throwaway cluster.
 
-import { parsePairs } from "../../core/admin/connect.ts";
-import { command, type CommandContext } from "../../core/cli/command.ts";
-import { ExitError } from "../../core/cli/usage_error.ts";
-import { startCommand } from "../../core/host/deno/commands.ts";
-import { HostError } from "../../core/host/host.ts";
-import { ClusterProcess } from "../../core/test_cluster/cluster_process.ts";
+import { parsePairs } from "../../core/tools/admin/connect.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
+import { ExitError } from "../../core/tools/cli/usage_error.ts";
+import { startCommand } from "../../core/platform/host/deno/commands.ts";
+import { HostError } from "../../core/platform/host/host.ts";
+import { ClusterProcess } from "../../core/tools/test_cluster/cluster_process.ts";
 import {
   type ClusterInfo,
   TEST_CLUSTER_WORD,
-} from "../../core/test_cluster/types.ts";
+} from "../../core/tools/test_cluster/types.ts";
 import { applyFlags, faultFlags } from "../shared/startup_flags.ts";
 
 /** The exit codes of a shell. */

@@ -1,18 +1,21 @@
 // What the schema commands share: requests to the registry's REST API, and schema files.
 
-import { connectionFlags, type FlagValues } from "../../core/cli/args/flags.ts";
-import { registryFlags } from "../../core/cli/args/registry_flags.ts";
-import type { CommandContext } from "../../core/cli/command.ts";
-import { clientConfig } from "../../core/cli/connection.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { readText } from "../../core/cli/read_text.ts";
-import { ExitError, UsageError } from "../../core/cli/usage_error.ts";
-import type { JsonMap } from "../../core/schemas/exact_json.ts";
-import { findRoute } from "../../core/schemas/registry/api_routes.ts";
-import type { LogRegistry } from "../../core/schemas/registry/log_registry.ts";
-import type { Registry } from "../../core/schemas/registry/registry.ts";
-import { RegistryError } from "../../core/schemas/registry/registry_rules.ts";
-import { HttpRegistry } from "../../core/schemas/registry/http_registry.ts";
+import {
+  connectionFlags,
+  type FlagValues,
+} from "../../core/tools/cli/args/flags.ts";
+import { registryFlags } from "../../core/tools/cli/args/registry_flags.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
+import { clientConfig } from "../../core/tools/cli/connection.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { readText } from "../../core/tools/cli/read_text.ts";
+import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
+import type { JsonMap } from "../../core/processing/schemas/exact_json.ts";
+import { findRoute } from "../../core/processing/schemas/registry/api_routes.ts";
+import type { LogRegistry } from "../../core/processing/schemas/registry/log_registry.ts";
+import type { Registry } from "../../core/processing/schemas/registry/registry.ts";
+import { RegistryError } from "../../core/processing/schemas/registry/registry_rules.ts";
+import { HttpRegistry } from "../../core/processing/schemas/registry/http_registry.ts";
 import { kindOfFile, withRegistry } from "../shared/registry_access.ts";
 
 export const apiFlags = { ...registryFlags, ...connectionFlags } as const;

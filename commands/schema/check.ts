@@ -1,8 +1,8 @@
 // kq schema check
 
-import { command } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { printable } from "../../core/cli/formats/rows.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { printable } from "../../core/tools/cli/formats/rows.ts";
 import { postSchemaFile, schemaFileSyntax, subjectPath } from "./_api.ts";
 
 interface Verdict {

@@ -1,6 +1,6 @@
 // kq schema get
 
-import { command } from "../../core/cli/command.ts";
+import { command } from "../../core/tools/cli/command.ts";
 import { apiFlags, callApi, SUBJECT, subjectPath } from "./_api.ts";
 
 export default command({

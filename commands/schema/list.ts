@@ -1,9 +1,9 @@
 // kq schema list
 
-import { outputFlags } from "../../core/cli/args/flags.ts";
-import { command } from "../../core/cli/command.ts";
-import { printRows } from "../../core/cli/formats/rows.ts";
-import type { SchemaVersion } from "../../core/schemas/registry/registry.ts";
+import { outputFlags } from "../../core/tools/cli/args/flags.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { printRows } from "../../core/tools/cli/formats/rows.ts";
+import type { SchemaVersion } from "../../core/processing/schemas/registry/registry.ts";
 import { apiFlags, SUBJECT, subjectPath, withApi } from "./_api.ts";
 
 const COLUMNS = ["subject", "version", "id", "type"].map((field) => ({

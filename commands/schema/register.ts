@@ -1,6 +1,6 @@
 // kq schema register
 
-import { command } from "../../core/cli/command.ts";
+import { command } from "../../core/tools/cli/command.ts";
 import { postSchemaFile, schemaFileSyntax, subjectPath } from "./_api.ts";
 
 export default command({

@@ -1,12 +1,12 @@
 // The registry's API, its compatibility rules and the codecs behind the schema commands.
 
 import { deepEqual, equal, match, rejects, throws } from "node:assert/strict";
-import { denoHost } from "../../core/host/deno_host.ts";
-import { parseExactJson } from "../../core/schemas/exact_json.ts";
-import { parseSchema } from "../../core/schemas/parse_schema.ts";
-import { findRoute } from "../../core/schemas/registry/api_routes.ts";
-import type { SchemaKind } from "../../core/schemas/schema.ts";
-import { TopicRegistry } from "../../core/sql/registry/topic_registry.ts";
+import { denoHost } from "../../core/platform/host/deno_host.ts";
+import { parseExactJson } from "../../core/processing/schemas/exact_json.ts";
+import { parseSchema } from "../../core/processing/schemas/parse_schema.ts";
+import { findRoute } from "../../core/processing/schemas/registry/api_routes.ts";
+import type { SchemaKind } from "../../core/processing/schemas/schema.ts";
+import { TopicRegistry } from "../../core/processing/sql/registry/topic_registry.ts";
 import { MemoryCluster } from "../../core/testing/fixtures/sql_world.ts";
 
 const PLAIN = { style: "plain", isFramed: true } as const;

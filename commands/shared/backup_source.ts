@@ -1,8 +1,8 @@
 // `--backup`: the flags with which `consume` and `sql` read a backup instead of a cluster.
 
-import type { OfflineFlags } from "../../core/backup/read_offline.ts";
-import type { AnyCommand } from "../../core/cli/command.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
+import type { OfflineFlags } from "../../core/tools/backup/read_offline.ts";
+import type { AnyCommand } from "../../core/tools/cli/command.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
 
 export const keyFileFlags = {
   "key-file": {
@@ -40,7 +40,9 @@ export function withBackupSource(command: AnyCommand): AnyCommand {
         if (stray) throw new UsageError(`--${stray} needs --backup`);
         return await command.run(context, { flags, args });
       }
-      const { readOffline } = await import("../../core/backup/read_offline.ts");
+      const { readOffline } = await import(
+        "../../core/tools/backup/read_offline.ts"
+      );
       return await readOffline(
         context,
         flags as typeof flags & OfflineFlags,

@@ -1,9 +1,9 @@
 // Parses the entity that a config command applies to: `topic orders`, `broker 1`,
 // `broker default`, `group billing`.
 
-import { didYouMean } from "../../core/config/did_you_mean.ts";
-import { checkTopicName } from "../../core/cli/expressions/topic_spec.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
+import { didYouMean } from "../../core/platform/config/did_you_mean.ts";
+import { checkTopicName } from "../../core/tools/cli/expressions/topic_spec.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import {
   type ConfigResource,
   ConfigResourceType,

@@ -3,8 +3,8 @@
 //
 //   retention.ms=1000,cleanup.policy=[compact,delete]
 
-import { brokerConfig } from "../../core/config/broker/broker_config.ts";
-import { topicConfig } from "../../core/config/topic/topic_config.ts";
+import { brokerConfig } from "../../core/platform/config/broker/broker_config.ts";
+import { topicConfig } from "../../core/platform/config/topic/topic_config.ts";
 
 /**
  * The `KEY=VALUE` items of one word. A comma parts two items only where a known

@@ -1,7 +1,7 @@
 // The flags that enable the web console in the commands that start brokers.
 
-import type { FlagValues } from "../../core/cli/args/flags.ts";
-import { USUAL_HTTP_PORT } from "../../core/config/broker/http_listeners.ts";
+import type { FlagValues } from "../../core/tools/cli/args/flags.ts";
+import { USUAL_HTTP_PORT } from "../../core/platform/config/broker/http_listeners.ts";
 
 export const consoleFlags = {
   console: {

@@ -5,15 +5,15 @@
 // Existing files are kept, so that the same ensemble restarts in the same directory,
 // and one of its servers can be killed and restarted with its zoo.cfg.
 
-import { encodeUtf8 } from "../../core/base/bytes.ts";
-import { readWholeFile } from "../../core/cli/read_whole_file.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
+import { encodeUtf8 } from "../../core/platform/base/bytes.ts";
+import { readWholeFile } from "../../core/tools/cli/read_whole_file.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import {
   loadCoordinatorConfig,
   type Setting,
-} from "../../core/config/coordinator/coordinator_config_load.ts";
+} from "../../core/platform/config/coordinator/coordinator_config_load.ts";
 import { parseMember } from "../../core/ensemble/quorum/quorum_config.ts";
-import type { Disk, Host } from "../../core/host/host.ts";
+import type { Disk, Host } from "../../core/platform/host/host.ts";
 import { freePorts } from "./free_ports.ts";
 
 export interface LocalEnsemble {

@@ -1,6 +1,10 @@
 // Finds free ports for servers that must restart on the same ports.
 
-import { type Host, HostError, type Listener } from "../../core/host/host.ts";
+import {
+  type Host,
+  HostError,
+  type Listener,
+} from "../../core/platform/host/host.ts";
 
 const LOOPBACK = "127.0.0.1";
 

@@ -9,8 +9,8 @@ import type {
   CommitResult,
   OffsetToCommit,
 } from "../../core/client/group/group_offsets.ts";
-import { KafkaError } from "../../core/wire/kafka/errors.ts";
-import { memberLabel } from "../../core/admin/groups.ts";
+import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
+import { memberLabel } from "../../core/tools/admin/groups.ts";
 
 /** After so many attempts, members that the broker says it does not know stay. */
 const UNKNOWN_COUNT_MAX = 3;

@@ -1,21 +1,21 @@
 // Prints and executes an offset plan. Shared by `offset reset`, `seek`, `import` and
 // `copy`.
 
-import { subtractInt64 } from "../../core/base/int64.ts";
-import type { CommandContext } from "../../core/cli/command.ts";
-import type { OutputFormat } from "../../core/cli/args/flags.ts";
-import type { OffsetExpression } from "../../core/cli/expressions/offset_expression.ts";
-import { printRows } from "../../core/cli/formats/rows.ts";
-import { formatMoment } from "../../core/cli/expressions/time_expression.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
+import { subtractInt64 } from "../../core/platform/base/int64.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
+import type { OutputFormat } from "../../core/tools/cli/args/flags.ts";
+import type { OffsetExpression } from "../../core/tools/cli/expressions/offset_expression.ts";
+import { printRows } from "../../core/tools/cli/formats/rows.ts";
+import { formatMoment } from "../../core/tools/cli/expressions/time_expression.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin, GroupDescription } from "../../core/client/admin.ts";
 import { asError } from "../../core/client/client_error.ts";
 import type { CommitResult } from "../../core/client/group/group_offsets.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
-import { KafkaError } from "../../core/wire/kafka/errors.ts";
-import { errorField, reportItems } from "../../core/admin/connect.ts";
-import { SHARE } from "../../core/admin/group_positions.ts";
-import { isActive, memberLabel } from "../../core/admin/groups.ts";
+import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
+import { errorField, reportItems } from "../../core/tools/admin/connect.ts";
+import { SHARE } from "../../core/tools/admin/group_positions.ts";
+import { isActive, memberLabel } from "../../core/tools/admin/groups.ts";
 import { liveOffsets } from "./live_offsets.ts";
 import { offsetCsv } from "./offset_csv.ts";
 import type { OffsetChange } from "./offset_plan.ts";

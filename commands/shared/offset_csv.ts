@@ -6,12 +6,12 @@
 // A header line with these names defines the column order and may name other columns.
 // Empty lines are skipped.
 
-import { splitCsvLine } from "../../core/base/csv.ts";
-import { type Int64, toInt64 } from "../../core/base/int64.ts";
-import type { Output } from "../../core/cli/output.ts";
-import { csvLine } from "../../core/cli/formats/rows.ts";
-import { isTopicName } from "../../core/cli/expressions/topic_spec.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
+import { splitCsvLine } from "../../core/platform/base/csv.ts";
+import { type Int64, toInt64 } from "../../core/platform/base/int64.ts";
+import type { Output } from "../../core/tools/cli/output.ts";
+import { csvLine } from "../../core/tools/cli/formats/rows.ts";
+import { isTopicName } from "../../core/tools/cli/expressions/topic_spec.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import {
   partitionKey,
   type TopicPartition,

@@ -1,7 +1,7 @@
 // Files of offsets as people, Windows and spreadsheets save them.
 
 import { deepEqual, equal, match } from "node:assert/strict";
-import { UsageError } from "../../core/cli/usage_error.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import { type GroupOffset, parseOffsetCsv } from "./offset_csv.ts";
 
 function read(text: string, groups: string[] = []): string {

@@ -1,8 +1,8 @@
 // Builds an offset plan from a file.
 
-import type { CommandContext } from "../../core/cli/command.ts";
-import { readText, sourceName } from "../../core/cli/read_text.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
+import { readText, sourceName } from "../../core/tools/cli/read_text.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
 import { type GroupOffset, parseOffsetCsv } from "./offset_csv.ts";

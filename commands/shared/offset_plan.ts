@@ -4,9 +4,9 @@
 // A target outside a partition's range is clamped to the nearest end, and this is
 // reported.
 
-import { addInt64, type Int64 } from "../../core/base/int64.ts";
-import type { OffsetExpression } from "../../core/cli/expressions/offset_expression.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
+import { addInt64, type Int64 } from "../../core/platform/base/int64.ts";
+import type { OffsetExpression } from "../../core/tools/cli/expressions/offset_expression.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import { inOrder } from "../../core/client/group/consumer_protocol.ts";
 import { exactOffset } from "../../core/client/group/group_offsets.ts";
@@ -14,9 +14,9 @@ import {
   partitionKey,
   type TopicPartition,
 } from "../../core/client/metadata.ts";
-import { KafkaError } from "../../core/wire/kafka/errors.ts";
-import { groupPositions } from "../../core/admin/group_positions.ts";
-import { type Bounds, boundsOf } from "../../core/admin/groups.ts";
+import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
+import { groupPositions } from "../../core/tools/admin/group_positions.ts";
+import { type Bounds, boundsOf } from "../../core/tools/admin/groups.ts";
 
 /** Where offsets are to go. */
 export type OffsetTarget =

@@ -3,9 +3,9 @@
 import {
   momentOf,
   parseOffset,
-} from "../../core/cli/expressions/offset_expression.ts";
-import { parseDuration } from "../../core/cli/expressions/time_expression.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
+} from "../../core/tools/cli/expressions/offset_expression.ts";
+import { parseDuration } from "../../core/tools/cli/expressions/time_expression.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { OffsetTarget } from "./offset_plan.ts";
 
 /** Where to. */

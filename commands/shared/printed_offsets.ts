@@ -1,13 +1,13 @@
 // At-least-once output for the console consumers: an offset is committed only after the
 // record before it has been written to standard output.
 
-import type { CommandContext } from "../../core/cli/command.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
 import type {
   GroupConsumer,
   OffsetToCommit,
 } from "../../core/client/group_consumer.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
-import { KafkaError } from "../../core/wire/kafka/errors.ts";
+import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 
 /** A commit came too late: the group has gone on without this member. */
 const REBALANCED: ReadonlySet<string> = new Set([

@@ -1,10 +1,10 @@
 // Supervises a group of kq processes. A process that crashes is restarted, one that was
 // stopped stays stopped, and if one cannot start, all are stopped.
 
-import type { CommandContext } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { ExitError } from "../../core/cli/usage_error.ts";
-import type { ChildProcess } from "../../core/host/host.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { ExitError } from "../../core/tools/cli/usage_error.ts";
+import type { ChildProcess } from "../../core/platform/host/host.ts";
 
 /** One process of a group. */
 export interface GroupMember {

@@ -1,11 +1,11 @@
 // How commands reach a schema registry: over HTTP, or directly on the topic `_schemas`.
 
-import type { CommandContext } from "../../core/cli/command.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
-import type { Registry } from "../../core/schemas/registry/registry.ts";
-import type { SchemaKind } from "../../core/schemas/schema.ts";
-import { openRegistry } from "../../core/sql_shell/http_clients.ts";
-import { SqlTopics } from "../../core/sql_shell/topics.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
+import type { Registry } from "../../core/processing/schemas/registry/registry.ts";
+import type { SchemaKind } from "../../core/processing/schemas/schema.ts";
+import { openRegistry } from "../../core/tools/sql_shell/http_clients.ts";
+import { SqlTopics } from "../../core/tools/sql_shell/topics.ts";
 
 export interface RegistryFlags {
   readonly "schema-registry": string | undefined;

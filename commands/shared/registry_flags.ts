@@ -1,7 +1,7 @@
 // The flags that enable the schema registry in the commands that start brokers.
 
-import type { FlagValues } from "../../core/cli/args/flags.ts";
-import { USUAL_REGISTRY_PORT } from "../../core/config/broker/registry_listeners.ts";
+import type { FlagValues } from "../../core/tools/cli/args/flags.ts";
+import { USUAL_REGISTRY_PORT } from "../../core/platform/config/broker/registry_listeners.ts";
 
 export const servedRegistryFlags = {
   registry: {

@@ -1,15 +1,15 @@
 // Changes the replication factor of topics: plans and starts the reassignment in one
 // step.
 
-import type { CommandContext } from "../../core/cli/command.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
-import { planReassignment } from "../../core/reassignment/planner/plan_reassignment.ts";
-import { ReassignmentStart } from "../../core/reassignment/start.ts";
-import { summaryOf } from "../../core/reassignment/summary.ts";
-import { checkedPlan } from "../../core/reassignment/execute.ts";
-import { readPlacement } from "../../core/reassignment/placement.ts";
-import { refusingPlans } from "../../core/reassignment/plan_errors.ts";
+import { planReassignment } from "../../core/tools/reassignment/planner/plan_reassignment.ts";
+import { ReassignmentStart } from "../../core/tools/reassignment/start.ts";
+import { summaryOf } from "../../core/tools/reassignment/summary.ts";
+import { checkedPlan } from "../../core/tools/reassignment/execute.ts";
+import { readPlacement } from "../../core/tools/reassignment/placement.ts";
+import { refusingPlans } from "../../core/tools/reassignment/plan_errors.ts";
 
 /**
  * Begins it; the new replicas are copied after that.

@@ -1,12 +1,12 @@
 // What the SQL server and the schema registry share: their address, TLS and authentication.
 
-import type { CommandContext } from "../../core/cli/command.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import { readClientConfig } from "../../core/client/client_settings.ts";
-import { adminConfig } from "../../core/config/client/client_config.ts";
-import type { Address } from "../../core/host/host.ts";
-import type { TlsServer } from "../../core/host/tls/tls.ts";
-import { Logins } from "../../core/sql/server/authentication.ts";
+import { adminConfig } from "../../core/platform/config/client/client_config.ts";
+import type { Address } from "../../core/platform/host/host.ts";
+import type { TlsServer } from "../../core/platform/host/tls/tls.ts";
+import { Logins } from "../../core/processing/sql/server/authentication.ts";
 import { UserTopics } from "./user_topics.ts";
 
 export function loginsOf(
@@ -46,7 +46,9 @@ export async function servedTls(
   path: string | undefined,
 ): Promise<TlsServer | null> {
   if (path === undefined) return null;
-  const { tlsServerOf } = await import("../../core/security/tls/server_tls.ts");
+  const { tlsServerOf } = await import(
+    "../../core/platform/security/tls/server_tls.ts"
+  );
   const password = context.process.env("KQ_KEYSTORE_PASSWORD");
   const config = readClientConfig(adminConfig, {
     "bootstrap.servers": "",

@@ -1,8 +1,8 @@
 // Shared code of the commands that run a server until it is asked to stop.
 
-import type { CommandContext } from "../../core/cli/command.ts";
-import type { ServiceManager } from "../../core/cli/service_manager.ts";
-import { runtimeWarnings } from "../../core/host/deno/runtime_probe.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
+import type { ServiceManager } from "../../core/tools/cli/service_manager.ts";
+import { runtimeWarnings } from "../../core/platform/host/deno/runtime_probe.ts";
 
 /**
  * The service manager that started this process and expects notifications; `null` for
@@ -14,8 +14,12 @@ export async function serviceManager(
   const { host, process } = context;
   const socket = process.env("NOTIFY_SOCKET");
   if (!socket) return null;
-  const { ServiceManager } = await import("../../core/cli/service_manager.ts");
-  const { sendDatagram } = await import("../../core/host/linux/datagram.ts");
+  const { ServiceManager } = await import(
+    "../../core/tools/cli/service_manager.ts"
+  );
+  const { sendDatagram } = await import(
+    "../../core/platform/host/linux/datagram.ts"
+  );
   return new ServiceManager(
     host.clock,
     process,

@@ -1,17 +1,17 @@
 // The process-level inputs that brokers and coordinators need for monitoring.
 
-import { type Trace, WARN } from "../../core/base/trace.ts";
-import { buildInfo } from "../../core/cli/build_info.ts";
-import type { CommandContext } from "../../core/cli/command.ts";
-import { isJournal } from "../../core/host/deno/journal.ts";
-import { watchStalls } from "../../core/host/deno/stalls.ts";
-import { denoVitals } from "../../core/host/deno/vitals.ts";
-import type { SendSpan } from "../../core/host/spans.ts";
+import { type Trace, WARN } from "../../core/platform/base/trace.ts";
+import { buildInfo } from "../../core/tools/cli/build_info.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
+import { isJournal } from "../../core/platform/host/deno/journal.ts";
+import { watchStalls } from "../../core/platform/host/deno/stalls.ts";
+import { denoVitals } from "../../core/platform/host/deno/vitals.ts";
+import type { SendSpan } from "../../core/platform/host/spans.ts";
 import {
   logPrinter,
   type PrinterOptions,
-} from "../../core/monitor/log_printer.ts";
-import type { Program } from "../../core/monitor/process_mbeans.ts";
+} from "../../core/platform/monitor/log_printer.ts";
+import type { Program } from "../../core/platform/monitor/process_mbeans.ts";
 
 /** Describes this process, and starts to log its stalls and slow disk calls. */
 export function thisProgram({ host, note }: ServerContext): Program {
@@ -65,6 +65,6 @@ export async function spanSender(
   { process }: CommandContext,
 ): Promise<SendSpan | undefined> {
   if (!/^(true|1)$/i.test(process.env("OTEL_DENO") ?? "")) return undefined;
-  const { denoSpans } = await import("../../core/host/deno/spans.ts");
+  const { denoSpans } = await import("../../core/platform/host/deno/spans.ts");
   return denoSpans(buildInfo().version);
 }

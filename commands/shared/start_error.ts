@@ -1,10 +1,13 @@
 // The error for a broker or coordinator that cannot start with its configuration: one
 // line that ends with what to do.
 
-import { VERSION } from "../../core/base/version.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { ExitError } from "../../core/cli/usage_error.ts";
-import { HostError, type HostErrorKind } from "../../core/host/host.ts";
+import { VERSION } from "../../core/platform/base/version.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { ExitError } from "../../core/tools/cli/usage_error.ts";
+import {
+  HostError,
+  type HostErrorKind,
+} from "../../core/platform/host/host.ts";
 
 const WHAT_TO_DO: { readonly [K in HostErrorKind]?: string } = {
   inUse: "stop the program that listens there, or set another port in " +

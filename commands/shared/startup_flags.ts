@@ -1,8 +1,8 @@
 // Flags shared by the commands that start brokers.
 
-import type { CommandContext } from "../../core/cli/command.ts";
-import { readText, sourceName } from "../../core/cli/read_text.ts";
-import type { ClientNet } from "../../core/host/host.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
+import { readText, sourceName } from "../../core/tools/cli/read_text.ts";
+import type { ClientNet } from "../../core/platform/host/host.ts";
 
 export const faultFlags = {
   faults: {
@@ -35,8 +35,10 @@ export async function prepareApply(
   path: string | undefined,
 ): Promise<StartupApply | null> {
   if (path === undefined) return null;
-  const { parseDefinition } = await import("../../core/apply/definition.ts");
-  const { applyAtStartup } = await import("../../core/apply/apply.ts");
+  const { parseDefinition } = await import(
+    "../../core/tools/apply/definition.ts"
+  );
+  const { applyAtStartup } = await import("../../core/tools/apply/apply.ts");
   const { createAdmin } = await import("../../core/client/admin.ts");
   const file = await parseDefinition(
     await readText(context, path),

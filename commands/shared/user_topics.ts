@@ -5,8 +5,8 @@
 import {
   DeniedError,
   type TopicRight,
-} from "../../core/sql/cluster/cluster.ts";
-import { SqlTopics } from "../../core/sql_shell/topics.ts";
+} from "../../core/processing/sql/cluster/cluster.ts";
+import { SqlTopics } from "../../core/tools/sql_shell/topics.ts";
 
 const RIGHT_BITS = { READ: 1 << 3, WRITE: 1 << 4, DELETE: 1 << 6 };
 

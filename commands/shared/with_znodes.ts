@@ -1,10 +1,13 @@
 // Opens a session on a coordinator ensemble as Apache Kafka's tools do: with the JAAS file
 // of KAFKA_OPTS, and with a broker's TLS settings.
 
-import type { CommandContext } from "../../core/cli/command.ts";
-import { coordinatorLogin, javaLogins } from "../../core/cli/jaas_file.ts";
-import type { ZnodeClient } from "../../core/coordination/znode_client.ts";
-import type { Host } from "../../core/host/host.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
+import {
+  coordinatorLogin,
+  javaLogins,
+} from "../../core/tools/cli/jaas_file.ts";
+import type { ZnodeClient } from "../../core/platform/coordination/znode_client.ts";
+import type { Host } from "../../core/platform/host/host.ts";
 import { wayToCoordinator, type ZkTlsFlags } from "./zk_tls.ts";
 
 /** Runs `use` with a session on the ensemble `connect`, and then closes it. */

@@ -1,19 +1,22 @@
 // Shared code of the commands that access ZooKeeper: opens a session and prints znodes.
 
-import { concatBytes, encodeBase64 } from "../../core/base/bytes.ts";
-import { isZkError } from "../../core/wire/zookeeper/errors.ts";
-import type { CommandContext } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import type { FlagRows } from "../../core/cli/args/flags.ts";
-import type { Cell } from "../../core/cli/formats/rows.ts";
-import { serversOfEnvironment } from "../../core/cli/environment.ts";
-import { coordinatorLogin, javaLogins } from "../../core/cli/jaas_file.ts";
-import { ExitError, UsageError } from "../../core/cli/usage_error.ts";
+import { concatBytes, encodeBase64 } from "../../core/platform/base/bytes.ts";
+import { isZkError } from "../../core/platform/wire/zookeeper/errors.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import type { FlagRows } from "../../core/tools/cli/args/flags.ts";
+import type { Cell } from "../../core/tools/cli/formats/rows.ts";
+import { serversOfEnvironment } from "../../core/tools/cli/environment.ts";
+import {
+  coordinatorLogin,
+  javaLogins,
+} from "../../core/tools/cli/jaas_file.ts";
+import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import {
   connectZooKeeper,
   type ZooKeeperClient,
 } from "../../core/client/zookeeper/zookeeper_client.ts";
-import type { ZnodeStat } from "../../core/coordination/znode_client.ts";
+import type { ZnodeStat } from "../../core/platform/coordination/znode_client.ts";
 import { wayToCoordinator, type ZkTlsFlags, zkTlsFlags } from "./zk_tls.ts";
 
 /** Where ZooKeeper's own client looks for Java's options. */

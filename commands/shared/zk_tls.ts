@@ -1,14 +1,14 @@
 // Connects commands to a coordinator over TLS, using a broker's settings for that
 // connection, as Apache Kafka's tools do.
 
-import type { CommandContext } from "../../core/cli/command.ts";
-import type { FlagRows } from "../../core/cli/args/flags.ts";
-import { provisionsOf, readNamedFile } from "../../core/cli/read_text.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
-import { parseProperties } from "../../core/config/properties.ts";
-import { provideValues } from "../../core/config/providers.ts";
-import { readConfig } from "../../core/config/table.ts";
-import type { Host } from "../../core/host/host.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
+import type { FlagRows } from "../../core/tools/cli/args/flags.ts";
+import { provisionsOf, readNamedFile } from "../../core/tools/cli/read_text.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
+import { parseProperties } from "../../core/platform/config/properties.ts";
+import { provideValues } from "../../core/platform/config/providers.ts";
+import { readConfig } from "../../core/platform/config/table.ts";
+import type { Host } from "../../core/platform/host/host.ts";
 
 export const zkTlsFlags = {
   "zk-tls-config-file": {
@@ -34,13 +34,13 @@ export async function wayToCoordinator(
   const { host } = context;
   if (path === undefined) return { host, isCertified: false };
   const { brokerConfig } = await import(
-    "../../core/config/broker/broker_config.ts"
+    "../../core/platform/config/broker/broker_config.ts"
   );
   const { brokerToEnsemble } = await import(
-    "../../core/security/tls/zookeeper_ssl.ts"
+    "../../core/platform/security/tls/zookeeper_ssl.ts"
   );
   const { renewedTlsClient } = await import(
-    "../../core/security/tls/client_tls.ts"
+    "../../core/platform/security/tls/client_tls.ts"
   );
   const file = parseProperties(readNamedFile(context, path), path);
   provideValues(file, provisionsOf(context));

@@ -1,9 +1,9 @@
 // The --functions flag of the SQL commands.
 
-import type { CommandContext } from "../../core/cli/command.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
-import type { Surroundings } from "../../core/sql/engine/apply.ts";
-import { withFunctions } from "../../core/sql/functions/user_functions.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
+import type { Surroundings } from "../../core/processing/sql/engine/apply.ts";
+import { withFunctions } from "../../core/processing/sql/functions/user_functions.ts";
 
 export const functionFlags = {
   functions: {

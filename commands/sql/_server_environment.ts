@@ -1,21 +1,21 @@
 // The environment of `kq sql server`: the cluster, a schema registry, and its own
 // directory.
 
-import { decodeUtf8Lossy, encodeUtf8 } from "../../core/base/bytes.ts";
-import type { CommandContext } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { ExitError, UsageError } from "../../core/cli/usage_error.ts";
+import { decodeUtf8Lossy, encodeUtf8 } from "../../core/platform/base/bytes.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin } from "../../core/client/admin.ts";
-import { type Disk, HostError } from "../../core/host/host.ts";
-import { nodeDatabases } from "../../core/host/node/databases.ts";
+import { type Disk, HostError } from "../../core/platform/host/host.ts";
+import { nodeDatabases } from "../../core/platform/host/node/databases.ts";
 import { replaceFileUnsynced } from "../../core/log/replace_file.ts";
-import { tooOld } from "../../core/rpc/too_old.ts";
-import { Applications } from "../../core/sql/server/applications.ts";
-import type { ServerWorld } from "../../core/sql/server/world.ts";
-import { MemoryDatabases } from "../../core/streams/state/memory_databases.ts";
-import { initProducerIdRequest } from "../../core/wire/kafka/messages/init_producer_id.ts";
-import { openRegistry } from "../../core/sql_shell/http_clients.ts";
-import type { SqlTopics } from "../../core/sql_shell/topics.ts";
+import { tooOld } from "../../core/platform/rpc/too_old.ts";
+import { Applications } from "../../core/processing/sql/server/applications.ts";
+import type { ServerWorld } from "../../core/processing/sql/server/world.ts";
+import { MemoryDatabases } from "../../core/processing/streams/state/memory_databases.ts";
+import { initProducerIdRequest } from "../../core/platform/wire/kafka/messages/init_producer_id.ts";
+import { openRegistry } from "../../core/tools/sql_shell/http_clients.ts";
+import type { SqlTopics } from "../../core/tools/sql_shell/topics.ts";
 
 interface WorldFlags {
   readonly "service-id": string;

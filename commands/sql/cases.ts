@@ -1,17 +1,20 @@
 // kq sql test. The file is named so that the test runner does not take it for one of
 // kq's own tests.
 
-import { decodeUtf8 } from "../../core/base/bytes.ts";
-import { command } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { jsonText } from "../../core/cli/formats/json_text.ts";
-import { readNamedFile } from "../../core/cli/read_text.ts";
-import { printable } from "../../core/cli/formats/rows.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
-import { runTest } from "../../core/sql/cases/run_test.ts";
-import { readTests, type SqlTest } from "../../core/sql/cases/test_file.ts";
-import { newSurroundings } from "../../core/sql/engine/apply.ts";
-import { SqlError } from "../../core/sql/sql_error.ts";
+import { decodeUtf8 } from "../../core/platform/base/bytes.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { jsonText } from "../../core/tools/cli/formats/json_text.ts";
+import { readNamedFile } from "../../core/tools/cli/read_text.ts";
+import { printable } from "../../core/tools/cli/formats/rows.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
+import { runTest } from "../../core/processing/sql/cases/run_test.ts";
+import {
+  readTests,
+  type SqlTest,
+} from "../../core/processing/sql/cases/test_file.ts";
+import { newSurroundings } from "../../core/processing/sql/engine/apply.ts";
+import { SqlError } from "../../core/processing/sql/sql_error.ts";
 
 export default command({
   details: "Needs no broker: rows from INSERT pass synchronously through the " +

@@ -1,24 +1,33 @@
 // kq sql server
 
-import { VERSION } from "../../core/base/version.ts";
-import { command, type CommandContext } from "../../core/cli/command.ts";
-import { clientConfig } from "../../core/cli/connection.ts";
-import { connectionFlags, type FlagValues } from "../../core/cli/args/flags.ts";
-import { printable } from "../../core/cli/formats/rows.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
-import { serveHttp } from "../../core/host/node/http.ts";
-import { newSurroundings } from "../../core/sql/engine/apply.ts";
-import { changeSetting } from "../../core/sql/plan/settings.ts";
-import { Engine } from "../../core/sql/server/engine.ts";
-import { Routes } from "../../core/sql/server/routes.ts";
-import { SqlError } from "../../core/sql/sql_error.ts";
-import { parseKeyValues } from "../../core/admin/connect.ts";
-import { registryFlags } from "../../core/sql_shell/http_clients.ts";
-import { SqlTopics } from "../../core/sql_shell/topics.ts";
+import { VERSION } from "../../core/platform/base/version.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
+import { clientConfig } from "../../core/tools/cli/connection.ts";
+import {
+  connectionFlags,
+  type FlagValues,
+} from "../../core/tools/cli/args/flags.ts";
+import { printable } from "../../core/tools/cli/formats/rows.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
+import { serveHttp } from "../../core/platform/host/node/http.ts";
+import { newSurroundings } from "../../core/processing/sql/engine/apply.ts";
+import { changeSetting } from "../../core/processing/sql/plan/settings.ts";
+import { Engine } from "../../core/processing/sql/server/engine.ts";
+import { Routes } from "../../core/processing/sql/server/routes.ts";
+import { SqlError } from "../../core/processing/sql/sql_error.ts";
+import { parseKeyValues } from "../../core/tools/admin/connect.ts";
+import { registryFlags } from "../../core/tools/sql_shell/http_clients.ts";
+import { SqlTopics } from "../../core/tools/sql_shell/topics.ts";
 import { listenAddress, loginsOf, servedTls } from "../shared/rest_server.ts";
 import { checkRelease, lockState, worldOf } from "./_server_environment.ts";
-import { lookingUp, untilInterrupted } from "../../core/admin/wait_reporter.ts";
-import { checkPort, isStrictEnvironment } from "../../core/config/ports.ts";
+import {
+  lookingUp,
+  untilInterrupted,
+} from "../../core/tools/admin/wait_reporter.ts";
+import {
+  checkPort,
+  isStrictEnvironment,
+} from "../../core/platform/config/ports.ts";
 import { functionFlags, loadFunctions } from "./_functions.ts";
 
 const DEFAULT_PORT = 8088;

@@ -1,9 +1,9 @@
 // kq sql server on a broker in this process, asked over HTTP and by kq sql.
 
 import { deepEqual, equal, match } from "node:assert/strict";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { run } from "../../core/cli/run.ts";
-import { denoHost } from "../../core/host/deno_host.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { run } from "../../core/tools/cli/run.ts";
+import { denoHost } from "../../core/platform/host/deno_host.ts";
 import { until } from "../../core/testing/fixtures/broker_fixture.ts";
 import {
   runCommand,

@@ -1,30 +1,33 @@
 // kq sql
 
-import { speedUpCrc32c } from "../../core/base/crc32c.ts";
-import { command, type CommandContext } from "../../core/cli/command.ts";
-import { clientConfig } from "../../core/cli/connection.ts";
-import { connectionFlags, type FlagValues } from "../../core/cli/args/flags.ts";
-import { parseOffset } from "../../core/cli/expressions/offset_expression.ts";
-import { readText } from "../../core/cli/read_text.ts";
-import { parseDuration } from "../../core/cli/expressions/time_expression.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
-import { processorCrc32c } from "../../core/host/linux/crc32c.ts";
-import type { Registry } from "../../core/schemas/registry/registry.ts";
-import { parseKeyValues } from "../../core/admin/connect.ts";
+import { speedUpCrc32c } from "../../core/platform/base/crc32c.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
+import { clientConfig } from "../../core/tools/cli/connection.ts";
+import {
+  connectionFlags,
+  type FlagValues,
+} from "../../core/tools/cli/args/flags.ts";
+import { parseOffset } from "../../core/tools/cli/expressions/offset_expression.ts";
+import { readText } from "../../core/tools/cli/read_text.ts";
+import { parseDuration } from "../../core/tools/cli/expressions/time_expression.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
+import { processorCrc32c } from "../../core/platform/host/linux/crc32c.ts";
+import type { Registry } from "../../core/processing/schemas/registry/registry.ts";
+import { parseKeyValues } from "../../core/tools/admin/connect.ts";
 import {
   httpAsker,
   httpUrl,
   openRegistry,
   registryFlags,
-} from "../../core/sql_shell/http_clients.ts";
-import type { LocalCluster } from "../../core/sql_shell/inputs.ts";
-import { LocalBackend } from "../../core/sql_shell/local_backend.ts";
-import { SQL_OUTPUTS } from "../../core/sql_shell/printer.ts";
-import { RemoteBackend } from "../../core/sql_shell/remote_backend.ts";
-import { SqlScreen } from "../../core/sql_shell/screen.ts";
-import { ScriptSession } from "../../core/sql_shell/session.ts";
-import { SkippedPartitions } from "../../core/sql_shell/skipped_partitions.ts";
-import { SqlTopics } from "../../core/sql_shell/topics.ts";
+} from "../../core/tools/sql_shell/http_clients.ts";
+import type { LocalCluster } from "../../core/tools/sql_shell/inputs.ts";
+import { LocalBackend } from "../../core/tools/sql_shell/local_backend.ts";
+import { SQL_OUTPUTS } from "../../core/tools/sql_shell/printer.ts";
+import { RemoteBackend } from "../../core/tools/sql_shell/remote_backend.ts";
+import { SqlScreen } from "../../core/tools/sql_shell/screen.ts";
+import { ScriptSession } from "../../core/tools/sql_shell/session.ts";
+import { SkippedPartitions } from "../../core/tools/sql_shell/skipped_partitions.ts";
+import { SqlTopics } from "../../core/tools/sql_shell/topics.ts";
 import { withBackupSource } from "../shared/backup_source.ts";
 import { functionFlags, loadFunctions } from "./_functions.ts";
 
@@ -176,7 +179,9 @@ export default withBackupSource(command({
     });
     try {
       if (script === null) {
-        const { runShell } = await import("../../core/sql_shell/shell.ts");
+        const { runShell } = await import(
+          "../../core/tools/sql_shell/shell.ts"
+        );
         return await runShell(context, session);
       }
       await session.run(script);

@@ -3,21 +3,24 @@
 //   stream-task-metrics, dropped-records-total, task-id=0_1
 //     ─► kafka_streams_stream_task_metrics_dropped_records_total{task_id="0_1"}
 
-import type { Address, Host } from "../../core/host/host.ts";
-import { type HttpAnswer, plainAnswer } from "../../core/http/http_answer.ts";
+import type { Address, Host } from "../../core/platform/host/host.ts";
+import {
+  type HttpAnswer,
+  plainAnswer,
+} from "../../core/platform/http/http_answer.ts";
 import {
   type HttpServer,
   startHttpServer,
-} from "../../core/http/http_server.ts";
-import { only } from "../../core/monitor/mbean.ts";
-import { Pace } from "../../core/monitor/pace.ts";
+} from "../../core/platform/http/http_server.ts";
+import { only } from "../../core/platform/monitor/mbean.ts";
+import { Pace } from "../../core/platform/monitor/pace.ts";
 import {
   metricsAnswer,
   metricsText,
   type Series,
-} from "../../core/monitor/prometheus.ts";
-import type { StreamsMetric } from "../../core/streams/metrics/meters.ts";
-import type { Streams } from "../../core/streams/runtime/streams.ts";
+} from "../../core/platform/monitor/prometheus.ts";
+import type { StreamsMetric } from "../../core/processing/streams/metrics/meters.ts";
+import type { Streams } from "../../core/processing/streams/runtime/streams.ts";
 
 /** Totals that fall, too. */
 const LEVELS = ["restore-remaining-records-total", "cache-size-bytes-total"];

@@ -5,12 +5,12 @@
 // packages themselves.
 
 import { parse } from "es-module-lexer/js";
-import { encodeBase64, encodeUtf8 } from "../../core/base/bytes.ts";
-import type { CommandContext } from "../../core/cli/command.ts";
-import { readText } from "../../core/cli/read_text.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
-import type { Hooks } from "../../core/streams/runtime/hooks.ts";
-import type { Topology } from "../../core/streams/topology/topology.ts";
+import { encodeBase64, encodeUtf8 } from "../../core/platform/base/bytes.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
+import { readText } from "../../core/tools/cli/read_text.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
+import type { Hooks } from "../../core/processing/streams/runtime/hooks.ts";
+import type { Topology } from "../../core/processing/streams/topology/topology.ts";
 
 /** What an application's file gives. */
 export interface StreamsProgram {

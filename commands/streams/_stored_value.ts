@@ -1,9 +1,9 @@
 // Formats the keys and values of an application's state stores as text, by their type
 // or by what their bytes look like.
 
-import { decodeUtf8, encodeHex } from "../../core/base/bytes.ts";
-import type { Cell } from "../../core/cli/formats/rows.ts";
-import { Reader } from "../../core/wire/reader.ts";
+import { decodeUtf8, encodeHex } from "../../core/platform/base/bytes.ts";
+import type { Cell } from "../../core/tools/cli/formats/rows.ts";
+import { Reader } from "../../core/platform/wire/reader.ts";
 
 export const VALUE_KINDS = [
   "auto",

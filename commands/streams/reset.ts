@@ -1,15 +1,18 @@
 // kq streams reset
 
-import { command, type CommandContext } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { connectionFlags, outputFlags } from "../../core/cli/args/flags.ts";
-import { parseOffset } from "../../core/cli/expressions/offset_expression.ts";
-import { parseTopicSpec } from "../../core/cli/expressions/topic_spec.ts";
-import { ExitError, UsageError } from "../../core/cli/usage_error.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import {
+  connectionFlags,
+  outputFlags,
+} from "../../core/tools/cli/args/flags.ts";
+import { parseOffset } from "../../core/tools/cli/expressions/offset_expression.ts";
+import { parseTopicSpec } from "../../core/tools/cli/expressions/topic_spec.ts";
+import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import type { TopicPartition } from "../../core/client/metadata.ts";
-import { isTopicOf } from "../../core/streams/runtime/application.ts";
-import { reportItems, withAdmin } from "../../core/admin/connect.ts";
+import { isTopicOf } from "../../core/processing/streams/runtime/application.ts";
+import { reportItems, withAdmin } from "../../core/tools/admin/connect.ts";
 import { changeOffsets, noteMoment } from "../shared/offset_changes.ts";
 import { planGiven, readOffsetFile } from "../shared/offset_file.ts";
 import { type OffsetTarget, planOffsets } from "../shared/offset_plan.ts";
@@ -18,7 +21,7 @@ import {
   SCENARIOS,
   targetOf,
 } from "../shared/offset_scenarios.ts";
-import { partitionsOf } from "../../core/admin/topic_partitions.ts";
+import { partitionsOf } from "../../core/tools/admin/topic_partitions.ts";
 
 export default command({
   details: "Resets an application: its group's offsets go to the start of " +

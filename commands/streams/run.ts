@@ -1,27 +1,30 @@
 // kq streams run
 
-import { speedUpCrc32c } from "../../core/base/crc32c.ts";
-import { buildInfo } from "../../core/cli/build_info.ts";
-import { command, type CommandContext } from "../../core/cli/command.ts";
+import { speedUpCrc32c } from "../../core/platform/base/crc32c.ts";
+import { buildInfo } from "../../core/tools/cli/build_info.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import {
   clientConfig,
   type ConnectionFlags,
-} from "../../core/cli/connection.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { connectionFlags } from "../../core/cli/args/flags.ts";
-import { ExitError, UsageError } from "../../core/cli/usage_error.ts";
-import { processorCrc32c } from "../../core/host/linux/crc32c.ts";
-import type { Address } from "../../core/host/host.ts";
-import { nodeDatabases } from "../../core/host/node/databases.ts";
+} from "../../core/tools/cli/connection.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { connectionFlags } from "../../core/tools/cli/args/flags.ts";
+import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
+import { processorCrc32c } from "../../core/platform/host/linux/crc32c.ts";
+import type { Address } from "../../core/platform/host/host.ts";
+import { nodeDatabases } from "../../core/platform/host/node/databases.ts";
 import {
   createStreams,
   type Hooks,
-} from "../../core/streams/runtime/streams.ts";
-import { ProcessingError } from "../../core/streams/task/processing_error.ts";
-import { parsePairs } from "../../core/admin/connect.ts";
+} from "../../core/processing/streams/runtime/streams.ts";
+import { ProcessingError } from "../../core/processing/streams/task/processing_error.ts";
+import { parsePairs } from "../../core/tools/admin/connect.ts";
 import { ProcessGroup } from "../shared/process_group.ts";
 import { loadProgram, type StreamsProgram } from "./_program.ts";
-import { checkPort, isStrictEnvironment } from "../../core/config/ports.ts";
+import {
+  checkPort,
+  isStrictEnvironment,
+} from "../../core/platform/config/ports.ts";
 
 const PORT_MAX = 65535;
 /** What commands that end soon are given, and what does not suit one that stays. */

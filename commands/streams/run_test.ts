@@ -2,7 +2,7 @@
 // middle of its work.
 
 import { deepStrictEqual, match, strictEqual } from "node:assert/strict";
-import { decodeUtf8 } from "../../core/base/bytes.ts";
+import { decodeUtf8 } from "../../core/platform/base/bytes.ts";
 import { createAdmin, createConsumer, createProducer } from "../../library.ts";
 import { freePorts } from "../../core/testing/free_ports.ts";
 import { RunningKq } from "../../core/testing/running_kq.ts";

@@ -1,19 +1,26 @@
 // kq streams state
 
-import { decodeLatin1 } from "../../core/base/bytes.ts";
-import { command } from "../../core/cli/command.ts";
-import { clientConfig } from "../../core/cli/connection.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { connectionFlags, outputFlags } from "../../core/cli/args/flags.ts";
-import { type Cell, printRows, type Row } from "../../core/cli/formats/rows.ts";
-import { ExitError } from "../../core/cli/usage_error.ts";
+import { decodeLatin1 } from "../../core/platform/base/bytes.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { clientConfig } from "../../core/tools/cli/connection.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import {
+  connectionFlags,
+  outputFlags,
+} from "../../core/tools/cli/args/flags.ts";
+import {
+  type Cell,
+  printRows,
+  type Row,
+} from "../../core/tools/cli/formats/rows.ts";
+import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import { type Consumer, createConsumer } from "../../core/client/consumer.ts";
 import {
   partitionKey,
   type TopicPartition,
 } from "../../core/client/metadata.ts";
-import { Reader } from "../../core/wire/reader.ts";
-import { KafkaError } from "../../core/wire/kafka/errors.ts";
+import { Reader } from "../../core/platform/wire/reader.ts";
+import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 import { storedValue, VALUE_KINDS, type ValueKind } from "./_stored_value.ts";
 
 const POLL_MS = 500;

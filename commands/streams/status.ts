@@ -1,24 +1,27 @@
 // kq streams status
 
-import { command } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { connectionFlags, outputFlags } from "../../core/cli/args/flags.ts";
-import { printRows, type Row } from "../../core/cli/formats/rows.ts";
-import { ExitError } from "../../core/cli/usage_error.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import {
+  connectionFlags,
+  outputFlags,
+} from "../../core/tools/cli/args/flags.ts";
+import { printRows, type Row } from "../../core/tools/cli/formats/rows.ts";
+import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
 import {
   type ApplicationMember,
   applicationStatus,
-} from "../../core/streams/runtime/application.ts";
-import { OffsetSum } from "../../core/streams/runtime/assignment/group_messages.ts";
+} from "../../core/processing/streams/runtime/application.ts";
+import { OffsetSum } from "../../core/processing/streams/runtime/assignment/group_messages.ts";
 import {
   compareTasks,
   partsOf,
   type TaskName,
-} from "../../core/streams/runtime/task_name.ts";
-import { withAdmin } from "../../core/admin/connect.ts";
-import { groupLags } from "../../core/admin/groups.ts";
+} from "../../core/processing/streams/runtime/task_name.ts";
+import { withAdmin } from "../../core/tools/admin/connect.ts";
+import { groupLags } from "../../core/tools/admin/groups.ts";
 
 export default command({
   details: "Prints a row for each active task and standby replica. A task's " +

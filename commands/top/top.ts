@@ -1,21 +1,21 @@
 // kq top
 
-import { command, type CommandContext } from "../../core/cli/command.ts";
-import { clientConfig } from "../../core/cli/connection.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
+import { clientConfig } from "../../core/tools/cli/connection.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import {
   connectionFlags,
   outputFlags,
   type OutputFormat,
-} from "../../core/cli/args/flags.ts";
-import { printDocument, printRows } from "../../core/cli/formats/rows.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
+} from "../../core/tools/cli/args/flags.ts";
+import { printDocument, printRows } from "../../core/tools/cli/formats/rows.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import { type Admin, createAdmin } from "../../core/client/admin.ts";
 import { asError } from "../../core/client/client_error.ts";
-import { openScreen } from "../../core/host/deno/screen.ts";
-import { sleep } from "../../core/host/host.ts";
-import { type Activity, activityOf } from "../../core/top/rates.ts";
-import { type Sample, takeSample } from "../../core/top/sample.ts";
+import { openScreen } from "../../core/platform/host/deno/screen.ts";
+import { sleep } from "../../core/platform/host/host.ts";
+import { type Activity, activityOf } from "../../core/tools/top/rates.ts";
+import { type Sample, takeSample } from "../../core/tools/top/sample.ts";
 import {
   type Choice,
   COLUMNS,
@@ -25,9 +25,9 @@ import {
   tableLines,
   TABLES,
   tablesOf,
-} from "../../core/top/tables.ts";
-import { keysOf, TopView } from "../../core/top/view.ts";
-import { sayingWaits } from "../../core/admin/wait_reporter.ts";
+} from "../../core/tools/top/tables.ts";
+import { keysOf, TopView } from "../../core/tools/top/view.ts";
+import { sayingWaits } from "../../core/tools/admin/wait_reporter.ts";
 
 const INTERVAL_MS = 2000;
 const INTERVAL_MIN_MS = 100;

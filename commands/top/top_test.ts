@@ -1,12 +1,12 @@
 import { deepStrictEqual, match, ok, strictEqual } from "node:assert/strict";
 import fc from "fast-check";
-import { printable } from "../../core/cli/formats/rows.ts";
+import { printable } from "../../core/tools/cli/formats/rows.ts";
 import { createAdmin } from "../../core/client/admin.ts";
-import { denoHost } from "../../core/host/deno_host.ts";
+import { denoHost } from "../../core/platform/host/deno_host.ts";
 import { DoctorScene } from "../../core/testing/fixtures/doctor_scene.ts";
-import { type Activity, activityOf } from "../../core/top/rates.ts";
-import { takeSample } from "../../core/top/sample.ts";
-import { keysOf, TopView } from "../../core/top/view.ts";
+import { type Activity, activityOf } from "../../core/tools/top/rates.ts";
+import { takeSample } from "../../core/tools/top/sample.ts";
+import { keysOf, TopView } from "../../core/tools/top/view.ts";
 
 const ODD = '<b>"a,\n\x1b[2J';
 const CHOICE = {

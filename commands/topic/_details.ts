@@ -1,6 +1,6 @@
 // The details of a topic: its partitions, their offsets, and its config overrides.
 
-import type { Row } from "../../core/cli/formats/rows.ts";
+import type { Row } from "../../core/tools/cli/formats/rows.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import {
   ConfigResourceType,
@@ -9,7 +9,7 @@ import {
 } from "../../core/client/admin/types.ts";
 import { isUnsupported } from "../../core/client/client_error.ts";
 import { OffsetAt } from "../../core/client/list_offsets.ts";
-import { errorField } from "../../core/admin/connect.ts";
+import { errorField } from "../../core/tools/admin/connect.ts";
 
 export interface WholeTopic {
   readonly name: string;

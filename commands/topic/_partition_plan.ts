@@ -5,7 +5,7 @@
 // the target throughput divided by the throughput of one partition, for producing or
 // for consuming, whichever needs more.
 
-import { KIB, MIB } from "../../core/base/units.ts";
+import { KIB, MIB } from "../../core/platform/base/units.ts";
 
 /** What one partition can do, in bytes per second. */
 export interface PartitionRates {

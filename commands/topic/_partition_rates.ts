@@ -1,11 +1,11 @@
 // Measures the throughput of one partition: creates a single-partition topic, produces
 // to it and consumes from it for a limited time, then deletes it.
 
-import type { CommandContext } from "../../core/cli/command.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
 import {
   clientConfig,
   type ConnectionFlags,
-} from "../../core/cli/connection.ts";
+} from "../../core/tools/cli/connection.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import { type Consumer, createConsumer } from "../../core/client/consumer.ts";
 import { purgeFromTrash } from "./_trash.ts";

@@ -1,6 +1,6 @@
 // Counts the replicas on each broker and warns if there are too many.
 
-import type { CommandContext } from "../../core/cli/command.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import { REPLICAS_PER_BROKER_MAX } from "./_partition_plan.ts";
 

@@ -1,17 +1,17 @@
 // The size, traffic and health of topics.
 
-import { byTopic } from "../../core/base/by_topic.ts";
+import { byTopic } from "../../core/platform/base/by_topic.ts";
 import type { Admin } from "../../core/client/admin.ts";
-import type { TopicUsage } from "../../core/console/rows.ts";
+import type { TopicUsage } from "../../core/broker/features/console/rows.ts";
 import {
   mbeansOf,
   ONE_BROKER,
   TRAFFIC_MBEANS,
   trafficOf,
-} from "../../core/admin/broker_metrics.ts";
-import { clusterHealth } from "../../core/admin/cluster_health.ts";
-import { sumOf } from "../../core/admin/groups.ts";
-import { whereTold } from "../../core/admin/replica_status.ts";
+} from "../../core/tools/admin/broker_metrics.ts";
+import { clusterHealth } from "../../core/tools/admin/cluster_health.ts";
+import { sumOf } from "../../core/tools/admin/groups.ts";
+import { whereTold } from "../../core/tools/admin/replica_status.ts";
 
 /** Asks once for all topics. */
 export async function topicUsage(

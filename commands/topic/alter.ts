@@ -1,9 +1,12 @@
 // kq topic alter
 
-import { command } from "../../core/cli/command.ts";
-import { connectionFlags, outputFlags } from "../../core/cli/args/flags.ts";
-import { printRows } from "../../core/cli/formats/rows.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import {
+  connectionFlags,
+  outputFlags,
+} from "../../core/tools/cli/args/flags.ts";
+import { printRows } from "../../core/tools/cli/formats/rows.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import {
   type ConfigChange,
@@ -15,7 +18,7 @@ import {
   parseKeyValues,
   reportItems,
   withAdmin,
-} from "../../core/admin/connect.ts";
+} from "../../core/tools/admin/connect.ts";
 import { configItems } from "../shared/config_items.ts";
 import { changeFactor } from "../shared/replication_factor.ts";
 import { replicaCounts, warnOfReplicas } from "./_replica_counts.ts";

@@ -1,23 +1,23 @@
 // kq topic describe
 
-import { command, type CommandContext } from "../../core/cli/command.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import {
   connectionFlags,
   outputFlags,
   type OutputFormat,
-} from "../../core/cli/args/flags.ts";
-import { printRows, type Row } from "../../core/cli/formats/rows.ts";
+} from "../../core/tools/cli/args/flags.ts";
+import { printRows, type Row } from "../../core/tools/cli/formats/rows.ts";
 import {
   chosenTopics,
   errorField,
   reportItems,
   withAdmin,
-} from "../../core/admin/connect.ts";
+} from "../../core/tools/admin/connect.ts";
 import {
   replicaFacts,
   type Trouble,
   troublesOf,
-} from "../../core/admin/replica_status.ts";
+} from "../../core/tools/admin/replica_status.ts";
 import { describeWhole, type WholeTopic } from "./_details.ts";
 
 /** Which partitions a flag shows; those of several flags together. */

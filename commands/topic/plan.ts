@@ -1,23 +1,23 @@
 // kq topic plan
 
-import { GIB } from "../../core/base/units.ts";
-import { command, type CommandContext } from "../../core/cli/command.ts";
-import type { ConnectionFlags } from "../../core/cli/connection.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
+import { GIB } from "../../core/platform/base/units.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
+import type { ConnectionFlags } from "../../core/tools/cli/connection.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import {
   connectionFlags,
   outputFlags,
   type OutputFormat,
-} from "../../core/cli/args/flags.ts";
+} from "../../core/tools/cli/args/flags.ts";
 import {
   formatBytes,
   parseRate,
-} from "../../core/cli/expressions/rate_expression.ts";
-import { printDocument } from "../../core/cli/formats/rows.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
+} from "../../core/tools/cli/expressions/rate_expression.ts";
+import { printDocument } from "../../core/tools/cli/formats/rows.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import { ConfigResourceType } from "../../core/client/admin/types.ts";
-import { withAdmin } from "../../core/admin/connect.ts";
+import { withAdmin } from "../../core/tools/admin/connect.ts";
 import {
   type PartitionPlan,
   type PartitionRates,

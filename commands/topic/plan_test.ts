@@ -1,5 +1,5 @@
 import { deepEqual, equal, match } from "node:assert/strict";
-import { GIB, MIB } from "../../core/base/units.ts";
+import { GIB, MIB } from "../../core/platform/base/units.ts";
 import {
   runCommand,
   startTestBroker,

@@ -1,23 +1,26 @@
 // kq topic purge
 
-import { command, type CommandContext } from "../../core/cli/command.ts";
-import { connectionFlags, outputFlags } from "../../core/cli/args/flags.ts";
-import { parseOffset } from "../../core/cli/expressions/offset_expression.ts";
-import { readText, sourceName } from "../../core/cli/read_text.ts";
-import { printRows } from "../../core/cli/formats/rows.ts";
-import { formatMoment } from "../../core/cli/expressions/time_expression.ts";
-import { parseTopicSpec } from "../../core/cli/expressions/topic_spec.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
+import {
+  connectionFlags,
+  outputFlags,
+} from "../../core/tools/cli/args/flags.ts";
+import { parseOffset } from "../../core/tools/cli/expressions/offset_expression.ts";
+import { readText, sourceName } from "../../core/tools/cli/read_text.ts";
+import { printRows } from "../../core/tools/cli/formats/rows.ts";
+import { formatMoment } from "../../core/tools/cli/expressions/time_expression.ts";
+import { parseTopicSpec } from "../../core/tools/cli/expressions/topic_spec.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { RecordsToDelete } from "../../core/client/admin/partitions.ts";
 import {
   errorField,
   isConfirmed,
   reportItems,
   withAdmin,
-} from "../../core/admin/connect.ts";
-import { parseObject } from "../../core/admin/json_file.ts";
-import { resolveOffsets } from "../../core/admin/offsets.ts";
-import { partitionsOf } from "../../core/admin/topic_partitions.ts";
+} from "../../core/tools/admin/connect.ts";
+import { parseObject } from "../../core/tools/admin/json_file.ts";
+import { resolveOffsets } from "../../core/tools/admin/offsets.ts";
+import { partitionsOf } from "../../core/tools/admin/topic_partitions.ts";
 
 export default command({
   details: "Deletes the records before an offset; the topic is kept. Prints " +

@@ -1,26 +1,29 @@
 // kq txn abort
 
-import { command } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { connectionFlags, outputFlags } from "../../core/cli/args/flags.ts";
-import { printRows } from "../../core/cli/formats/rows.ts";
-import { parseTopicSpec } from "../../core/cli/expressions/topic_spec.ts";
-import { ExitError, UsageError } from "../../core/cli/usage_error.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import {
+  connectionFlags,
+  outputFlags,
+} from "../../core/tools/cli/args/flags.ts";
+import { printRows } from "../../core/tools/cli/formats/rows.ts";
+import { parseTopicSpec } from "../../core/tools/cli/expressions/topic_spec.ts";
+import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin, TransactionDescription } from "../../core/client/admin.ts";
 import type { TopicPartition } from "../../core/client/metadata.ts";
-import { KafkaError } from "../../core/wire/kafka/errors.ts";
+import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 import {
   errorField,
   isConfirmed,
   reportItems,
   withAdmin,
-} from "../../core/admin/connect.ts";
+} from "../../core/tools/admin/connect.ts";
 import {
   findOwners,
   type OpenTransaction,
   openTransactions,
   producersOf,
-} from "../../core/admin/transactions.ts";
+} from "../../core/tools/admin/transactions.ts";
 
 const FLAGS = {
   "start-offset": {

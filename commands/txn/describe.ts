@@ -1,16 +1,22 @@
 // kq txn describe
 
-import { command } from "../../core/cli/command.ts";
-import { connectionFlags, outputFlags } from "../../core/cli/args/flags.ts";
-import { printRows, type Row } from "../../core/cli/formats/rows.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import {
+  connectionFlags,
+  outputFlags,
+} from "../../core/tools/cli/args/flags.ts";
+import { printRows, type Row } from "../../core/tools/cli/formats/rows.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin, TransactionDescription } from "../../core/client/admin.ts";
 import {
   errorField,
   reportItems,
   withAdmin,
-} from "../../core/admin/connect.ts";
-import { idPatterns, OPEN_STATES } from "../../core/admin/transactions.ts";
+} from "../../core/tools/admin/connect.ts";
+import {
+  idPatterns,
+  OPEN_STATES,
+} from "../../core/tools/admin/transactions.ts";
 
 export default command({
   details: "Shows the state of transactional ids. The partitions listed are " +

@@ -1,27 +1,30 @@
 // kq txn find-hanging
 
-import { command } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { connectionFlags, outputFlags } from "../../core/cli/args/flags.ts";
-import { printRows } from "../../core/cli/formats/rows.ts";
-import { parseDuration } from "../../core/cli/expressions/time_expression.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import {
+  connectionFlags,
+  outputFlags,
+} from "../../core/tools/cli/args/flags.ts";
+import { printRows } from "../../core/tools/cli/formats/rows.ts";
+import { parseDuration } from "../../core/tools/cli/expressions/time_expression.ts";
 import {
   parseTopicSpec,
   type TopicSpec,
-} from "../../core/cli/expressions/topic_spec.ts";
-import { ExitError, UsageError } from "../../core/cli/usage_error.ts";
+} from "../../core/tools/cli/expressions/topic_spec.ts";
+import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import {
   partitionKey,
   type TopicPartition,
 } from "../../core/client/metadata.ts";
-import { reportItems, withAdmin } from "../../core/admin/connect.ts";
-import { partitionsOf } from "../../core/admin/topic_partitions.ts";
+import { reportItems, withAdmin } from "../../core/tools/admin/connect.ts";
+import { partitionsOf } from "../../core/tools/admin/topic_partitions.ts";
 import {
   findOwners,
   openTransactions,
   producersOf,
-} from "../../core/admin/transactions.ts";
+} from "../../core/tools/admin/transactions.ts";
 
 const MINUTE_MS = 60_000;
 

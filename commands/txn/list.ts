@@ -1,13 +1,19 @@
 // kq txn list
 
-import { command } from "../../core/cli/command.ts";
-import { connectionFlags, outputFlags } from "../../core/cli/args/flags.ts";
-import { printRows } from "../../core/cli/formats/rows.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
-import { didYouMean } from "../../core/config/did_you_mean.ts";
-import { withAdmin } from "../../core/admin/connect.ts";
-import { transactionStatuses } from "../../core/transactions/transaction_state.ts";
-import { idPatterns, OPEN_STATES } from "../../core/admin/transactions.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import {
+  connectionFlags,
+  outputFlags,
+} from "../../core/tools/cli/args/flags.ts";
+import { printRows } from "../../core/tools/cli/formats/rows.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
+import { didYouMean } from "../../core/platform/config/did_you_mean.ts";
+import { withAdmin } from "../../core/tools/admin/connect.ts";
+import { transactionStatuses } from "../../core/coordinators/transactions/transaction_state.ts";
+import {
+  idPatterns,
+  OPEN_STATES,
+} from "../../core/tools/admin/transactions.ts";
 
 export default command({
   details: "Lists the transactional ids of all transaction coordinators.",

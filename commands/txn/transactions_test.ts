@@ -1,9 +1,9 @@
 // Transactions, as whole command lines against a broker in this process.
 
 import { deepEqual, equal, match } from "node:assert/strict";
-import { run } from "../../core/cli/run.ts";
+import { run } from "../../core/tools/cli/run.ts";
 import { createProducer, type Producer } from "../../core/client/producer.ts";
-import { denoHost } from "../../core/host/deno_host.ts";
+import { denoHost } from "../../core/platform/host/deno_host.ts";
 import {
   startTestBroker,
   type TestBroker,

@@ -2,28 +2,28 @@
 // or, before its first broker starts, on its coordinator or in its files. This lets a
 // cluster require authentication from the start.
 
-import type { CommandContext } from "../../core/cli/command.ts";
-import type { ConnectionFlags } from "../../core/cli/connection.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
+import type { ConnectionFlags } from "../../core/tools/cli/connection.ts";
 import {
   connectionFlags,
   type FlagRows,
   type OutputFormat,
-} from "../../core/cli/args/flags.ts";
-import { printRows } from "../../core/cli/formats/rows.ts";
-import { readText, sourceName } from "../../core/cli/read_text.ts";
-import { ExitError, UsageError } from "../../core/cli/usage_error.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { encodeBase64Url } from "../../core/base/bytes.ts";
+} from "../../core/tools/cli/args/flags.ts";
+import { printRows } from "../../core/tools/cli/formats/rows.ts";
+import { readText, sourceName } from "../../core/tools/cli/read_text.ts";
+import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { encodeBase64Url } from "../../core/platform/base/bytes.ts";
 import type {
   ItemResult,
   ScramCredentialInfo,
   ScramUser,
   UserPassword,
 } from "../../core/client/admin/types.ts";
-import { Secret } from "../../core/config/secret.ts";
-import type { ZnodeClient } from "../../core/coordination/znode_client.ts";
-import { KafkaError } from "../../core/wire/kafka/errors.ts";
-import { withAdmin } from "../../core/admin/connect.ts";
+import { Secret } from "../../core/platform/config/secret.ts";
+import type { ZnodeClient } from "../../core/platform/coordination/znode_client.ts";
+import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
+import { withAdmin } from "../../core/tools/admin/connect.ts";
 import { withZnodes } from "../shared/with_znodes.ts";
 import { type ZkTlsFlags, zkTlsFlags } from "../shared/zk_tls.ts";
 

@@ -1,14 +1,14 @@
 // kq user delete
 
-import { command } from "../../core/cli/command.ts";
-import { outputFlags } from "../../core/cli/args/flags.ts";
-import { printRows } from "../../core/cli/formats/rows.ts";
-import { KafkaError } from "../../core/wire/kafka/errors.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { outputFlags } from "../../core/tools/cli/args/flags.ts";
+import { printRows } from "../../core/tools/cli/formats/rows.ts";
+import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 import {
   errorField,
   isConfirmed,
   reportItems,
-} from "../../core/admin/connect.ts";
+} from "../../core/tools/admin/connect.ts";
 import { userFlags, withUsers } from "./_users.ts";
 
 export default command({

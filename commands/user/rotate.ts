@@ -1,7 +1,7 @@
 // kq user rotate
 
-import { command } from "../../core/cli/command.ts";
-import { outputFlags } from "../../core/cli/args/flags.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { outputFlags } from "../../core/tools/cli/args/flags.ts";
 import {
   credentialsOf,
   newPassword,

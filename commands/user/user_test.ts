@@ -1,7 +1,7 @@
 // kq user: who logs in, before a cluster's first broker runs and after.
 
 import { deepEqual, equal, match, notEqual } from "node:assert/strict";
-import { denoHost } from "../../core/host/deno_host.ts";
+import { denoHost } from "../../core/platform/host/deno_host.ts";
 import {
   runCommand,
   startTestBroker,

@@ -1,8 +1,8 @@
 // kq version
 
-import { buildInfo } from "../../core/cli/build_info.ts";
-import { command } from "../../core/cli/command.ts";
-import { outputFlags } from "../../core/cli/args/flags.ts";
+import { buildInfo } from "../../core/tools/cli/build_info.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { outputFlags } from "../../core/tools/cli/args/flags.ts";
 
 export default command({
   args: [],
@@ -11,7 +11,9 @@ export default command({
   run: async ({ out }, { flags }) => {
     const { version, kind, commit } = buildInfo();
     if (flags.output !== "table" && flags.output !== "wide") {
-      const { printDocument } = await import("../../core/cli/formats/rows.ts");
+      const { printDocument } = await import(
+        "../../core/tools/cli/formats/rows.ts"
+      );
       return await printDocument(out, flags.output, { version, kind, commit });
     }
     const origin = commit === "" ? kind : `${kind}, commit ${commit}`;

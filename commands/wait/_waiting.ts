@@ -1,11 +1,11 @@
 // Shared code of the `wait` commands: waits for a condition.
 
-import type { CommandContext } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { ExitError } from "../../core/cli/usage_error.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import { ClusterUnreachableError } from "../../core/client/client_error.ts";
-import { type Clock, sleep } from "../../core/host/host.ts";
-import { KafkaError } from "../../core/wire/kafka/errors.ts";
+import { type Clock, sleep } from "../../core/platform/host/host.ts";
+import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 
 export const waitFlags = {
   for: {

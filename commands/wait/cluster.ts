@@ -1,10 +1,10 @@
 // kq wait cluster
 
-import { command } from "../../core/cli/command.ts";
-import { connectionFlags } from "../../core/cli/args/flags.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { connectionFlags } from "../../core/tools/cli/args/flags.ts";
 import type { Admin } from "../../core/client/admin.ts";
-import { withAdmin } from "../../core/admin/connect.ts";
-import { clusterHealth } from "../../core/admin/cluster_health.ts";
+import { withAdmin } from "../../core/tools/admin/connect.ts";
+import { clusterHealth } from "../../core/tools/admin/cluster_health.ts";
 import { waitFlags, waitUntil } from "./_waiting.ts";
 
 export default command({

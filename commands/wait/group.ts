@@ -1,13 +1,13 @@
 // kq wait group
 
-import { command } from "../../core/cli/command.ts";
-import { connectionFlags } from "../../core/cli/args/flags.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { connectionFlags } from "../../core/tools/cli/args/flags.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin, GroupDescription } from "../../core/client/admin.ts";
-import { KafkaError } from "../../core/wire/kafka/errors.ts";
-import { withAdmin } from "../../core/admin/connect.ts";
-import { SHARE } from "../../core/admin/group_positions.ts";
-import { groupLags, isActive, sumOf } from "../../core/admin/groups.ts";
+import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
+import { withAdmin } from "../../core/tools/admin/connect.ts";
+import { SHARE } from "../../core/tools/admin/group_positions.ts";
+import { groupLags, isActive, sumOf } from "../../core/tools/admin/groups.ts";
 import { waitFlags, waitUntil } from "./_waiting.ts";
 
 export default command({

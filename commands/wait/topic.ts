@@ -1,10 +1,10 @@
 // kq wait topic
 
-import { command } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { connectionFlags } from "../../core/cli/args/flags.ts";
-import { ExitError } from "../../core/cli/usage_error.ts";
-import { topicNames, withAdmin } from "../../core/admin/connect.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { connectionFlags } from "../../core/tools/cli/args/flags.ts";
+import { ExitError } from "../../core/tools/cli/usage_error.ts";
+import { topicNames, withAdmin } from "../../core/tools/admin/connect.ts";
 import { waitFlags, waitUntil } from "./_waiting.ts";
 
 export default command({

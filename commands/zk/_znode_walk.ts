@@ -4,8 +4,8 @@
 // read-ahead is bounded, so that a large tree need not fit in memory.
 
 import type { ZooKeeperClient } from "../../core/client/zookeeper/zookeeper_client.ts";
-import type { ZnodeStat } from "../../core/coordination/znode_client.ts";
-import { isZkError } from "../../core/wire/zookeeper/errors.ts";
+import type { ZnodeStat } from "../../core/platform/coordination/znode_client.ts";
+import { isZkError } from "../../core/platform/wire/zookeeper/errors.ts";
 
 /** A znode on the way through a tree. */
 export interface VisitedZnode {

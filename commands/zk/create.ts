@@ -1,13 +1,13 @@
 // kq zk create
 
-import { command, type CommandContext } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { outputFlags } from "../../core/cli/args/flags.ts";
-import { printDocument } from "../../core/cli/formats/rows.ts";
-import { ExitError, UsageError } from "../../core/cli/usage_error.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { outputFlags } from "../../core/tools/cli/args/flags.ts";
+import { printDocument } from "../../core/tools/cli/formats/rows.ts";
+import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { ClientCreateMode } from "../../core/client/zookeeper/operations.ts";
 import type { ZooKeeperClient } from "../../core/client/zookeeper/zookeeper_client.ts";
-import { isZkError } from "../../core/wire/zookeeper/errors.ts";
+import { isZkError } from "../../core/platform/wire/zookeeper/errors.ts";
 import {
   checkPath,
   dataOf,

@@ -1,17 +1,20 @@
 // kq zk delete
 
-import { inTurns } from "../../core/base/in_turns.ts";
-import { command, type CommandContext } from "../../core/cli/command.ts";
-import { outputFlags } from "../../core/cli/args/flags.ts";
-import { printRows } from "../../core/cli/formats/rows.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
+import { inTurns } from "../../core/platform/base/in_turns.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
+import { outputFlags } from "../../core/tools/cli/args/flags.ts";
+import { printRows } from "../../core/tools/cli/formats/rows.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { ZooKeeperClient } from "../../core/client/zookeeper/zookeeper_client.ts";
-import { isZkError, ZkError } from "../../core/wire/zookeeper/errors.ts";
+import {
+  isZkError,
+  ZkError,
+} from "../../core/platform/wire/zookeeper/errors.ts";
 import {
   errorField,
   isConfirmed,
   reportItems,
-} from "../../core/admin/connect.ts";
+} from "../../core/tools/admin/connect.ts";
 import {
   checkPath,
   IN_FLIGHT_MAX,

@@ -1,10 +1,10 @@
 // kq zk ls
 
-import { inTurns } from "../../core/base/in_turns.ts";
-import { isZkError } from "../../core/wire/zookeeper/errors.ts";
-import { command } from "../../core/cli/command.ts";
-import { outputFlags } from "../../core/cli/args/flags.ts";
-import { printRows } from "../../core/cli/formats/rows.ts";
+import { inTurns } from "../../core/platform/base/in_turns.ts";
+import { isZkError } from "../../core/platform/wire/zookeeper/errors.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { outputFlags } from "../../core/tools/cli/args/flags.ts";
+import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import type { ZooKeeperClient } from "../../core/client/zookeeper/zookeeper_client.ts";
 import {
   checkPath,

@@ -1,16 +1,16 @@
 // kq zk secure
 
-import { outputFlags } from "../../core/cli/args/flags.ts";
-import { command } from "../../core/cli/command.ts";
-import { printDocument } from "../../core/cli/formats/rows.ts";
-import { UsageError } from "../../core/cli/usage_error.ts";
+import { outputFlags } from "../../core/tools/cli/args/flags.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { printDocument } from "../../core/tools/cli/formats/rows.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import {
   isOpen,
   openAcl,
   SECURED_ROOTS,
   securedAcl,
 } from "../../core/client/zookeeper/znode_acl.ts";
-import { isZkError } from "../../core/wire/zookeeper/errors.ts";
+import { isZkError } from "../../core/platform/wire/zookeeper/errors.ts";
 import { withZooKeeper, zkFlags } from "../shared/zk.ts";
 import { walk } from "./_znode_walk.ts";
 

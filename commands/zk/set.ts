@@ -1,8 +1,8 @@
 // kq zk set
 
-import { command } from "../../core/cli/command.ts";
-import { outputFlags } from "../../core/cli/args/flags.ts";
-import { printDocument } from "../../core/cli/formats/rows.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { outputFlags } from "../../core/tools/cli/args/flags.ts";
+import { printDocument } from "../../core/tools/cli/formats/rows.ts";
 import {
   checkPath,
   dataOf,

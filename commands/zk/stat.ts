@@ -1,9 +1,9 @@
 // kq zk stat
 
-import { command } from "../../core/cli/command.ts";
-import { outputFlags } from "../../core/cli/args/flags.ts";
-import { printDocument } from "../../core/cli/formats/rows.ts";
-import { ZkError } from "../../core/wire/zookeeper/errors.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { outputFlags } from "../../core/tools/cli/args/flags.ts";
+import { printDocument } from "../../core/tools/cli/formats/rows.ts";
+import { ZkError } from "../../core/platform/wire/zookeeper/errors.ts";
 import { checkPath, statFields, withZooKeeper, zkFlags } from "../shared/zk.ts";
 
 export default command({

@@ -1,8 +1,12 @@
 // kq zk tree
 
-import { command } from "../../core/cli/command.ts";
-import { outputFlags } from "../../core/cli/args/flags.ts";
-import { printable, printRows, type Row } from "../../core/cli/formats/rows.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { outputFlags } from "../../core/tools/cli/args/flags.ts";
+import {
+  printable,
+  printRows,
+  type Row,
+} from "../../core/tools/cli/formats/rows.ts";
 import {
   checkPath,
   nameOf,

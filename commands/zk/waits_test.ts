@@ -1,7 +1,7 @@
 // What commands on znodes say and do while no server responds, in virtual time.
 
 import { equal, match, ok } from "node:assert/strict";
-import { run } from "../../core/cli/run.ts";
+import { run } from "../../core/tools/cli/run.ts";
 import { FakeProcess } from "../../core/testing/fakes/fake_process.ts";
 import { loadLazyModules } from "../../core/testing/lazy_modules.ts";
 import { simHost } from "../../core/testing/sim/host.ts";

@@ -1,19 +1,19 @@
 // kq zk watch
 
-import { command, type CommandContext } from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import type { OutputFormat } from "../../core/cli/args/flags.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import type { OutputFormat } from "../../core/tools/cli/args/flags.ts";
 import {
   type Cell,
   csvLine,
   printable,
   toYaml,
-} from "../../core/cli/formats/rows.ts";
-import { ExitError } from "../../core/cli/usage_error.ts";
+} from "../../core/tools/cli/formats/rows.ts";
+import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import type { ZooKeeperClient } from "../../core/client/zookeeper/zookeeper_client.ts";
-import type { ZnodeEvent } from "../../core/coordination/znode_client.ts";
+import type { ZnodeEvent } from "../../core/platform/coordination/znode_client.ts";
 import { checkPath, dataFields, withZooKeeper, zkFlags } from "../shared/zk.ts";
-import { isZkError } from "../../core/wire/zookeeper/errors.ts";
+import { isZkError } from "../../core/platform/wire/zookeeper/errors.ts";
 
 const FORMATS = ["table", "ndjson", "json", "yaml", "csv", "name"] as const;
 const COLUMNS = [{ field: "time" }, { field: "event" }, { field: "path" }];

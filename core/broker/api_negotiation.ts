@@ -2,9 +2,9 @@
 //
 // Source: KIP-35, KIP-511, KIP-1242.
 
-import { OWN_API_KEY_MIN } from "../wire/kafka/api_keys.ts";
-import { KafkaError } from "../wire/kafka/errors.ts";
-import type { ApiVersionsRequest } from "../wire/kafka/messages/api_versions.ts";
+import { OWN_API_KEY_MIN } from "../platform/wire/kafka/api_keys.ts";
+import { KafkaError } from "../platform/wire/kafka/errors.ts";
+import type { ApiVersionsRequest } from "../platform/wire/kafka/messages/api_versions.ts";
 import type { ServedApi } from "./context.ts";
 
 /** The software name of kq's clients. Its own APIs are advertised only to them. */

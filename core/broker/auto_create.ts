@@ -3,13 +3,13 @@
 // The request does not wait for the creation: the response says that the topic has no
 // leader yet, and the client retries.
 
-import { stackOf } from "../base/trace.ts";
+import { stackOf } from "../platform/base/trace.ts";
 import {
   collidingNames,
   isInternalTopic,
   topicNameProblem,
-} from "../metadata/topic_name.ts";
-import { ErrorCode, KafkaError } from "../wire/kafka/errors.ts";
+} from "../replication/metadata/topic_name.ts";
+import { ErrorCode, KafkaError } from "../platform/wire/kafka/errors.ts";
 import type { TopicMaker } from "./internal_topic.ts";
 
 /** Creates missing topics for one broker. */

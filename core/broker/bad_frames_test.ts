@@ -4,9 +4,9 @@
 // in bad_records_test.ts.
 
 import { deepStrictEqual, match, ok, strictEqual } from "node:assert/strict";
-import { ConfigError } from "../config/config_error.ts";
-import { MIB } from "../base/units.ts";
-import { sleep } from "../host/host.ts";
+import { ConfigError } from "../platform/config/config_error.ts";
+import { MIB } from "../platform/base/units.ts";
+import { sleep } from "../platform/host/host.ts";
 import { TestBroker } from "../testing/fixtures/broker_fixture.ts";
 import { type SimHost, simHost } from "../testing/sim/host.ts";
 import { ownBytes } from "../testing/own_memory.ts";
@@ -15,13 +15,13 @@ import {
   WireClient,
   type WriteBody,
 } from "../testing/wire_client.ts";
-import { apiKeys } from "../wire/kafka/api_keys.ts";
-import { ErrorCode } from "../wire/kafka/errors.ts";
-import { apiVersionsResponse } from "../wire/kafka/messages/api_versions.ts";
-import { initProducerIdResponse } from "../wire/kafka/messages/init_producer_id.ts";
-import { findCoordinatorResponse } from "../wire/kafka/messages/find_coordinator.ts";
-import { metadataResponse } from "../wire/kafka/messages/metadata.ts";
-import { Writer } from "../wire/writer.ts";
+import { apiKeys } from "../platform/wire/kafka/api_keys.ts";
+import { ErrorCode } from "../platform/wire/kafka/errors.ts";
+import { apiVersionsResponse } from "../platform/wire/kafka/messages/api_versions.ts";
+import { initProducerIdResponse } from "../platform/wire/kafka/messages/init_producer_id.ts";
+import { findCoordinatorResponse } from "../platform/wire/kafka/messages/find_coordinator.ts";
+import { metadataResponse } from "../platform/wire/kafka/messages/metadata.ts";
+import { Writer } from "../platform/wire/writer.ts";
 
 interface Context {
   readonly sim: SimHost;

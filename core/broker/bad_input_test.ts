@@ -4,8 +4,11 @@
 
 import { match, ok, strictEqual } from "node:assert/strict";
 import { gzipSync } from "node:zlib";
-import { concatBytes, encodeUtf8 } from "../base/bytes.ts";
-import { BATCH_HEADER_BYTES, sealBatch } from "../record/record_batch.ts";
+import { concatBytes, encodeUtf8 } from "../platform/base/bytes.ts";
+import {
+  BATCH_HEADER_BYTES,
+  sealBatch,
+} from "../platform/record/record_batch.ts";
 import {
   batchOf,
   METADATA,
@@ -13,18 +16,18 @@ import {
   TestBroker,
 } from "../testing/fixtures/broker_fixture.ts";
 import { simHost } from "../testing/sim/host.ts";
-import { ErrorCode } from "../wire/kafka/errors.ts";
+import { ErrorCode } from "../platform/wire/kafka/errors.ts";
 import {
   findCoordinatorRequest,
   findCoordinatorResponse,
-} from "../wire/kafka/messages/find_coordinator.ts";
+} from "../platform/wire/kafka/messages/find_coordinator.ts";
 import {
   initProducerIdRequest,
   initProducerIdResponse,
-} from "../wire/kafka/messages/init_producer_id.ts";
-import { Reader } from "../wire/reader.ts";
-import { Writer } from "../wire/writer.ts";
-import { FrameStream } from "../rpc/frame_stream.ts";
+} from "../platform/wire/kafka/messages/init_producer_id.ts";
+import { Reader } from "../platform/wire/reader.ts";
+import { Writer } from "../platform/wire/writer.ts";
+import { FrameStream } from "../platform/rpc/frame_stream.ts";
 
 const METADATA_KEY = 3;
 const INIT_PRODUCER_ID_KEY = 22;

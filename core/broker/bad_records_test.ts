@@ -4,10 +4,10 @@
 
 import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
 import { gzipSync, zstdCompressSync } from "node:zlib";
-import { writeInt32 } from "../base/big_endian.ts";
-import { crc32 } from "../base/crc32.ts";
-import { MIB } from "../base/units.ts";
-import { compress } from "../compress/codecs.ts";
+import { writeInt32 } from "../platform/base/big_endian.ts";
+import { crc32 } from "../platform/base/crc32.ts";
+import { MIB } from "../platform/base/units.ts";
+import { compress } from "../platform/compress/codecs.ts";
 import {
   ATTRIBUTES_POSITION,
   BASE_SEQUENCE_POSITION,
@@ -19,8 +19,8 @@ import {
   RECORD_COUNT_POSITION,
   sealBatch,
   TRANSACTIONAL_FLAG,
-} from "../record/batch_header.ts";
-import { encodeMessageSet } from "../record/message_set.ts";
+} from "../platform/record/batch_header.ts";
+import { encodeMessageSet } from "../platform/record/message_set.ts";
 import {
   batchOf,
   produceOne,
@@ -29,15 +29,15 @@ import {
 } from "../testing/fixtures/broker_fixture.ts";
 import { simHost } from "../testing/sim/host.ts";
 import { ownBytes } from "../testing/own_memory.ts";
-import { ErrorCode } from "../wire/kafka/errors.ts";
+import { ErrorCode } from "../platform/wire/kafka/errors.ts";
 import {
   listOffsetsRequest,
   listOffsetsResponse,
-} from "../wire/kafka/messages/list_offsets.ts";
+} from "../platform/wire/kafka/messages/list_offsets.ts";
 import {
   produceRequest,
   produceResponse,
-} from "../wire/kafka/messages/produce.ts";
+} from "../platform/wire/kafka/messages/produce.ts";
 
 interface Context {
   readonly broker: TestBroker;

@@ -1,11 +1,11 @@
 // Binds a broker's listeners: the address that each actually listens on, and the one
 // advertised to clients.
 
-import type { BrokerListener } from "../config/broker/listeners.ts";
-import type { BrokerEndpoint } from "../metadata/cluster_image.ts";
-import { type Address, HostError, type Net } from "../host/host.ts";
-import type { TlsThreading } from "../host/tls/tls.ts";
-import type { ListenOptions, RpcServer } from "../rpc/server.ts";
+import type { BrokerListener } from "../platform/config/broker/listeners.ts";
+import type { BrokerEndpoint } from "../replication/metadata/cluster_image.ts";
+import { type Address, HostError, type Net } from "../platform/host/host.ts";
+import type { TlsThreading } from "../platform/host/tls/tls.ts";
+import type { ListenOptions, RpcServer } from "../platform/rpc/server.ts";
 import type { Trace } from "./broker.ts";
 import type { ListenerTls } from "./auth/listener_tls.ts";
 

@@ -1,22 +1,22 @@
 // The state that the parts of one broker share: the configuration, the cluster image,
 // the logs, and the partitions it serves. Handlers find everything here.
 
-import type { Trace } from "../base/trace.ts";
-import type { BrokerConfig } from "../config/broker/broker_config.ts";
-import type { BrokerConfigLayers } from "../config/broker/broker_layers.ts";
-import type { ClusterMembership } from "../controller/cluster.ts";
-import type { Host } from "../host/host.ts";
+import type { Trace } from "../platform/base/trace.ts";
+import type { BrokerConfig } from "../platform/config/broker/broker_config.ts";
+import type { BrokerConfigLayers } from "../platform/config/broker/broker_layers.ts";
+import type { ClusterMembership } from "../replication/controller/cluster.ts";
+import type { Host } from "../platform/host/host.ts";
 import type { LogDirs } from "../log/directories/log_dirs.ts";
-import type { BrokerMetrics } from "../metrics/broker_metrics.ts";
-import type { GroupCoordinator } from "../groups/group_coordinator.ts";
-import type { ServerLog } from "../monitor/server_log.ts";
-import type { RemoteLogManager } from "../tiered/remote_log_manager.ts";
-import type { TransactionCoordinator } from "../transactions/transaction_coordinator.ts";
+import type { BrokerMetrics } from "../platform/metrics/broker_metrics.ts";
+import type { GroupCoordinator } from "../coordinators/groups/group_coordinator.ts";
+import type { ServerLog } from "../platform/monitor/server_log.ts";
+import type { RemoteLogManager } from "./features/tiered/remote_log_manager.ts";
+import type { TransactionCoordinator } from "../coordinators/transactions/transaction_coordinator.ts";
 import { AutoCreation } from "./auto_create.ts";
 import type { Configuration } from "./config/configuration.ts";
 import type { DelegationTokens } from "./auth/delegation_tokens.ts";
 import type { FetchSessions } from "./fetch/fetch_sessions.ts";
-import type { FollowerReads } from "../replication/leader/follower_reads.ts";
+import type { FollowerReads } from "../replication/replicas/leader/follower_reads.ts";
 import {
   InternalTopic,
   offsetsTopicPlan,
@@ -25,12 +25,12 @@ import {
 import type { FencedBroker } from "./lifecycle/fenced_brokers.ts";
 import type { MetadataQuorum } from "./metadata_quorum.ts";
 import type { Monitoring } from "./monitor/monitoring.ts";
-import type { Partition } from "../replication/partition.ts";
-import type { Partitions } from "../replication/partitions.ts";
-import type { PeerBrokers } from "../replication/peer_brokers.ts";
+import type { Partition } from "../replication/replicas/partition.ts";
+import type { Partitions } from "../replication/replicas/partitions.ts";
+import type { PeerBrokers } from "../replication/replicas/peer_brokers.ts";
 import type { ProducerIds } from "./transactions/producer_ids.ts";
-import type { Purgatory } from "../replication/purgatory.ts";
-import type { ClientQuotas } from "../security/quotas/client_quotas.ts";
+import type { Purgatory } from "../replication/replicas/purgatory.ts";
+import type { ClientQuotas } from "../platform/security/quotas/client_quotas.ts";
 import type { Access } from "./auth/authorizer.ts";
 import type { RemoteCoordinators } from "./transactions/remote_coordinators.ts";
 import type { ShareService } from "./share/share_service.ts";

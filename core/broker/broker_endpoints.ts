@@ -1,7 +1,7 @@
 // The broker addresses returned to a client: those advertised for the listener that the
 // client connected through.
 
-import { endpointOf } from "../metadata/cluster_image.ts";
+import { endpointOf } from "../replication/metadata/cluster_image.ts";
 import type { Broker } from "./broker.ts";
 
 /** A broker, as responses name it. */

@@ -1,14 +1,14 @@
 // The parts of a broker that follow the cluster's image once it has joined: its
 // partitions, their replication, and the coordinators of groups and transactions.
 
-import type { BrokerConfig } from "../config/broker/broker_config.ts";
-import type { BrokerLogger } from "../config/log_levels.ts";
-import type { ZnodeClient } from "../coordination/znode_client.ts";
-import { OFFSETS_TOPIC } from "../groups/group_coordinator.ts";
-import type { ObjectStore } from "../objects/object_store.ts";
-import { RemoteLogManager } from "../tiered/remote_log_manager.ts";
-import type { LinkSecurity } from "../rpc/client.ts";
-import { TRANSACTIONS_TOPIC } from "../transactions/transaction_coordinator.ts";
+import type { BrokerConfig } from "../platform/config/broker/broker_config.ts";
+import type { BrokerLogger } from "../platform/config/log_levels.ts";
+import type { ZnodeClient } from "../platform/coordination/znode_client.ts";
+import { OFFSETS_TOPIC } from "../coordinators/groups/group_coordinator.ts";
+import type { ObjectStore } from "../platform/objects/object_store.ts";
+import { RemoteLogManager } from "./features/tiered/remote_log_manager.ts";
+import type { LinkSecurity } from "../platform/rpc/client.ts";
+import { TRANSACTIONS_TOPIC } from "../coordinators/transactions/transaction_coordinator.ts";
 import { startAdvertising } from "./config/advertised_listeners.ts";
 import type { BoundListener, OwnName } from "./bound_listeners.ts";
 import type { BrokerParts, Trace } from "./broker.ts";
@@ -20,32 +20,32 @@ import {
   newGroupCoordinator,
   newTransactionCoordinator,
 } from "./coordinators.ts";
-import { FollowerReads } from "../replication/leader/follower_reads.ts";
+import { FollowerReads } from "../replication/replicas/leader/follower_reads.ts";
 import { MetadataPublisher } from "./lifecycle/metadata_publisher.ts";
-import type { Partition } from "../replication/partition.ts";
-import { tombstonePath } from "../metadata/tombstones.ts";
-import { Partitions } from "../replication/partitions.ts";
-import { ReplicaManager } from "../replication/replica_manager.ts";
-import { ReplicationThrottle } from "../replication/throttle/replication_throttle.ts";
+import type { Partition } from "../replication/replicas/partition.ts";
+import { tombstonePath } from "../replication/metadata/tombstones.ts";
+import { Partitions } from "../replication/replicas/partitions.ts";
+import { ReplicaManager } from "../replication/replicas/replica_manager.ts";
+import { ReplicationThrottle } from "../replication/replicas/throttle/replication_throttle.ts";
 import {
   endpointBetweenBrokers,
   PeerBrokers,
-} from "../replication/peer_brokers.ts";
+} from "../replication/replicas/peer_brokers.ts";
 import { PeerWatch } from "./lifecycle/peer_watch.ts";
 import { ProducerIds } from "./transactions/producer_ids.ts";
-import { Purgatory } from "../replication/purgatory.ts";
+import { Purgatory } from "../replication/replicas/purgatory.ts";
 import { RemoteCoordinators } from "./transactions/remote_coordinators.ts";
 import { RemoteMarkers } from "./transactions/remote_markers.ts";
 import type { MetadataKeeper } from "./recovery/metadata_keeper.ts";
 import { Trash } from "./recovery/trash.ts";
 import { TrashAdmin } from "./recovery/trash_admin.ts";
-import { SHARE_STATE_TOPIC } from "../share/coordinator/share_coordinator.ts";
+import { SHARE_STATE_TOPIC } from "../coordinators/share/coordinator/share_coordinator.ts";
 import { ShareService } from "./share/share_service.ts";
 import { TopicShards } from "./topic_shards.ts";
 import { LocalMarkers } from "./transactions/transaction_markers.ts";
-import type { LogQuery } from "../controller/election/unclean_recovery.ts";
-import type { ReplicaLog } from "../metadata/replica_logs.ts";
-import { describeLogs } from "../replication/describe_logs.ts";
+import type { LogQuery } from "../replication/controller/election/unclean_recovery.ts";
+import type { ReplicaLog } from "../replication/metadata/replica_logs.ts";
+import { describeLogs } from "../replication/replicas/describe_logs.ts";
 import { LogReconciler } from "./transactions/log_reconciler.ts";
 import { newRecordWorkers } from "./workers/record_workers.ts";
 

@@ -5,14 +5,18 @@
 // partitions are values in the response. `dispatch.ts` decodes, encodes and turns a
 // thrown error into the response that `failure` builds.
 
-import { apiByKey } from "../wire/kafka/api_keys.ts";
-import type { Infer, InferInput, MessageSchema } from "../wire/kafka/schema.ts";
-import { assert } from "../base/assert.ts";
+import { apiByKey } from "../platform/wire/kafka/api_keys.ts";
+import type {
+  Infer,
+  InferInput,
+  MessageSchema,
+} from "../platform/wire/kafka/schema.ts";
+import { assert } from "../platform/base/assert.ts";
 import {
   CLUSTER_NAME,
   type Operation,
   type ResourceType,
-} from "../security/acl/rule.ts";
+} from "../platform/security/acl/rule.ts";
 import type { Broker } from "./broker.ts";
 import { Failure } from "./error_response.ts";
 import type { SaslAuthenticator } from "./auth/sasl_authenticator.ts";

@@ -1,8 +1,8 @@
 // Checks for requests that brokers send to the controller: whether this broker is the
 // controller, and whether the sender's registration is current.
 
-import type { ClusterMembership } from "../controller/cluster.ts";
-import { KafkaError } from "../wire/kafka/errors.ts";
+import type { ClusterMembership } from "../replication/controller/cluster.ts";
+import { KafkaError } from "../platform/wire/kafka/errors.ts";
 
 /** @throws {KafkaError} NOT_CONTROLLER, STALE_BROKER_EPOCH. */
 export function checkAsController(

@@ -1,19 +1,19 @@
 // The group and transaction coordinators of a broker, built on its view of the cluster.
 // `TopicShards` notifies them of the partitions they lead.
 
-import type { BrokerConfig } from "../config/broker/broker_config.ts";
-import type { ClusterMembership } from "../controller/cluster.ts";
+import type { BrokerConfig } from "../platform/config/broker/broker_config.ts";
+import type { ClusterMembership } from "../replication/controller/cluster.ts";
 import {
   GroupCoordinator,
   type GroupCoordinatorOptions,
   OFFSETS_TOPIC,
-} from "../groups/group_coordinator.ts";
-import type { Host } from "../host/host.ts";
-import type { MarkerWriter } from "../transactions/marker_writer.ts";
+} from "../coordinators/groups/group_coordinator.ts";
+import type { Host } from "../platform/host/host.ts";
+import type { MarkerWriter } from "../coordinators/transactions/marker_writer.ts";
 import {
   TransactionCoordinator,
   TRANSACTIONS_TOPIC,
-} from "../transactions/transaction_coordinator.ts";
+} from "../coordinators/transactions/transaction_coordinator.ts";
 import type { ProducerIds } from "./transactions/producer_ids.ts";
 
 export interface CoordinatorOptions {

@@ -12,13 +12,13 @@
 // Source: Kafka protocol guide; observed: ApiVersions in a version too new is
 // answered in version 0 with UNSUPPORTED_VERSION and the ranges (KIP-511).
 
-import { AssertionError } from "../base/assert.ts";
-import { readInt16, readInt32 } from "../base/big_endian.ts";
-import { ERROR, stackOf } from "../base/trace.ts";
-import type { ClusterImage } from "../metadata/cluster_image.ts";
-import type { BufferPool } from "../rpc/buffer_pool.ts";
-import { FrameError } from "../rpc/frame_reader.ts";
-import { FRAME_PREFIX_BYTES } from "../rpc/frame_stream.ts";
+import { AssertionError } from "../platform/base/assert.ts";
+import { readInt16, readInt32 } from "../platform/base/big_endian.ts";
+import { ERROR, stackOf } from "../platform/base/trace.ts";
+import type { ClusterImage } from "../replication/metadata/cluster_image.ts";
+import type { BufferPool } from "../platform/rpc/buffer_pool.ts";
+import { FrameError } from "../platform/rpc/frame_reader.ts";
+import { FRAME_PREFIX_BYTES } from "../platform/rpc/frame_stream.ts";
 import {
   type Answer,
   type Completion,
@@ -26,15 +26,19 @@ import {
   type Outcome,
   PendingAnswer,
   type ServerConnection,
-} from "../rpc/server_connection.ts";
-import { codecFor } from "../wire/kafka/codec.ts";
-import { ErrorCode } from "../wire/kafka/errors.ts";
-import { encodeResponseFrame } from "../wire/kafka/frames.ts";
-import { decodeRequestHeader } from "../wire/kafka/headers.ts";
-import { produceRequest } from "../wire/kafka/messages/produce.ts";
-import type { MessageSchema } from "../wire/kafka/schema.ts";
-import { DecodeError, Reader } from "../wire/reader.ts";
-import { copiedSize, type LeftOut, recordSize } from "../wire/writer.ts";
+} from "../platform/rpc/server_connection.ts";
+import { codecFor } from "../platform/wire/kafka/codec.ts";
+import { ErrorCode } from "../platform/wire/kafka/errors.ts";
+import { encodeResponseFrame } from "../platform/wire/kafka/frames.ts";
+import { decodeRequestHeader } from "../platform/wire/kafka/headers.ts";
+import { produceRequest } from "../platform/wire/kafka/messages/produce.ts";
+import type { MessageSchema } from "../platform/wire/kafka/schema.ts";
+import { DecodeError, Reader } from "../platform/wire/reader.ts";
+import {
+  copiedSize,
+  type LeftOut,
+  recordSize,
+} from "../platform/wire/writer.ts";
 import type { Broker } from "./broker.ts";
 import type { ClientConnection, RequestContext, ServedApi } from "./context.ts";
 import type { Failure } from "./error_response.ts";

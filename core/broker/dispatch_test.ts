@@ -1,30 +1,30 @@
 import { deepStrictEqual, ok, strictEqual, throws } from "node:assert/strict";
-import { BrokerMetrics } from "../metrics/broker_metrics.ts";
-import { BufferPool } from "../rpc/buffer_pool.ts";
-import { FrameError } from "../rpc/frame_reader.ts";
+import { BrokerMetrics } from "../platform/metrics/broker_metrics.ts";
+import { BufferPool } from "../platform/rpc/buffer_pool.ts";
+import { FrameError } from "../platform/rpc/frame_reader.ts";
 import {
   type Answer,
   PendingAnswer,
   type ServerConnection,
-} from "../rpc/server_connection.ts";
-import { codecFor } from "../wire/kafka/codec.ts";
-import { ErrorCode, KafkaError } from "../wire/kafka/errors.ts";
-import { encodeRequestFrame } from "../wire/kafka/frames.ts";
-import { decodeResponseHeader } from "../wire/kafka/headers.ts";
+} from "../platform/rpc/server_connection.ts";
+import { codecFor } from "../platform/wire/kafka/codec.ts";
+import { ErrorCode, KafkaError } from "../platform/wire/kafka/errors.ts";
+import { encodeRequestFrame } from "../platform/wire/kafka/frames.ts";
+import { decodeResponseHeader } from "../platform/wire/kafka/headers.ts";
 import {
   apiVersionsRequest,
   apiVersionsResponse,
-} from "../wire/kafka/messages/api_versions.ts";
+} from "../platform/wire/kafka/messages/api_versions.ts";
 import {
   findCoordinatorRequest,
   findCoordinatorResponse,
-} from "../wire/kafka/messages/find_coordinator.ts";
+} from "../platform/wire/kafka/messages/find_coordinator.ts";
 import {
   metadataRequest,
   metadataResponse,
-} from "../wire/kafka/messages/metadata.ts";
-import type { Infer, MessageSchema } from "../wire/kafka/schema.ts";
-import { Reader } from "../wire/reader.ts";
+} from "../platform/wire/kafka/messages/metadata.ts";
+import type { Infer, MessageSchema } from "../platform/wire/kafka/schema.ts";
+import { Reader } from "../platform/wire/reader.ts";
 import type { Broker } from "./broker.ts";
 import { type RequestContext, serve, type ServedApi } from "./context.ts";
 import { dispatcher } from "./dispatch.ts";

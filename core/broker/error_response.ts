@@ -1,9 +1,9 @@
 // Maps an exception to the error code and message for a client.
 
-import { AssertionError } from "../base/assert.ts";
-import { ERROR, stackOf, type Trace } from "../base/trace.ts";
-import { HostError } from "../host/host.ts";
-import { ErrorCode, KafkaError } from "../wire/kafka/errors.ts";
+import { AssertionError } from "../platform/base/assert.ts";
+import { ERROR, stackOf, type Trace } from "../platform/base/trace.ts";
+import { HostError } from "../platform/host/host.ts";
+import { ErrorCode, KafkaError } from "../platform/wire/kafka/errors.ts";
 
 /** What a rejection puts into a response. */
 export interface Failure {

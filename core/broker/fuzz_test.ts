@@ -7,12 +7,12 @@
 
 import { ok, strictEqual } from "node:assert/strict";
 import { gunzipSync } from "node:zlib";
-import { MIB } from "../base/units.ts";
-import { topicConfig } from "../config/topic/topic_config.ts";
-import { ClassicGroup } from "../groups/classic/classic_group.ts";
-import { ConsumerGroup } from "../groups/consumer/consumer_group.ts";
-import { HostError } from "../host/host.ts";
-import { FrameStream } from "../rpc/frame_stream.ts";
+import { MIB } from "../platform/base/units.ts";
+import { topicConfig } from "../platform/config/topic/topic_config.ts";
+import { ClassicGroup } from "../coordinators/groups/classic/classic_group.ts";
+import { ConsumerGroup } from "../coordinators/groups/consumer/consumer_group.ts";
+import { HostError } from "../platform/host/host.ts";
+import { FrameStream } from "../platform/rpc/frame_stream.ts";
 import {
   batchOf,
   produceOne,
@@ -29,8 +29,8 @@ import { ownBytes } from "../testing/own_memory.ts";
 import { mutate } from "../testing/sim/mutations.ts";
 import { SimRandom } from "../testing/sim/random.ts";
 import { caseCount } from "../testing/thoroughness.ts";
-import { encodeRequestFrame } from "../wire/kafka/frames.ts";
-import { apiVersionsRequest } from "../wire/kafka/messages/api_versions.ts";
+import { encodeRequestFrame } from "../platform/wire/kafka/frames.ts";
+import { apiVersionsRequest } from "../platform/wire/kafka/messages/api_versions.ts";
 import { servedApis } from "./apis.ts";
 
 const FRAME_COUNT = caseCount(4000, 20_000);

@@ -5,13 +5,13 @@
 // can host. A single-broker cluster therefore supports groups and transactions at once,
 // and the controller adds replicas when more brokers join.
 
-import { stackOf } from "../base/trace.ts";
-import type { BrokerConfig } from "../config/broker/broker_config.ts";
-import type { ClusterMembership } from "../controller/cluster.ts";
-import { OFFSETS_TOPIC } from "../groups/group_coordinator.ts";
-import { SHARE_STATE_TOPIC } from "../share/coordinator/share_coordinator.ts";
-import { TRANSACTIONS_TOPIC } from "../transactions/transaction_coordinator.ts";
-import { KafkaError } from "../wire/kafka/errors.ts";
+import { stackOf } from "../platform/base/trace.ts";
+import type { BrokerConfig } from "../platform/config/broker/broker_config.ts";
+import type { ClusterMembership } from "../replication/controller/cluster.ts";
+import { OFFSETS_TOPIC } from "../coordinators/groups/group_coordinator.ts";
+import { SHARE_STATE_TOPIC } from "../coordinators/share/coordinator/share_coordinator.ts";
+import { TRANSACTIONS_TOPIC } from "../coordinators/transactions/transaction_coordinator.ts";
+import { KafkaError } from "../platform/wire/kafka/errors.ts";
 
 /** What making a topic takes of a broker. */
 export interface TopicMaker {

@@ -15,7 +15,7 @@ import {
   OLDER_PRODUCE,
   TestProducer,
 } from "../testing/test_transactions.ts";
-import { ErrorCode } from "../wire/kafka/errors.ts";
+import { ErrorCode } from "../platform/wire/kafka/errors.ts";
 
 /** Runs a test with a producer of a version, on a broker with one topic, `t`. */
 function withProducer(

@@ -1,13 +1,13 @@
 // An in-memory network on which the broker's own process is a super user, for `--apply`.
 // No socket leads to it, and every address leads to this broker.
 
-import type { ClientNet, Connection } from "../host/host.ts";
-import { memoryConnection } from "../rpc/memory_connection.ts";
-import { codecFor } from "../wire/kafka/codec.ts";
-import { KafkaError } from "../wire/kafka/errors.ts";
-import { encodeResponseFrame } from "../wire/kafka/frames.ts";
-import { decodeRequestHeader } from "../wire/kafka/headers.ts";
-import { Reader } from "../wire/reader.ts";
+import type { ClientNet, Connection } from "../platform/host/host.ts";
+import { memoryConnection } from "../platform/rpc/memory_connection.ts";
+import { codecFor } from "../platform/wire/kafka/codec.ts";
+import { KafkaError } from "../platform/wire/kafka/errors.ts";
+import { encodeResponseFrame } from "../platform/wire/kafka/frames.ts";
+import { decodeRequestHeader } from "../platform/wire/kafka/headers.ts";
+import { Reader } from "../platform/wire/reader.ts";
 import { servedApis } from "./apis.ts";
 import { Authorizer } from "./auth/authorizer.ts";
 import type { Broker } from "./broker.ts";

@@ -1,14 +1,17 @@
 // What a broker knows of the quorum that stores its metadata, and the responses that
 // brokers and controllers share.
 
-import type { Voter } from "../config/broker/kraft_settings.ts";
-import type { Exchange } from "../rpc/exchange.ts";
-import { ErrorCode } from "../wire/kafka/errors.ts";
+import type { Voter } from "../platform/config/broker/kraft_settings.ts";
+import type { Exchange } from "../platform/rpc/exchange.ts";
+import { ErrorCode } from "../platform/wire/kafka/errors.ts";
 import type {
   DescribeQuorumRequest,
   describeQuorumResponse,
-} from "../wire/kafka/messages/describe_quorum.ts";
-import type { InferInput, MessageSchema } from "../wire/kafka/schema.ts";
+} from "../platform/wire/kafka/messages/describe_quorum.ts";
+import type {
+  InferInput,
+  MessageSchema,
+} from "../platform/wire/kafka/schema.ts";
 import type { Failure } from "./error_response.ts";
 
 /** The controllers of a KRaft-style node. */

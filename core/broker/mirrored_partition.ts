@@ -7,10 +7,10 @@
 // this cluster does not use. Otherwise a local producer could be mistaken for one of
 // the source cluster.
 
-import { writeInt64 } from "../base/big_endian.ts";
-import { NO_BYTES } from "../base/bytes.ts";
-import { isInternalTopic } from "../metadata/topic_name.ts";
-import { sleep } from "../host/host.ts";
+import { writeInt64 } from "../platform/base/big_endian.ts";
+import { NO_BYTES } from "../platform/base/bytes.ts";
+import { isInternalTopic } from "../replication/metadata/topic_name.ts";
+import { sleep } from "../platform/host/host.ts";
 import type { PartitionLog } from "../log/partition_log.ts";
 import { prepareReplicaAppend } from "../log/prepare_append.ts";
 import type { BatchSummary } from "../log/segment/batch_summary.ts";
@@ -18,24 +18,24 @@ import {
   PRODUCER_ID_POSITION,
   sealBatch,
   setPartitionLeaderEpoch,
-} from "../record/batch_header.ts";
+} from "../platform/record/batch_header.ts";
 import {
   DECOMPRESSED_BYTES_MAX,
   decompressRecords,
-} from "../record/decompress.ts";
-import type { Operation } from "../security/acl/rule.ts";
-import { KafkaError } from "../wire/kafka/errors.ts";
+} from "../platform/record/decompress.ts";
+import type { Operation } from "../platform/security/acl/rule.ts";
+import { KafkaError } from "../platform/wire/kafka/errors.ts";
 import {
   MirrorAction,
   type MirrorPartitionsRequest,
-} from "../wire/kafka/messages/mirror_partitions.ts";
+} from "../platform/wire/kafka/messages/mirror_partitions.ts";
 import type { Broker } from "./broker.ts";
 import type { RequestContext } from "./context.ts";
 import { countAppended } from "./monitor/traffic.ts";
-import type { Partition } from "../replication/partition.ts";
-import { reachAllReplicas } from "../replication/leader/await_replication.ts";
-import { assert } from "../base/assert.ts";
-import { keepTruncated } from "../replication/truncate_replica.ts";
+import type { Partition } from "../replication/replicas/partition.ts";
+import { reachAllReplicas } from "../replication/replicas/leader/await_replication.ts";
+import { assert } from "../platform/base/assert.ts";
+import { keepTruncated } from "../replication/replicas/truncate_replica.ts";
 
 type AskedTopic = MirrorPartitionsRequest["topics"][number];
 type Asked = AskedTopic["partitions"][number];

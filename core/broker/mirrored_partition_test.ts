@@ -1,17 +1,17 @@
 import { deepEqual, equal } from "node:assert/strict";
-import { concatBytes } from "../base/bytes.ts";
-import { setBaseOffset } from "../record/batch_header.ts";
+import { concatBytes } from "../platform/base/bytes.ts";
+import { setBaseOffset } from "../platform/record/batch_header.ts";
 import { batchOf, until } from "../testing/fixtures/broker_fixture.ts";
 import {
   type BrokerWorld,
   withBrokers,
 } from "../testing/fixtures/broker_world.ts";
-import { ErrorCode } from "../wire/kafka/errors.ts";
+import { ErrorCode } from "../platform/wire/kafka/errors.ts";
 import {
   MirrorAction,
   mirrorPartitionsRequest,
   mirrorPartitionsResponse,
-} from "../wire/kafka/messages/mirror_partitions.ts";
+} from "../platform/wire/kafka/messages/mirror_partitions.ts";
 import "./mirrored_partition.ts";
 
 function batchAt(offset: number): Uint8Array {

@@ -1,7 +1,7 @@
 // Runs a complete broker, and restarts it in the same process for a metadata recovery.
 // The steps of one run are in lifecycle/startup.ts and lifecycle/shutdown.ts.
 
-import { dataDirectories } from "../config/broker/broker_checks.ts";
+import { dataDirectories } from "../platform/config/broker/broker_checks.ts";
 import { withDiskWriters } from "../log/writer/queued_disk.ts";
 import { asError, BrokerInstance } from "./lifecycle/broker_instance.ts";
 import type {

@@ -5,9 +5,9 @@ import {
   rejects,
   strictEqual,
 } from "node:assert/strict";
-import { encodeUtf8 } from "../base/bytes.ts";
-import { MIB } from "../base/units.ts";
-import { type Connection, HostError, sleep } from "../host/host.ts";
+import { encodeUtf8 } from "../platform/base/bytes.ts";
+import { MIB } from "../platform/base/units.ts";
+import { type Connection, HostError, sleep } from "../platform/host/host.ts";
 import {
   batchOf,
   METADATA,
@@ -16,8 +16,8 @@ import {
   TestBroker,
 } from "../testing/fixtures/broker_fixture.ts";
 import { simHost } from "../testing/sim/host.ts";
-import { ErrorCode } from "../wire/kafka/errors.ts";
-import { fetchRequest } from "../wire/kafka/messages/fetch.ts";
+import { ErrorCode } from "../platform/wire/kafka/errors.ts";
+import { fetchRequest } from "../platform/wire/kafka/messages/fetch.ts";
 
 Deno.test("A broker that stops cleanly comes back as it was, without recovery", async () => {
   const sim = simHost(61);

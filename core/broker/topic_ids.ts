@@ -6,21 +6,21 @@
 //
 // Source: KIP-516, KIP-848 (offsets by topic id).
 
-import type { ClusterImage } from "../metadata/cluster_image.ts";
-import { apiKeys } from "../wire/kafka/api_keys.ts";
-import { ErrorCode } from "../wire/kafka/errors.ts";
+import type { ClusterImage } from "../replication/metadata/cluster_image.ts";
+import { apiKeys } from "../platform/wire/kafka/api_keys.ts";
+import { ErrorCode } from "../platform/wire/kafka/errors.ts";
 import type {
   OffsetCommitRequest,
   OffsetCommitResponse,
-} from "../wire/kafka/messages/offset_commit.ts";
+} from "../platform/wire/kafka/messages/offset_commit.ts";
 import type {
   OffsetFetchRequest,
   OffsetFetchResponse,
-} from "../wire/kafka/messages/offset_fetch.ts";
+} from "../platform/wire/kafka/messages/offset_fetch.ts";
 import type {
   ProduceRequest,
   ProduceResponse,
-} from "../wire/kafka/messages/produce.ts";
+} from "../platform/wire/kafka/messages/produce.ts";
 
 interface Topic {
   name: string;

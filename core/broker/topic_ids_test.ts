@@ -6,31 +6,31 @@ import {
   until,
 } from "../testing/fixtures/broker_fixture.ts";
 import { simHost } from "../testing/sim/host.ts";
-import { ErrorCode } from "../wire/kafka/errors.ts";
+import { ErrorCode } from "../platform/wire/kafka/errors.ts";
 import {
   alterPartitionReassignmentsRequest,
   alterPartitionReassignmentsResponse,
-} from "../wire/kafka/messages/alter_partition_reassignments.ts";
+} from "../platform/wire/kafka/messages/alter_partition_reassignments.ts";
 import {
   findCoordinatorRequest,
   findCoordinatorResponse,
-} from "../wire/kafka/messages/find_coordinator.ts";
+} from "../platform/wire/kafka/messages/find_coordinator.ts";
 import {
   initProducerIdRequest,
   initProducerIdResponse,
-} from "../wire/kafka/messages/init_producer_id.ts";
+} from "../platform/wire/kafka/messages/init_producer_id.ts";
 import {
   offsetCommitRequest,
   offsetCommitResponse,
-} from "../wire/kafka/messages/offset_commit.ts";
+} from "../platform/wire/kafka/messages/offset_commit.ts";
 import {
   offsetFetchRequest,
   offsetFetchResponse,
-} from "../wire/kafka/messages/offset_fetch.ts";
+} from "../platform/wire/kafka/messages/offset_fetch.ts";
 import {
   txnOffsetCommitRequest,
   txnOffsetCommitResponse,
-} from "../wire/kafka/messages/txn_offset_commit.ts";
+} from "../platform/wire/kafka/messages/txn_offset_commit.ts";
 
 const UNKNOWN = "dW5rbm93bi10b3BpYy1pZA";
 

@@ -1,16 +1,16 @@
 // Makes a group, transaction or share coordinator follow the leadership of its internal
 // topic: it owns the keys of a partition while this broker leads it.
 
-import type { ClusterMembership } from "../controller/cluster.ts";
+import type { ClusterMembership } from "../replication/controller/cluster.ts";
 import type { PartitionLog } from "../log/partition_log.ts";
-import type { ShardLog } from "../shards/shard_log.ts";
-import type { Appended, Partition } from "../replication/partition.ts";
-import type { Partitions } from "../replication/partitions.ts";
-import type { Purgatory } from "../replication/purgatory.ts";
+import type { ShardLog } from "../coordinators/shards/shard_log.ts";
+import type { Appended, Partition } from "../replication/replicas/partition.ts";
+import type { Partitions } from "../replication/replicas/partitions.ts";
+import type { Purgatory } from "../replication/replicas/purgatory.ts";
 import {
   isOnAllReplicas,
   reachAllReplicas,
-} from "../replication/leader/await_replication.ts";
+} from "../replication/replicas/leader/await_replication.ts";
 
 /** The part of a coordinator that is notified of the partitions it leads. */
 export interface ShardLeader {

@@ -3,8 +3,8 @@
 // Each call takes a list and returns one result per item. A call's code is loaded on
 // first use, since most programs make one call and exit.
 
-import { adminConfig } from "../config/client/client_config.ts";
-import type { ClientHost } from "../host/host.ts";
+import { adminConfig } from "../platform/config/client/client_config.ts";
+import type { ClientHost } from "../platform/host/host.ts";
 import type {
   AclEntry,
   AclFilter,

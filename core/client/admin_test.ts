@@ -1,33 +1,33 @@
 import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
-import { encodeBatch } from "../record/record_batch.ts";
+import { encodeBatch } from "../platform/record/record_batch.ts";
 import { FakeCluster } from "../testing/fakes/fake_broker.ts";
 import { type SimHost, simHost } from "../testing/sim/host.ts";
-import { apiKeys } from "../wire/kafka/api_keys.ts";
-import { ErrorCode } from "../wire/kafka/errors.ts";
+import { apiKeys } from "../platform/wire/kafka/api_keys.ts";
+import { ErrorCode } from "../platform/wire/kafka/errors.ts";
 import {
   createTopicsRequest,
   createTopicsResponse,
-} from "../wire/kafka/messages/create_topics.ts";
+} from "../platform/wire/kafka/messages/create_topics.ts";
 import {
   deleteRecordsRequest,
   deleteRecordsResponse,
-} from "../wire/kafka/messages/delete_records.ts";
+} from "../platform/wire/kafka/messages/delete_records.ts";
 import {
   deleteTopicsRequest,
   deleteTopicsResponse,
-} from "../wire/kafka/messages/delete_topics.ts";
+} from "../platform/wire/kafka/messages/delete_topics.ts";
 import {
   describeConfigsRequest,
   describeConfigsResponse,
-} from "../wire/kafka/messages/describe_configs.ts";
+} from "../platform/wire/kafka/messages/describe_configs.ts";
 import {
   describeLogDirsRequest,
   describeLogDirsResponse,
-} from "../wire/kafka/messages/describe_log_dirs.ts";
+} from "../platform/wire/kafka/messages/describe_log_dirs.ts";
 import {
   describeTopicPartitionsRequest,
   describeTopicPartitionsResponse,
-} from "../wire/kafka/messages/describe_topic_partitions.ts";
+} from "../platform/wire/kafka/messages/describe_topic_partitions.ts";
 import { type Admin, createAdmin } from "./admin.ts";
 import { ConfigResourceType, ConfigSource } from "./admin/types.ts";
 import { OffsetAt } from "./list_offsets.ts";

@@ -5,18 +5,18 @@
 // broker and would block the requests behind them. So do a group member's requests,
 // because JoinGroup waits for the other members.
 
-import { backoffMs } from "../base/backoff.ts";
+import { backoffMs } from "../platform/base/backoff.ts";
 import {
   type Address,
   type ClientHost,
   HostError,
   sleep,
-} from "../host/host.ts";
-import type { TlsClient } from "../host/tls/tls.ts";
-import { formatAddress, KafkaConnection } from "../rpc/client.ts";
-import type { ConnectionLogin } from "../rpc/connection_login.ts";
-import { renewedTlsClient } from "../security/tls/client_tls.ts";
-import type { Renewed } from "../security/tls/renewed.ts";
+} from "../platform/host/host.ts";
+import type { TlsClient } from "../platform/host/tls/tls.ts";
+import { formatAddress, KafkaConnection } from "../platform/rpc/client.ts";
+import type { ConnectionLogin } from "../platform/rpc/connection_login.ts";
+import { renewedTlsClient } from "../platform/security/tls/client_tls.ts";
+import type { Renewed } from "../platform/security/tls/renewed.ts";
 import { asError } from "./client_error.ts";
 import { type ClientSettings } from "./client_settings.ts";
 import { saslLogin } from "./sasl_authentication.ts";

@@ -1,8 +1,8 @@
 // Mutual exclusion for application calls that can time out. After a timeout the
 // operation continues, and repeating the same call waits for it again.
 
-import type { Clock } from "../host/host.ts";
-import { KafkaError } from "../wire/kafka/errors.ts";
+import type { Clock } from "../platform/host/host.ts";
+import { KafkaError } from "../platform/wire/kafka/errors.ts";
 
 interface Call {
   readonly name: string;

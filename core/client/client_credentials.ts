@@ -1,11 +1,11 @@
 // A client's SASL credentials, from its configuration: a JAAS config as in Java
 // clients, or a user name and password under librdkafka's setting names.
 
-import type { AdminConfig } from "../config/client/client_config.ts";
-import { ConfigError } from "../config/config_error.ts";
-import { didYouMean } from "../config/did_you_mean.ts";
-import { parseJaasLine } from "../security/sasl/jaas.ts";
-import { requireModule } from "../security/sasl/jaas_logins.ts";
+import type { AdminConfig } from "../platform/config/client/client_config.ts";
+import { ConfigError } from "../platform/config/config_error.ts";
+import { didYouMean } from "../platform/config/did_you_mean.ts";
+import { parseJaasLine } from "../platform/security/sasl/jaas.ts";
+import { requireModule } from "../platform/security/sasl/jaas_logins.ts";
 import {
   bearerLogin,
   CLIENT_MECHANISMS,
@@ -13,8 +13,11 @@ import {
   ownLogin,
   passwordLogin,
   unsecuredLogin,
-} from "../security/sasl/own_login.ts";
-import { hasOption, LOGIN_PREFIX } from "../security/sasl/unsecured_jwt.ts";
+} from "../platform/security/sasl/own_login.ts";
+import {
+  hasOption,
+  LOGIN_PREFIX,
+} from "../platform/security/sasl/unsecured_jwt.ts";
 
 /** The keys that say so. */
 export type LoginConfig = Pick<

@@ -1,7 +1,7 @@
 // Client errors, and whether they are retriable.
 
-import { HostError, type HostErrorKind } from "../host/host.ts";
-import { KafkaError } from "../wire/kafka/errors.ts";
+import { HostError, type HostErrorKind } from "../platform/host/host.ts";
+import { KafkaError } from "../platform/wire/kafka/errors.ts";
 
 /** No broker of the cluster could be reached in time. */
 export class ClusterUnreachableError extends HostError {

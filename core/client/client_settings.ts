@@ -1,20 +1,20 @@
 // The connection settings common to all clients, under Kafka's setting names.
 
-import type { Backoff } from "../base/backoff.ts";
+import type { Backoff } from "../platform/base/backoff.ts";
 import {
   type ConfigTable,
   readConfig,
   type RowValues,
-} from "../config/table.ts";
-import { type ConfigRows } from "../config/row.ts";
-import { ConfigError } from "../config/config_error.ts";
-import type { AdminConfig } from "../config/client/client_config.ts";
-import { isObject, wrongType } from "../base/shapes.ts";
-import type { Address } from "../host/host.ts";
-import type { FrameMemory } from "../rpc/frame_memory.ts";
-import type { OwnLogin } from "../security/sasl/own_login.ts";
+} from "../platform/config/table.ts";
+import { type ConfigRows } from "../platform/config/row.ts";
+import { ConfigError } from "../platform/config/config_error.ts";
+import type { AdminConfig } from "../platform/config/client/client_config.ts";
+import { isObject, wrongType } from "../platform/base/shapes.ts";
+import type { Address } from "../platform/host/host.ts";
+import type { FrameMemory } from "../platform/rpc/frame_memory.ts";
+import type { OwnLogin } from "../platform/security/sasl/own_login.ts";
 import { clientLogin, type LoginConfig } from "./client_credentials.ts";
-import type { SslConfig } from "../security/tls/ssl_config.ts";
+import type { SslConfig } from "../platform/security/tls/ssl_config.ts";
 
 /** The value of a setting. `undefined` and `null` leave it unset. */
 export type SettingValue =

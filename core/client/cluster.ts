@@ -8,21 +8,25 @@
 //
 // Source: Kafka protocol guide, "Network" and "Metadata API".
 
-import { backoffMs } from "../base/backoff.ts";
-import { type Address, type ClientHost, sleep } from "../host/host.ts";
+import { backoffMs } from "../platform/base/backoff.ts";
+import { type Address, type ClientHost, sleep } from "../platform/host/host.ts";
 import {
   formatAddress,
   type KafkaConnection,
   type SendOptions,
-} from "../rpc/client.ts";
-import { type Exchange, exchange } from "../rpc/exchange.ts";
-import type { AskedBroker } from "../rpc/too_old.ts";
-import { KafkaError } from "../wire/kafka/errors.ts";
+} from "../platform/rpc/client.ts";
+import { type Exchange, exchange } from "../platform/rpc/exchange.ts";
+import type { AskedBroker } from "../platform/rpc/too_old.ts";
+import { KafkaError } from "../platform/wire/kafka/errors.ts";
 import {
   metadataRequest,
   metadataResponse,
-} from "../wire/kafka/messages/metadata.ts";
-import type { Infer, InferInput, MessageSchema } from "../wire/kafka/schema.ts";
+} from "../platform/wire/kafka/messages/metadata.ts";
+import type {
+  Infer,
+  InferInput,
+  MessageSchema,
+} from "../platform/wire/kafka/schema.ts";
 import { BrokerPool, type Lane } from "./broker_pool.ts";
 import { type ClusterWait, ClusterWaits } from "./cluster_waits.ts";
 import {
@@ -46,7 +50,7 @@ import {
   type MetadataQuery,
   metadataRequestOf,
 } from "./metadata_call.ts";
-import { HostError } from "../host/host.ts";
+import { HostError } from "../platform/host/host.ts";
 
 export const METADATA = exchange(metadataRequest, metadataResponse);
 

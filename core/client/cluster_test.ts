@@ -1,9 +1,9 @@
 import { deepStrictEqual, ok, rejects, strictEqual } from "node:assert/strict";
 import fc from "fast-check";
-import { backoffMs } from "../base/backoff.ts";
+import { backoffMs } from "../platform/base/backoff.ts";
 import { FakeCluster } from "../testing/fakes/fake_broker.ts";
 import { type SimHost, simHost } from "../testing/sim/host.ts";
-import { apiKeys } from "../wire/kafka/api_keys.ts";
+import { apiKeys } from "../platform/wire/kafka/api_keys.ts";
 import { createAdmin } from "./admin.ts";
 import { ClusterUnreachableError } from "./client_error.ts";
 import { parseBootstrap } from "./client_settings.ts";

@@ -1,6 +1,6 @@
 // Tracks what a client's calls are waiting for, so that it can be reported to the user.
 
-import type { Clock } from "../host/host.ts";
+import type { Clock } from "../platform/host/host.ts";
 
 /** One call that is not done; its text says what keeps it. */
 export interface ClusterWait {

@@ -8,9 +8,9 @@
 //
 // Source: Kafka documentation, "Consumer API" and "Consumer Configs".
 
-import type { ClientHost } from "../host/host.ts";
-import type { Record } from "../record/record.ts";
-import { KafkaError } from "../wire/kafka/errors.ts";
+import type { ClientHost } from "../platform/host/host.ts";
+import type { Record } from "../platform/record/record.ts";
+import { KafkaError } from "../platform/wire/kafka/errors.ts";
 import { ClusterUnreachableError, errorOfCode } from "./client_error.ts";
 import type { ConfigTexts } from "./client_settings.ts";
 import { Cluster } from "./cluster.ts";
@@ -73,7 +73,7 @@ export interface TimeoutOption {
  *
  * ```ts
  * import { strictEqual } from "node:assert/strict";
- * import { encodeBatch } from "../record/record_batch.ts";
+ * import { encodeBatch } from "../platform/record/record_batch.ts";
  * import { FakeCluster } from "../testing/fakes/fake_broker.ts";
  * import { simHost } from "../testing/sim/host.ts";
  * import { createConsumer } from "./consumer.ts";

@@ -6,16 +6,16 @@ import {
   throws,
 } from "node:assert/strict";
 import fc from "fast-check";
-import { encodeEndTransactionMarker } from "../record/control_record.ts";
-import { encodeBatch } from "../record/record_batch.ts";
+import { encodeEndTransactionMarker } from "../platform/record/control_record.ts";
+import { encodeBatch } from "../platform/record/record_batch.ts";
 import {
   FakeCluster,
   type ScriptedAction,
 } from "../testing/fakes/fake_broker.ts";
 import type { FakePartition } from "../testing/fakes/fake_cluster.ts";
 import { type SimHost, simHost } from "../testing/sim/host.ts";
-import { apiKeys } from "../wire/kafka/api_keys.ts";
-import { ErrorCode } from "../wire/kafka/errors.ts";
+import { apiKeys } from "../platform/wire/kafka/api_keys.ts";
+import { ErrorCode } from "../platform/wire/kafka/errors.ts";
 import { type Consumer, createConsumer } from "./consumer.ts";
 import type { RecordChunk } from "./consumer/fetched_data.ts";
 

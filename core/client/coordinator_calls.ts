@@ -3,15 +3,15 @@
 //
 // Source: Kafka protocol guide, "FindCoordinator"; KIP-699 (several at once).
 
-import { inParts } from "../base/in_turns.ts";
-import { exchange } from "../rpc/exchange.ts";
-import { tooOld } from "../rpc/too_old.ts";
-import { KafkaError } from "../wire/kafka/errors.ts";
+import { inParts } from "../platform/base/in_turns.ts";
+import { exchange } from "../platform/rpc/exchange.ts";
+import { tooOld } from "../platform/rpc/too_old.ts";
+import { KafkaError } from "../platform/wire/kafka/errors.ts";
 import {
   findCoordinatorRequest,
   findCoordinatorResponse,
-} from "../wire/kafka/messages/find_coordinator.ts";
-import type { MessageSchema } from "../wire/kafka/schema.ts";
+} from "../platform/wire/kafka/messages/find_coordinator.ts";
+import type { MessageSchema } from "../platform/wire/kafka/schema.ts";
 import type { Lane } from "./broker_pool.ts";
 import { asError, errorOfCode, isNetworkFailure } from "./client_error.ts";
 import type { Cluster } from "./cluster.ts";

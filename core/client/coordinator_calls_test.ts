@@ -2,8 +2,8 @@ import { deepStrictEqual, strictEqual } from "node:assert/strict";
 import { FakeCluster } from "../testing/fakes/fake_broker.ts";
 import { serveGroups } from "../testing/fakes/fake_group.ts";
 import { simHost } from "../testing/sim/host.ts";
-import { apiKeys } from "../wire/kafka/api_keys.ts";
-import { ErrorCode } from "../wire/kafka/errors.ts";
+import { apiKeys } from "../platform/wire/kafka/api_keys.ts";
+import { ErrorCode } from "../platform/wire/kafka/errors.ts";
 import { type Admin, createAdmin } from "./admin.ts";
 
 async function withAdmin(

@@ -1,7 +1,7 @@
 // Caches the coordinator of one group or transactional id until an error invalidates
 // it.
 
-import { KafkaError } from "../wire/kafka/errors.ts";
+import { KafkaError } from "../platform/wire/kafka/errors.ts";
 import type { Cluster } from "./cluster.ts";
 import {
   findCoordinators,

@@ -9,9 +9,9 @@
 // Source: Kafka documentation, "Consumer API" and "Consumer Configs"; KIP-429
 // (cooperative rebalancing).
 
-import { ConfigError } from "../config/config_error.ts";
-import type { ClientHost } from "../host/host.ts";
-import { KafkaError } from "../wire/kafka/errors.ts";
+import { ConfigError } from "../platform/config/config_error.ts";
+import type { ClientHost } from "../platform/host/host.ts";
+import { KafkaError } from "../platform/wire/kafka/errors.ts";
 import {
   type Assignor,
   type GroupAssignor,
@@ -71,7 +71,7 @@ const ASSIGNORS: ReadonlyMap<string, Assignor> = new Map([
  *
  * ```ts
  * import { strictEqual } from "node:assert/strict";
- * import { encodeBatch } from "../record/record_batch.ts";
+ * import { encodeBatch } from "../platform/record/record_batch.ts";
  * import { FakeCluster } from "../testing/fakes/fake_broker.ts";
  * import { serveGroups } from "../testing/fakes/fake_group.ts";
  * import { simHost } from "../testing/sim/host.ts";

@@ -1,5 +1,5 @@
 import { deepStrictEqual, ok, rejects, strictEqual } from "node:assert/strict";
-import { encodeBatch } from "../record/record_batch.ts";
+import { encodeBatch } from "../platform/record/record_batch.ts";
 import { FakeCluster } from "../testing/fakes/fake_broker.ts";
 import type { FakePartition } from "../testing/fakes/fake_cluster.ts";
 import { type FakeGroup, serveGroups } from "../testing/fakes/fake_group.ts";
@@ -8,8 +8,8 @@ import {
   shownPartitions,
 } from "../testing/running_consumer.ts";
 import { type SimHost, simHost } from "../testing/sim/host.ts";
-import { apiKeys } from "../wire/kafka/api_keys.ts";
-import { ErrorCode } from "../wire/kafka/errors.ts";
+import { apiKeys } from "../platform/wire/kafka/api_keys.ts";
+import { ErrorCode } from "../platform/wire/kafka/errors.ts";
 
 interface OffsetsOfTopic {
   readonly name: string;

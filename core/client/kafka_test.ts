@@ -2,8 +2,8 @@
 // `bootstrap.servers` to run this; topics of its own are made and deleted.
 
 import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
-import { decodeUtf8 } from "../base/bytes.ts";
-import { denoHost } from "../host/deno_host.ts";
+import { decodeUtf8 } from "../platform/base/bytes.ts";
+import { denoHost } from "../platform/host/deno_host.ts";
 import { createAdmin } from "./admin.ts";
 import { type Consumer, createConsumer } from "./consumer.ts";
 import type { RecordChunk } from "./consumer/fetched_data.ts";

@@ -3,7 +3,7 @@
 //
 // Source: Kafka protocol guide, "Metadata API".
 
-import { KafkaError } from "../wire/kafka/errors.ts";
+import { KafkaError } from "../platform/wire/kafka/errors.ts";
 import {
   asError,
   errorOfCode,

@@ -4,15 +4,15 @@
 // Source: Kafka protocol guide, "Offset API (AKA ListOffset)"; KIP-79, KIP-734,
 // KIP-405, KIP-1005 (the special timestamps).
 
-import { byTopic } from "../base/by_topic.ts";
-import { inParts } from "../base/in_turns.ts";
-import { withTime } from "../record/record.ts";
-import { exchange } from "../rpc/exchange.ts";
-import { tooOld } from "../rpc/too_old.ts";
+import { byTopic } from "../platform/base/by_topic.ts";
+import { inParts } from "../platform/base/in_turns.ts";
+import { withTime } from "../platform/record/record.ts";
+import { exchange } from "../platform/rpc/exchange.ts";
+import { tooOld } from "../platform/rpc/too_old.ts";
 import {
   listOffsetsRequest,
   listOffsetsResponse,
-} from "../wire/kafka/messages/list_offsets.ts";
+} from "../platform/wire/kafka/messages/list_offsets.ts";
 import type { Cluster } from "./cluster.ts";
 import {
   askLeaders,

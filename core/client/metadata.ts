@@ -6,9 +6,9 @@
 //
 // Source: Kafka protocol guide, "Metadata API"; KIP-320 (leader epochs).
 
-import type { KafkaError } from "../wire/kafka/errors.ts";
-import type { metadataResponse } from "../wire/kafka/messages/metadata.ts";
-import type { Infer } from "../wire/kafka/schema.ts";
+import type { KafkaError } from "../platform/wire/kafka/errors.ts";
+import type { metadataResponse } from "../platform/wire/kafka/messages/metadata.ts";
+import type { Infer } from "../platform/wire/kafka/schema.ts";
 import { errorOfCode } from "./client_error.ts";
 
 /** The id of topics of brokers that know no ids. */

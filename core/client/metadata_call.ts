@@ -7,12 +7,12 @@
 // Source: Kafka protocol guide, "Metadata API"; KIP-204, KIP-320; observed: the
 // requests of Java's admin client to Kafka 0.10 and 2.3.
 
-import { ErrorCode } from "../wire/kafka/errors.ts";
+import { ErrorCode } from "../platform/wire/kafka/errors.ts";
 import type {
   metadataRequest,
   MetadataResponse,
-} from "../wire/kafka/messages/metadata.ts";
-import type { InferInput } from "../wire/kafka/schema.ts";
+} from "../platform/wire/kafka/messages/metadata.ts";
+import type { InferInput } from "../platform/wire/kafka/schema.ts";
 import { NO_TOPIC_ID } from "./metadata.ts";
 
 /** The first version that can be told not to create topics. */

@@ -2,19 +2,19 @@ import { deepStrictEqual, ok, rejects, strictEqual } from "node:assert/strict";
 import { FakeCluster } from "../testing/fakes/fake_broker.ts";
 import { limitToRelease } from "../testing/fakes/old_broker.ts";
 import { type SimHost, simHost } from "../testing/sim/host.ts";
-import { apiKeys } from "../wire/kafka/api_keys.ts";
+import { apiKeys } from "../platform/wire/kafka/api_keys.ts";
 import {
   describeGroupsRequest,
   describeGroupsResponse,
-} from "../wire/kafka/messages/describe_groups.ts";
+} from "../platform/wire/kafka/messages/describe_groups.ts";
 import {
   findCoordinatorRequest,
   findCoordinatorResponse,
-} from "../wire/kafka/messages/find_coordinator.ts";
+} from "../platform/wire/kafka/messages/find_coordinator.ts";
 import {
   offsetFetchRequest,
   offsetFetchResponse,
-} from "../wire/kafka/messages/offset_fetch.ts";
+} from "../platform/wire/kafka/messages/offset_fetch.ts";
 import { type Admin, createAdmin } from "./admin.ts";
 import { ConfigResourceType } from "./admin/types.ts";
 import { createConsumer } from "./consumer.ts";

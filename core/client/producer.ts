@@ -11,8 +11,8 @@
 //
 // Source: Kafka documentation, "Producer API" and "Producer Configs".
 
-import type { ClientHost } from "../host/host.ts";
-import { KafkaError } from "../wire/kafka/errors.ts";
+import type { ClientHost } from "../platform/host/host.ts";
+import { KafkaError } from "../platform/wire/kafka/errors.ts";
 import { Accumulator } from "./producer/accumulator.ts";
 import type { ConfigTexts } from "./client_settings.ts";
 import { Cluster } from "./cluster.ts";

@@ -6,16 +6,16 @@ import {
   throws,
 } from "node:assert/strict";
 import fc from "fast-check";
-import { decodeUtf8 } from "../base/bytes.ts";
-import { sleep } from "../host/host.ts";
+import { decodeUtf8 } from "../platform/base/bytes.ts";
+import { sleep } from "../platform/host/host.ts";
 import {
   FakeCluster,
   type ScriptedAction,
 } from "../testing/fakes/fake_broker.ts";
 import type { FakePartition } from "../testing/fakes/fake_cluster.ts";
 import { type SimHost, simHost } from "../testing/sim/host.ts";
-import { apiKeys } from "../wire/kafka/api_keys.ts";
-import { ErrorCode } from "../wire/kafka/errors.ts";
+import { apiKeys } from "../platform/wire/kafka/api_keys.ts";
+import { ErrorCode } from "../platform/wire/kafka/errors.ts";
 import { createProducer, type Producer } from "./producer.ts";
 
 interface Scene {

@@ -6,20 +6,23 @@
 //
 // Source: KIP-43, KIP-152, KIP-368.
 
-import { type ClientHost, HostError } from "../host/host.ts";
-import type { ConnectionLogin, LoginChannel } from "../rpc/connection_login.ts";
-import { exchange } from "../rpc/exchange.ts";
-import { SaslError } from "../security/sasl/mechanism.ts";
-import type { OwnLogin } from "../security/sasl/own_login.ts";
-import { ErrorCode, KafkaError } from "../wire/kafka/errors.ts";
+import { type ClientHost, HostError } from "../platform/host/host.ts";
+import type {
+  ConnectionLogin,
+  LoginChannel,
+} from "../platform/rpc/connection_login.ts";
+import { exchange } from "../platform/rpc/exchange.ts";
+import { SaslError } from "../platform/security/sasl/mechanism.ts";
+import type { OwnLogin } from "../platform/security/sasl/own_login.ts";
+import { ErrorCode, KafkaError } from "../platform/wire/kafka/errors.ts";
 import {
   saslAuthenticateRequest,
   saslAuthenticateResponse,
-} from "../wire/kafka/messages/sasl_authenticate.ts";
+} from "../platform/wire/kafka/messages/sasl_authenticate.ts";
 import {
   saslHandshakeRequest,
   saslHandshakeResponse,
-} from "../wire/kafka/messages/sasl_handshake.ts";
+} from "../platform/wire/kafka/messages/sasl_handshake.ts";
 
 const HANDSHAKE = exchange(saslHandshakeRequest, saslHandshakeResponse);
 const AUTHENTICATE = exchange(

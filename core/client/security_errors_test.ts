@@ -1,9 +1,9 @@
 // The client's errors for common TLS and SASL mistakes name the cause.
 
 import { doesNotMatch, match, rejects } from "node:assert/strict";
-import { denoHost } from "../host/deno_host.ts";
-import { alertReason } from "../host/tls/handshake_errors.ts";
-import { KafkaConnection } from "../rpc/client.ts";
+import { denoHost } from "../platform/host/deno_host.ts";
+import { alertReason } from "../platform/host/tls/handshake_errors.ts";
+import { KafkaConnection } from "../platform/rpc/client.ts";
 import {
   identity,
   testAuthority,
@@ -11,7 +11,7 @@ import {
   tlsServer,
 } from "../testing/fixtures/certificates.ts";
 import { freePorts } from "../testing/free_ports.ts";
-import { ErrorCode } from "../wire/kafka/errors.ts";
+import { ErrorCode } from "../platform/wire/kafka/errors.ts";
 import { saslLogin } from "./sasl_authentication.ts";
 
 const host = denoHost();

@@ -2,7 +2,7 @@
 // producer's records are not acknowledged. For applications that want to report the
 // wait, or give up.
 
-import { KafkaError } from "../wire/kafka/errors.ts";
+import { KafkaError } from "../platform/wire/kafka/errors.ts";
 import type { TopicPartition } from "./metadata.ts";
 import type { PartitionPosition } from "./consumer/position.ts";
 import type { ProducerBatch } from "./producer/producer_batch.ts";

@@ -4,9 +4,9 @@
 // when a topic is first used. Only one request is in flight at a time, with increasing
 // backoff after failures.
 
-import { backoffMs } from "../base/backoff.ts";
-import { formatAddress } from "../rpc/client.ts";
-import { KafkaError } from "../wire/kafka/errors.ts";
+import { backoffMs } from "../platform/base/backoff.ts";
+import { formatAddress } from "../platform/rpc/client.ts";
+import { KafkaError } from "../platform/wire/kafka/errors.ts";
 import {
   asError,
   ClusterUnreachableError,

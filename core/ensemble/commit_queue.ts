@@ -8,8 +8,8 @@
 // Invariant: at most one group is not yet durable, so a crash tears no more than
 // `GROUP_BYTES_MAX`. After a failed write or fsync nothing is written any more.
 
-import type { Clock, Disk } from "../host/host.ts";
-import { Writer } from "../wire/writer.ts";
+import type { Clock, Disk } from "../platform/host/host.ts";
+import { Writer } from "../platform/wire/writer.ts";
 import { Durations } from "./durations.ts";
 import { GROUP_BYTES_MAX } from "./storage/recovery.ts";
 import { encodeEntry, TxnLogFile } from "./storage/txn_log.ts";

@@ -8,14 +8,19 @@
 // The ports are bound before the files are opened, so that a port in use fails without
 // touching the disk. Clients that connect too early are disconnected and retry.
 
-import { type LineFacts, type Trace, WARN } from "../base/trace.ts";
-import { KIB } from "../base/units.ts";
-import type { CoordinatorConfig } from "../config/coordinator/coordinator_config.ts";
-import { sessionTimeouts } from "../config/coordinator/coordinator_config_load.ts";
-import { ConfigError } from "../config/config_error.ts";
-import { CoordinatorLogger } from "../config/log_levels.ts";
-import { type Address, type Disk, type Host, HostError } from "../host/host.ts";
-import type { Program } from "../monitor/process_mbeans.ts";
+import { type LineFacts, type Trace, WARN } from "../platform/base/trace.ts";
+import { KIB } from "../platform/base/units.ts";
+import type { CoordinatorConfig } from "../platform/config/coordinator/coordinator_config.ts";
+import { sessionTimeouts } from "../platform/config/coordinator/coordinator_config_load.ts";
+import { ConfigError } from "../platform/config/config_error.ts";
+import { CoordinatorLogger } from "../platform/config/log_levels.ts";
+import {
+  type Address,
+  type Disk,
+  type Host,
+  HostError,
+} from "../platform/host/host.ts";
+import type { Program } from "../platform/monitor/process_mbeans.ts";
 import type { SnapshotPacking } from "./storage/data_files.ts";
 import type { Rules } from "./tree/rules.ts";
 import type { Membership } from "./membership.ts";
@@ -24,7 +29,7 @@ import { CoordinatorTls } from "./coordinator_tls.ts";
 import { ConfigFiles } from "./quorum/config_files.ts";
 import { Epochs } from "./quorum/epochs.ts";
 import type { Peer } from "./quorum/peer.ts";
-import type { HttpServer } from "../http/http_server.ts";
+import type { HttpServer } from "../platform/http/http_server.ts";
 import { ClientService, type SaslUsers } from "./server/client_service.ts";
 import { startJmx, startMetricsProvider } from "./server/monitor_ports.ts";
 import type { ServerView } from "./server/server_view.ts";

@@ -6,9 +6,9 @@ import { connectZooKeeper } from "../client/zookeeper/zookeeper_client.ts";
 import {
   type CoordinatorConfig,
   coordinatorConfig,
-} from "../config/coordinator/coordinator_config.ts";
-import { readConfig } from "../config/table.ts";
-import { type Host, HostError, sleep } from "../host/host.ts";
+} from "../platform/config/coordinator/coordinator_config.ts";
+import { readConfig } from "../platform/config/table.ts";
+import { type Host, HostError, sleep } from "../platform/host/host.ts";
 import { simHost } from "../testing/sim/host.ts";
 import { askWord } from "./four_letter_client.ts";
 import { restartOrder } from "./change_plan.ts";

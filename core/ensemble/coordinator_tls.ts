@@ -1,21 +1,24 @@
 // TLS for a coordinator server: its client ports and its links to the other servers.
 
-import { ConfigError } from "../config/config_error.ts";
-import type { CoordinatorConfig } from "../config/coordinator/coordinator_config.ts";
-import type { Host } from "../host/host.ts";
-import type { TlsListening, TlsServer } from "../host/tls/tls.ts";
+import { ConfigError } from "../platform/config/config_error.ts";
+import type { CoordinatorConfig } from "../platform/config/coordinator/coordinator_config.ts";
+import type { Host } from "../platform/host/host.ts";
+import type { TlsListening, TlsServer } from "../platform/host/tls/tls.ts";
 import {
   certificateLine,
   checkRenewal,
   keyRemarks,
-} from "../security/tls/own_certificate.ts";
-import { RENEW_MS, Renewed } from "../security/tls/renewed.ts";
-import { securedNet, tlsListening } from "../security/tls/secured_net.ts";
-import { tlsServerOf } from "../security/tls/server_tls.ts";
-import { withNamesOf } from "../security/tls/ssl_names.ts";
-import { sourceOf } from "../security/tls/ssl_source.ts";
-import { ensembleSsl } from "../security/tls/zookeeper_ssl.ts";
-import { type Trace, WARN } from "../base/trace.ts";
+} from "../platform/security/tls/own_certificate.ts";
+import { RENEW_MS, Renewed } from "../platform/security/tls/renewed.ts";
+import {
+  securedNet,
+  tlsListening,
+} from "../platform/security/tls/secured_net.ts";
+import { tlsServerOf } from "../platform/security/tls/server_tls.ts";
+import { withNamesOf } from "../platform/security/tls/ssl_names.ts";
+import { sourceOf } from "../platform/security/tls/ssl_source.ts";
+import { ensembleSsl } from "../platform/security/tls/zookeeper_ssl.ts";
+import { type Trace, WARN } from "../platform/base/trace.ts";
 
 export interface CoordinatorTlsOptions {
   readonly host: Host;

@@ -2,9 +2,9 @@
 
 import { equal, match, rejects } from "node:assert/strict";
 import { connectZooKeeper } from "../client/zookeeper/zookeeper_client.ts";
-import { loadCoordinatorConfig } from "../config/coordinator/coordinator_config_load.ts";
-import { denoHost } from "../host/deno_host.ts";
-import { securedClientNet } from "../security/tls/secured_net.ts";
+import { loadCoordinatorConfig } from "../platform/config/coordinator/coordinator_config_load.ts";
+import { denoHost } from "../platform/host/deno_host.ts";
+import { securedClientNet } from "../platform/security/tls/secured_net.ts";
 import {
   identity,
   testAuthority,

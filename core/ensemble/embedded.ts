@@ -8,10 +8,13 @@
 // earlier process are closed when the directory is opened, before the first new session
 // begins.
 
-import { assert } from "../base/assert.ts";
-import type { ZnodeClient, ZnodeEvent } from "../coordination/znode_client.ts";
-import type { Host } from "../host/host.ts";
-import { ZkError } from "../wire/zookeeper/errors.ts";
+import { assert } from "../platform/base/assert.ts";
+import type {
+  ZnodeClient,
+  ZnodeEvent,
+} from "../platform/coordination/znode_client.ts";
+import type { Host } from "../platform/host/host.ts";
+import { ZkError } from "../platform/wire/zookeeper/errors.ts";
 import { Decider, type WriteRequest } from "./tree/decide.ts";
 import { EmbeddedClient, type EmbeddedServer } from "./embedded_client.ts";
 import { proposalOf } from "./proposal.ts";

@@ -12,9 +12,9 @@ import type {
   ZnodeResult,
   ZnodeStat,
   ZnodeWatcher,
-} from "../coordination/znode_client.ts";
-import { assert } from "../base/assert.ts";
-import { ZkError } from "../wire/zookeeper/errors.ts";
+} from "../platform/coordination/znode_client.ts";
+import { assert } from "../platform/base/assert.ts";
+import { ZkError } from "../platform/wire/zookeeper/errors.ts";
 import { OPEN_ACL } from "./tree/acl_cache.ts";
 import type { ChangeRequest, WriteRequest } from "./tree/decide.ts";
 import type { WatchSubject } from "./tree/watch_table.ts";

@@ -1,6 +1,6 @@
 import { deepEqual, equal, ok, rejects } from "node:assert/strict";
 import { simHost } from "../testing/sim/host.ts";
-import type { ZnodeEvent } from "../coordination/znode_client.ts";
+import type { ZnodeEvent } from "../platform/coordination/znode_client.ts";
 import { openEmbeddedCoordinator } from "./embedded.ts";
 
 const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes);

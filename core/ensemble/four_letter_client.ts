@@ -2,9 +2,9 @@
 //
 // Source: ZooKeeper documentation, "The Four Letter Words".
 
-import { decodeUtf8Lossy, encodeUtf8 } from "../base/bytes.ts";
-import { MIB } from "../base/units.ts";
-import { type Address, type Host, HostError } from "../host/host.ts";
+import { decodeUtf8Lossy, encodeUtf8 } from "../platform/base/bytes.ts";
+import { MIB } from "../platform/base/units.ts";
+import { type Address, type Host, HostError } from "../platform/host/host.ts";
 
 const ANSWER_BYTES_MAX = 4 * MIB;
 const FIRST_READ_BYTES = 16 * 1024;

@@ -6,12 +6,12 @@
 //
 // Source: ZooKeeper documentation, "Clustered (Multi-Server) Setup".
 
-import { ConfigError } from "../config/config_error.ts";
-import type { CoordinatorConfig } from "../config/coordinator/coordinator_config.ts";
-import type { ServerLine } from "../config/coordinator/coordinator_config_load.ts";
-import { encodeUtf8 } from "../base/bytes.ts";
-import { decodeText, EncodingError } from "../base/decode_text.ts";
-import type { Disk } from "../host/host.ts";
+import { ConfigError } from "../platform/config/config_error.ts";
+import type { CoordinatorConfig } from "../platform/config/coordinator/coordinator_config.ts";
+import type { ServerLine } from "../platform/config/coordinator/coordinator_config_load.ts";
+import { encodeUtf8 } from "../platform/base/bytes.ts";
+import { decodeText, EncodingError } from "../platform/base/decode_text.ts";
+import type { Disk } from "../platform/host/host.ts";
 import { versionOfName } from "./quorum/config_files.ts";
 import {
   type Member,

@@ -2,9 +2,9 @@
 // what is refused in one line.
 
 import { deepEqual, equal, match } from "node:assert/strict";
-import { ConfigError } from "../config/config_error.ts";
-import { loadCoordinatorConfig } from "../config/coordinator/coordinator_config_load.ts";
-import type { Disk } from "../host/host.ts";
+import { ConfigError } from "../platform/config/config_error.ts";
+import { loadCoordinatorConfig } from "../platform/config/coordinator/coordinator_config_load.ts";
+import type { Disk } from "../platform/host/host.ts";
 import { simHost } from "../testing/sim/host.ts";
 import { type Membership, membershipOf, noteMyid } from "./membership.ts";
 

@@ -2,11 +2,11 @@
 // ZooKeeper this is allowed, but it causes a prominent warning; `security.strict`
 // rejects it.
 
-import { ConfigError } from "../config/config_error.ts";
-import type { CoordinatorConfig } from "../config/coordinator/coordinator_config.ts";
-import type { Address } from "../host/host.ts";
-import { isLoopback } from "../base/ip_network.ts";
-import { checkPort, type PortName } from "../config/ports.ts";
+import { ConfigError } from "../platform/config/config_error.ts";
+import type { CoordinatorConfig } from "../platform/config/coordinator/coordinator_config.ts";
+import type { Address } from "../platform/host/host.ts";
+import { isLoopback } from "../platform/base/ip_network.ts";
+import { checkPort, type PortName } from "../platform/config/ports.ts";
 
 /** Where a server listens; `null` for nowhere. */
 export interface Ports {

@@ -1,6 +1,6 @@
 import { deepEqual, throws } from "node:assert/strict";
-import { encodeUtf8 } from "../base/bytes.ts";
-import { loadCoordinatorConfig } from "../config/coordinator/coordinator_config_load.ts";
+import { encodeUtf8 } from "../platform/base/bytes.ts";
+import { loadCoordinatorConfig } from "../platform/config/coordinator/coordinator_config_load.ts";
 import { openPorts } from "./open_ports.ts";
 
 /** Which of the ports 1 (clients), 2 (clients with TLS) and 3 (servers) are named. */

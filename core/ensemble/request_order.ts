@@ -2,9 +2,9 @@
 // each request's zxid and result, which sessions are alive, and which server owns each
 // session.
 
-import type { Clock } from "../host/host.ts";
-import { refusalCode, zkErrors } from "../wire/zookeeper/errors.ts";
-import { OpCode } from "../wire/zookeeper/records.ts";
+import type { Clock } from "../platform/host/host.ts";
+import { refusalCode, zkErrors } from "../platform/wire/zookeeper/errors.ts";
+import { OpCode } from "../platform/wire/zookeeper/records.ts";
 import { Decider, type ReconfigWrite } from "./tree/decide.ts";
 import { type Proposal, proposalOf } from "./proposal.ts";
 import type { Rules } from "./tree/rules.ts";

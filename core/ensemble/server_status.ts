@@ -7,7 +7,7 @@
 // Source: ZooKeeper documentation, "The Four Letter Words", "ZooKeeper Monitor
 // Guide".
 
-import { type Address, type Host, HostError } from "../host/host.ts";
+import { type Address, type Host, HostError } from "../platform/host/host.ts";
 import { answerFields, askWord } from "./four_letter_client.ts";
 import { QuorumConfig, QuorumConfigError } from "./quorum/quorum_config.ts";
 

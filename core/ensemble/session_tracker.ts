@@ -6,7 +6,7 @@
 //
 // Source: ZooKeeper documentation, "ZooKeeper Sessions".
 
-import type { Clock } from "../host/host.ts";
+import type { Clock } from "../platform/host/host.ts";
 
 interface TrackedSession {
   timeoutMs: number;

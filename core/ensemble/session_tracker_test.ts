@@ -1,5 +1,5 @@
 import { deepEqual, equal } from "node:assert/strict";
-import { sleep } from "../host/host.ts";
+import { sleep } from "../platform/host/host.ts";
 import { simHost } from "../testing/sim/host.ts";
 import { SessionTracker } from "./session_tracker.ts";
 

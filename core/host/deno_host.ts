@@ -1,23 +1,2 @@
-// The real host: the operating system, through Deno. Within core/, only this folder
-// uses `Deno.`.
-
-import { DenoDisk } from "./deno/disk.ts";
-import { DenoDiskThread } from "./deno/disk_writer.ts";
-import { DenoNet } from "./deno/net.ts";
-import { denoThreads, usesWorkers } from "./deno/worker.ts";
-import type { Host } from "./host.ts";
-import { monotonicMs } from "./linux/clock.ts";
-import { speedUpClock, systemHost } from "./system_host.ts";
-
-/** This machine. */
-export function denoHost(): Host {
-  speedUpClock(monotonicMs);
-  return {
-    ...systemHost,
-    disk: new DenoDisk(
-      usesWorkers() ? (events) => new DenoDiskThread(events) : undefined,
-    ),
-    net: new DenoNet(),
-    threads: denoThreads(),
-  };
-}
+// A released import path. The code is in core/platform/host/.
+export * from "../platform/host/deno_host.ts";

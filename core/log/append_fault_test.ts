@@ -1,5 +1,5 @@
 import { deepEqual, ok, strictEqual, throws } from "node:assert/strict";
-import { HostError } from "../host/host.ts";
+import { HostError } from "../platform/host/host.ts";
 import {
   appendTest,
   openTestLogs,
@@ -9,7 +9,7 @@ import {
   valuesOf,
 } from "../testing/fixtures/log_fixture.ts";
 import { simHost } from "../testing/sim/host.ts";
-import { KafkaError } from "../wire/kafka/errors.ts";
+import { KafkaError } from "../platform/wire/kafka/errors.ts";
 import { verifyPartition } from "./verify/verify.ts";
 
 const config = testTopicConfig({

@@ -8,8 +8,8 @@
 //
 // Source: observed in testdata/log/kafka-data.tar.gz.
 
-import { decodeUtf8, encodeUtf8 } from "../base/bytes.ts";
-import type { Disk } from "../host/host.ts";
+import { decodeUtf8, encodeUtf8 } from "../platform/base/bytes.ts";
+import type { Disk } from "../platform/host/host.ts";
 import { CorruptFileError } from "./corrupt_file_error.ts";
 import { readWhole } from "./replace_file.ts";
 

@@ -3,7 +3,7 @@
 
 import { deepEqual, equal, ok, strictEqual } from "node:assert/strict";
 import { gunzipSync } from "node:zlib";
-import { encodeBase64 } from "../base/bytes.ts";
+import { encodeBase64 } from "../platform/base/bytes.ts";
 import {
   bytesOf,
   openTestLogs,
@@ -16,7 +16,7 @@ import {
   batchIsControl,
   batchSize,
   decodeBatch,
-} from "../record/record_batch.ts";
+} from "../platform/record/record_batch.ts";
 import { dumpableFiles, dumpFile } from "./verify/dump.ts";
 import type { DumpRow, RecordRow } from "./verify/dump_rows.ts";
 import type { LogDirs } from "./directories/log_dirs.ts";

@@ -1,5 +1,5 @@
 import { deepEqual, strictEqual, throws } from "node:assert/strict";
-import { encodeUtf8 } from "../base/bytes.ts";
+import { encodeUtf8 } from "../platform/base/bytes.ts";
 import { CorruptFileError } from "./corrupt_file_error.ts";
 import { LeaderEpochs } from "./leader_epochs.ts";
 

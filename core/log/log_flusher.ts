@@ -8,7 +8,7 @@
 // One flush runs at a time; callers that arrive meanwhile share the next one, so many
 // appends wait for one fsync. A failure is final: the directory goes offline.
 
-import type { Clock, Disk } from "../host/host.ts";
+import type { Clock, Disk } from "../platform/host/host.ts";
 import { finalSync } from "./final_sync.ts";
 import type { LogDirectoryState } from "./directories/log_directory_state.ts";
 import type { Place } from "./segment/file_pool.ts";

@@ -1,7 +1,7 @@
 // The parts of a partition's log, and the result of an append.
 
-import type { TopicConfig } from "../config/topic/topic_config.ts";
-import type { Host } from "../host/host.ts";
+import type { TopicConfig } from "../platform/config/topic/topic_config.ts";
+import type { Host } from "../platform/host/host.ts";
 import type { FreeSpace } from "./directories/free_space.ts";
 import type { FilePool, Place } from "./segment/file_pool.ts";
 import type { LeaderEpoch, LeaderEpochs } from "./leader_epochs.ts";

@@ -1,6 +1,6 @@
 // Reads a log: finds the range of a segment's file that a response carries.
 
-import { KafkaError } from "../wire/kafka/errors.ts";
+import { KafkaError } from "../platform/wire/kafka/errors.ts";
 import type { LogDirectoryState } from "./directories/log_directory_state.ts";
 import {
   type LogRead,

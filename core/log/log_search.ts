@@ -5,13 +5,16 @@
 //
 // Source: KIP-33, KIP-79, KIP-734 (max timestamp).
 
-import type { Int64 } from "../base/int64.ts";
+import type { Int64 } from "../platform/base/int64.ts";
 import { checksumIsValid } from "./segment/batch_summary.ts";
 import type { BatchSummary } from "./segment/batch_summary.ts";
-import { decodeBatch, type Record } from "../record/record_batch.ts";
-import { readMessages, recordsOfMessage } from "../record/message_set.ts";
-import { timeOf } from "../record/record.ts";
-import { KafkaError } from "../wire/kafka/errors.ts";
+import { decodeBatch, type Record } from "../platform/record/record_batch.ts";
+import {
+  readMessages,
+  recordsOfMessage,
+} from "../platform/record/message_set.ts";
+import { timeOf } from "../platform/record/record.ts";
+import { KafkaError } from "../platform/wire/kafka/errors.ts";
 import type { BatchScan } from "./segment/batch_scan.ts";
 import type { Segment } from "./segment/segment.ts";
 import {

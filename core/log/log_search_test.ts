@@ -8,8 +8,8 @@ import {
   TOPIC_ID,
 } from "../testing/fixtures/log_fixture.ts";
 import { simHost } from "../testing/sim/host.ts";
-import { encodeMessageSet } from "../record/message_set.ts";
-import { encodeUtf8 } from "../base/bytes.ts";
+import { encodeMessageSet } from "../platform/record/message_set.ts";
+import { encodeUtf8 } from "../platform/base/bytes.ts";
 
 const CODECS = ["none", "gzip", "snappy", "lz4", "zstd"] as const;
 

@@ -4,9 +4,9 @@
 // The range stays valid if its segment is deleted meanwhile, since the file is only
 // renamed until `file.delete.delay.ms` has passed.
 
-import type { FileRange, RangeOrigin } from "../base/file_range.ts";
-import { HostError } from "../host/host.ts";
-import type { RecordSource } from "../wire/writer.ts";
+import type { FileRange, RangeOrigin } from "../platform/base/file_range.ts";
+import { HostError } from "../platform/host/host.ts";
+import type { RecordSource } from "../platform/wire/writer.ts";
 import type { FileVersion, PooledFile } from "./segment/file_pool.ts";
 import type { ColdRead } from "./segment/segment_prefetch.ts";
 import type { LogDirectoryState } from "./directories/log_directory_state.ts";

@@ -1,5 +1,5 @@
 import { equal, ok, throws } from "node:assert/strict";
-import { fileChangeCount } from "../host/file_changes.ts";
+import { fileChangeCount } from "../platform/host/file_changes.ts";
 import {
   appendTest,
   openTestLogs,

@@ -5,8 +5,8 @@
 // it out, so that after each step the files agree with each other, or the directory is
 // offline.
 
-import type { TopicConfig } from "../config/topic/topic_config.ts";
-import { HostError } from "../host/host.ts";
+import type { TopicConfig } from "../platform/config/topic/topic_config.ts";
+import { HostError } from "../platform/host/host.ts";
 import type { BatchSummary } from "./segment/batch_summary.ts";
 import { LogMaintenance } from "./compaction/maintenance.ts";
 import type { Place } from "./segment/file_pool.ts";

@@ -2,7 +2,7 @@
 // and limited as all others.
 
 import { deepEqual, strictEqual, throws } from "node:assert/strict";
-import { readBatchHeader } from "../record/record_batch.ts";
+import { readBatchHeader } from "../platform/record/record_batch.ts";
 import {
   openTestLogs,
   readAll,
@@ -12,7 +12,7 @@ import {
   valuesOf,
 } from "../testing/fixtures/log_fixture.ts";
 import { simHost } from "../testing/sim/host.ts";
-import { KafkaError } from "../wire/kafka/errors.ts";
+import { KafkaError } from "../platform/wire/kafka/errors.ts";
 import type { PartitionLog } from "./partition_log.ts";
 
 const OWN = {

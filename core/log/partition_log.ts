@@ -14,8 +14,8 @@
 //
 // Source: Kafka documentation, "Implementation: Log"; KIP-98, KIP-101.
 
-import type { Int64 } from "../base/int64.ts";
-import type { TopicConfig } from "../config/topic/topic_config.ts";
+import type { Int64 } from "../platform/base/int64.ts";
+import type { TopicConfig } from "../platform/config/topic/topic_config.ts";
 import { cleanableLog } from "./compaction/cleanable_log.ts";
 import {
   cleanLog,
@@ -24,8 +24,8 @@ import {
 } from "./compaction/clean_log.ts";
 import { type DirtyRange, dirtyRange } from "./compaction/dirty_range.ts";
 import type { LogMaintenance } from "./compaction/maintenance.ts";
-import { batchBaseOffset } from "../record/batch_header.ts";
-import { KafkaError } from "../wire/kafka/errors.ts";
+import { batchBaseOffset } from "../platform/record/batch_header.ts";
+import { KafkaError } from "../platform/wire/kafka/errors.ts";
 import { BATCH_PREFIX_BYTES } from "./segment/batch_summary.ts";
 import { CorruptFileError } from "./corrupt_file_error.ts";
 import type { TransactionEnd } from "./producers/check_producer.ts";

@@ -1,9 +1,9 @@
 // What an append and a read cost on this machine's own disk, compared with their parts:
 // the checksum of a batch, and a bare write of it.
 
-import { crc32c } from "../base/crc32c.ts";
-import { denoHost } from "../host/deno_host.ts";
-import { setBaseOffset } from "../record/batch_header.ts";
+import { crc32c } from "../platform/base/crc32c.ts";
+import { denoHost } from "../platform/host/deno_host.ts";
+import { setBaseOffset } from "../platform/record/batch_header.ts";
 import {
   openTestLogs,
   testBatch,

@@ -10,9 +10,12 @@ import {
   valuesOf,
 } from "../testing/fixtures/log_fixture.ts";
 import { simHost } from "../testing/sim/host.ts";
-import { batchCrcIsValid, readBatchHeader } from "../record/batch_header.ts";
-import { readEndTransactionMarker } from "../record/control_record.ts";
-import { KafkaError } from "../wire/kafka/errors.ts";
+import {
+  batchCrcIsValid,
+  readBatchHeader,
+} from "../platform/record/batch_header.ts";
+import { readEndTransactionMarker } from "../platform/record/control_record.ts";
+import { KafkaError } from "../platform/wire/kafka/errors.ts";
 import type { TransactionEnd } from "./producers/check_producer.ts";
 import type { LogDirs } from "./directories/log_dirs.ts";
 import type { PartitionLog } from "./partition_log.ts";

@@ -7,7 +7,7 @@
 //
 // Source: KIP-516; observed in testdata/log/kafka-data.tar.gz.
 
-import { decodeUtf8Lossy, encodeUtf8 } from "../base/bytes.ts";
+import { decodeUtf8Lossy, encodeUtf8 } from "../platform/base/bytes.ts";
 import { CorruptFileError } from "./corrupt_file_error.ts";
 
 /** The file's name. */

@@ -6,7 +6,7 @@
 // refer to. Both can be rebuilt: the epochs from the batches, the topic id from the
 // cluster metadata.
 
-import type { Disk } from "../host/host.ts";
+import type { Disk } from "../platform/host/host.ts";
 import { finalSync } from "./final_sync.ts";
 import type { Place } from "./segment/file_pool.ts";
 import type { LeaderEpoch, LeaderEpochs } from "./leader_epochs.ts";

@@ -1,21 +1,24 @@
 // Validates the data to append and splits it into batches.
 
-import type { TopicConfig } from "../config/topic/topic_config.ts";
-import { compressionByName, type CompressionName } from "../compress/codecs.ts";
+import type { TopicConfig } from "../platform/config/topic/topic_config.ts";
+import {
+  compressionByName,
+  type CompressionName,
+} from "../platform/compress/codecs.ts";
 import {
   batchCompressionId,
   batchIsControl,
   setBaseOffset,
   setPartitionLeaderEpoch,
-} from "../record/batch_header.ts";
+} from "../platform/record/batch_header.ts";
 import {
   type Inspection,
   inspectProduced,
   stampProduced,
-} from "../record/validate.ts";
-import { type ValidateOptions } from "../record/validate_options.ts";
-import { checkBatchSize } from "../record/validate_checks.ts";
-import { KafkaError } from "../wire/kafka/errors.ts";
+} from "../platform/record/validate.ts";
+import { type ValidateOptions } from "../platform/record/validate_options.ts";
+import { checkBatchSize } from "../platform/record/validate_checks.ts";
+import { KafkaError } from "../platform/wire/kafka/errors.ts";
 import {
   BATCH_PREFIX_BYTES,
   type BatchSummary,

@@ -2,12 +2,15 @@
 // or else the broker, asks for as each batch comes.
 
 import { deepEqual } from "node:assert/strict";
-import { encodeUtf8 } from "../base/bytes.ts";
-import { type CompressionName, compressions } from "../compress/codecs.ts";
-import { loadBrokerConfig } from "../config/broker/broker_config_load.ts";
-import { topicConfigFromBroker } from "../config/topic/topic_defaults.ts";
-import type { TopicConfig } from "../config/topic/topic_config.ts";
-import { encodeBatch } from "../record/record_batch.ts";
+import { encodeUtf8 } from "../platform/base/bytes.ts";
+import {
+  type CompressionName,
+  compressions,
+} from "../platform/compress/codecs.ts";
+import { loadBrokerConfig } from "../platform/config/broker/broker_config_load.ts";
+import { topicConfigFromBroker } from "../platform/config/topic/topic_defaults.ts";
+import type { TopicConfig } from "../platform/config/topic/topic_config.ts";
+import { encodeBatch } from "../platform/record/record_batch.ts";
 import {
   openTestLogs,
   testTopicConfig,

@@ -1,7 +1,7 @@
 import { deepEqual, rejects, strictEqual, throws } from "node:assert/strict";
-import { encodeUtf8 } from "../base/bytes.ts";
-import { ConfigError } from "../config/config_error.ts";
-import { HostError } from "../host/host.ts";
+import { encodeUtf8 } from "../platform/base/bytes.ts";
+import { ConfigError } from "../platform/config/config_error.ts";
+import { HostError } from "../platform/host/host.ts";
 import {
   appendTest,
   openTestLogs,

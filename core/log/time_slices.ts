@@ -1,7 +1,7 @@
 // Runs work that is due for many logs at once in time slices of a few milliseconds, and
 // yields to the event loop in between.
 
-import { type Clock, sleep } from "../host/host.ts";
+import { type Clock, sleep } from "../platform/host/host.ts";
 
 /** A queue of short pieces of work. */
 export class TimeSlices {

@@ -1,8 +1,8 @@
 // Checks whether a log accepts a prepared append, by its size and by the log's producer
 // state.
 
-import type { TopicConfig } from "../config/topic/topic_config.ts";
-import { ErrorCode, KafkaError } from "../wire/kafka/errors.ts";
+import type { TopicConfig } from "../platform/config/topic/topic_config.ts";
+import { ErrorCode, KafkaError } from "../platform/wire/kafka/errors.ts";
 import type { FreeSpace } from "./directories/free_space.ts";
 import type { BatchSummary } from "./segment/batch_summary.ts";
 import type { AppendOptions, PreparedAppend } from "./prepare_append.ts";

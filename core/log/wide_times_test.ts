@@ -2,8 +2,8 @@
 // time index and the snapshots of producers; and look-ups tell them apart.
 
 import { deepEqual, strictEqual } from "node:assert/strict";
-import { withTime } from "../record/record.ts";
-import { encodeBatch } from "../record/record_batch.ts";
+import { withTime } from "../platform/record/record.ts";
+import { encodeBatch } from "../platform/record/record_batch.ts";
 import {
   openTestLogs,
   testTopicConfig,

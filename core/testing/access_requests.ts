@@ -7,15 +7,15 @@
 //   new-topic  is not there; whoever has a right has it to `new-…`, too
 //   missing    is not there; nobody may do anything
 
-import { ZERO_UUID } from "../metadata/uuid.ts";
+import { ZERO_UUID } from "../replication/metadata/uuid.ts";
 import {
   type Operation,
   type ResourceType,
   type Rule,
-} from "../security/acl/rule.ts";
-import { NO_BYTES } from "../base/bytes.ts";
-import type { RulesAbout } from "../security/acl/rule_book.ts";
-import { apiKeys, type ApiName, apis } from "../wire/kafka/apis.ts";
+} from "../platform/security/acl/rule.ts";
+import { NO_BYTES } from "../platform/base/bytes.ts";
+import type { RulesAbout } from "../platform/security/acl/rule_book.ts";
+import { apiKeys, type ApiName, apis } from "../platform/wire/kafka/apis.ts";
 import { batchOf, type TestClient } from "./fixtures/broker_fixture.ts";
 
 export interface AccessRequest {

@@ -1,7 +1,7 @@
 // Cases of the clock and of chance, for every host.
 
 import { deepStrictEqual, notDeepStrictEqual, ok } from "node:assert/strict";
-import { giveWay, sleep } from "../host/host.ts";
+import { giveWay, sleep } from "../platform/host/host.ts";
 import type { NetHost, RegisterCase } from "./register_case.ts";
 
 export function clockSuite(test: RegisterCase<NetHost>): void {

@@ -7,7 +7,11 @@ import {
   strictEqual,
   throws,
 } from "node:assert/strict";
-import { type Disk, HostError, type HostErrorKind } from "../host/host.ts";
+import {
+  type Disk,
+  HostError,
+  type HostErrorKind,
+} from "../platform/host/host.ts";
 import type { RegisterCase } from "./register_case.ts";
 
 const text = (value: string) => new TextEncoder().encode(value);

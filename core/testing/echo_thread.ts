@@ -1,6 +1,6 @@
 // A thread for tests: returns each message, and dies of the message "throw".
 
-import { connectToMainThread } from "../host/deno/worker.ts";
+import { connectToMainThread } from "../platform/host/deno/worker.ts";
 
 const post = connectToMainThread<unknown, unknown>((message) => {
   if (message === "throw") throw new Error("planted");

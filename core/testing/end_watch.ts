@@ -4,8 +4,8 @@
 
 import { type Consumer, createConsumer } from "../client/consumer.ts";
 import { partitionKey, type TopicPartition } from "../client/metadata.ts";
-import { type Host, HostError, sleep } from "../host/host.ts";
-import { KafkaError } from "../wire/kafka/errors.ts";
+import { type Host, HostError, sleep } from "../platform/host/host.ts";
+import { KafkaError } from "../platform/wire/kafka/errors.ts";
 import type { HistoryWriter } from "./history/history.ts";
 
 export interface EndWatchOptions {

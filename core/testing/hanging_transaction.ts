@@ -1,15 +1,15 @@
 // A transaction that hangs in the first partition of the topic `t`.
 
 import { equal } from "node:assert/strict";
-import { encodeUtf8 } from "../base/bytes.ts";
+import { encodeUtf8 } from "../platform/base/bytes.ts";
 import { createAdmin } from "../client/admin.ts";
-import { denoHost } from "../host/deno_host.ts";
-import { encodeBatch } from "../record/record_batch.ts";
-import { exchange } from "../rpc/exchange.ts";
+import { denoHost } from "../platform/host/deno_host.ts";
+import { encodeBatch } from "../platform/record/record_batch.ts";
+import { exchange } from "../platform/rpc/exchange.ts";
 import {
   produceRequest,
   produceResponse,
-} from "../wire/kafka/messages/produce.ts";
+} from "../platform/wire/kafka/messages/produce.ts";
 
 /** Writes a transactional batch that no coordinator knows of, as a lost request may. */
 export async function leaveHanging(

@@ -6,7 +6,7 @@ import { clockSuite } from "./clock_suite.ts";
 import { diskSuite } from "./disk_suite.ts";
 import { netSuite } from "./net_suite.ts";
 import type { Case, NetHost, RegisterCase } from "./register_case.ts";
-import type { Host } from "../host/host.ts";
+import type { Host } from "../platform/host/host.ts";
 
 /** Gives a case a host and an empty directory, and takes both back after it. */
 export type WithHost<H = Host> = (run: Case<H>) => Promise<void>;

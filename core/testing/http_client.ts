@@ -6,8 +6,8 @@ import {
   decodeUtf8Lossy,
   encodeLatin1,
   encodeUtf8,
-} from "../base/bytes.ts";
-import type { Connection } from "../host/host.ts";
+} from "../platform/base/bytes.ts";
+import type { Connection } from "../platform/host/host.ts";
 
 export interface Heard {
   readonly status: number;

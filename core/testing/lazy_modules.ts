@@ -4,12 +4,12 @@
 const ROOT = new URL("../../", import.meta.url);
 const FOLDERS = [
   "commands",
-  "core/admin",
-  "core/cli",
+  "core/tools/admin",
+  "core/tools/cli",
   "core/client",
   "core/broker",
-  "core/doctor",
-  "core/sql_shell",
+  "core/tools/doctor",
+  "core/tools/sql_shell",
 ];
 
 let loading: Promise<void> | undefined;

@@ -1,7 +1,11 @@
 // Cases of the network, for every host. All connections are to the host itself.
 
 import { deepStrictEqual, ok, rejects, strictEqual } from "node:assert/strict";
-import { type Connection, type Listener, sleep } from "../host/host.ts";
+import {
+  type Connection,
+  type Listener,
+  sleep,
+} from "../platform/host/host.ts";
 import type { NetHost, RegisterCase } from "./register_case.ts";
 
 const HOST = "127.0.0.1";

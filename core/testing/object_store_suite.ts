@@ -1,8 +1,8 @@
 // The behavior that every object store has, as checks that run against any of them.
 
 import assert from "node:assert/strict";
-import { bytesEqual, encodeUtf8 } from "../base/bytes.ts";
-import type { ObjectStore } from "../objects/object_store.ts";
+import { bytesEqual, encodeUtf8 } from "../platform/base/bytes.ts";
+import type { ObjectStore } from "../platform/objects/object_store.ts";
 
 /** Runs every operation on an empty store, and leaves it empty. */
 export async function checkObjectStore(store: ObjectStore): Promise<void> {

@@ -1,6 +1,6 @@
 // What a case of a host's suite is.
 
-import type { Host } from "../host/host.ts";
+import type { Host } from "../platform/host/host.ts";
 
 /** A host without disks. */
 export type NetHost = Omit<Host, "disk">;

@@ -1,6 +1,6 @@
 // Reads the record values out of the bytes of a segment, as recovery would find them.
 
-import { decodeUtf8 } from "../base/bytes.ts";
+import { decodeUtf8 } from "../platform/base/bytes.ts";
 import {
   BATCH_PREFIX_BYTES,
   type BatchSummary,
@@ -8,7 +8,7 @@ import {
   prefixFault,
   summarize,
 } from "../log/segment/batch_summary.ts";
-import { decodeBatch } from "../record/record_batch.ts";
+import { decodeBatch } from "../platform/record/record_batch.ts";
 
 /** Yields the batches before the first damaged or missing one. */
 export function* validBatches(bytes: Uint8Array): Iterable<BatchSummary> {

@@ -1,6 +1,6 @@
 // One request of every share group API, for the tests of access control.
 
-import { ZERO_UUID } from "../wire/kafka/schema.ts";
+import { ZERO_UUID } from "../platform/wire/kafka/schema.ts";
 import type { AccessRequest } from "./access_requests.ts";
 
 const member = {

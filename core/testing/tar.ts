@@ -6,7 +6,7 @@
 //
 // Source: POSIX.1-1988, "ustar".
 
-import { decodeUtf8 } from "../base/bytes.ts";
+import { decodeUtf8 } from "../platform/base/bytes.ts";
 
 const BLOCK_BYTES = 512;
 

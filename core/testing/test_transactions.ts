@@ -4,16 +4,16 @@
 import {
   addPartitionsToTxnRequest,
   addPartitionsToTxnResponse,
-} from "../wire/kafka/messages/add_partitions_to_txn.ts";
+} from "../platform/wire/kafka/messages/add_partitions_to_txn.ts";
 import {
   endTxnRequest,
   endTxnResponse,
-} from "../wire/kafka/messages/end_txn.ts";
-import { ErrorCode } from "../wire/kafka/errors.ts";
+} from "../platform/wire/kafka/messages/end_txn.ts";
+import { ErrorCode } from "../platform/wire/kafka/errors.ts";
 import {
   initProducerIdRequest,
   initProducerIdResponse,
-} from "../wire/kafka/messages/init_producer_id.ts";
+} from "../platform/wire/kafka/messages/init_producer_id.ts";
 import {
   batchOf,
   PRODUCE,

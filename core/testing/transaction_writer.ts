@@ -8,8 +8,8 @@ import {
   AbortableTransactionError,
   FatalTransactionError,
 } from "../client/transactions/transaction_errors.ts";
-import { type Host, HostError, sleep } from "../host/host.ts";
-import { KafkaError } from "../wire/kafka/errors.ts";
+import { type Host, HostError, sleep } from "../platform/host/host.ts";
+import { KafkaError } from "../platform/wire/kafka/errors.ts";
 import type { HistoryWriter } from "./history/history.ts";
 import type { SimRandom } from "./sim/random.ts";
 

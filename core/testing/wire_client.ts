@@ -2,17 +2,21 @@
 // them: for tests of bad input.
 
 import { ok, strictEqual } from "node:assert/strict";
-import { type Connection, type Host, HostError } from "../host/host.ts";
-import { FrameStream } from "../rpc/frame_stream.ts";
-import { MIB } from "../base/units.ts";
-import { decodeWhole } from "../wire/kafka/codec.ts";
+import {
+  type Connection,
+  type Host,
+  HostError,
+} from "../platform/host/host.ts";
+import { FrameStream } from "../platform/rpc/frame_stream.ts";
+import { MIB } from "../platform/base/units.ts";
+import { decodeWhole } from "../platform/wire/kafka/codec.ts";
 import {
   decodeResponseHeader,
   encodeRequestHeader,
-} from "../wire/kafka/headers.ts";
-import type { Infer, MessageSchema } from "../wire/kafka/schema.ts";
-import { Reader } from "../wire/reader.ts";
-import { Writer } from "../wire/writer.ts";
+} from "../platform/wire/kafka/headers.ts";
+import type { Infer, MessageSchema } from "../platform/wire/kafka/schema.ts";
+import { Reader } from "../platform/wire/reader.ts";
+import { Writer } from "../platform/wire/writer.ts";
 
 const FRAME_MAX_BYTES = 200 * MIB;
 /** Virtual time within which a broker answers or closes. */

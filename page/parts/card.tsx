@@ -2,7 +2,10 @@
 
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
-import { type Call, commandLine } from "../../core/console/call.ts";
+import {
+  type Call,
+  commandLine,
+} from "../../core/broker/features/console/call.ts";
 import { sentence, visible } from "../format.ts";
 import type { Called } from "../use_call.ts";
 import { useVisit } from "../visit.ts";

@@ -4,7 +4,7 @@ import type {
   BrokerRow,
   CertificateRow,
   DirectoryRow,
-} from "../../core/console/rows.ts";
+} from "../../core/broker/features/console/rows.ts";
 import {
   byteRate,
   bytes,

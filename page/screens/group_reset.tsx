@@ -1,7 +1,7 @@
 // Moves a group's offsets: always a preview first.
 
 import { useEffect, useState } from "preact/hooks";
-import type { CallFlags } from "../../core/console/call.ts";
+import type { CallFlags } from "../../core/broker/features/console/call.ts";
 import { counted } from "../format.ts";
 import { Badge } from "../parts/basics.tsx";
 import { Card } from "../parts/card.tsx";

@@ -1,7 +1,7 @@
 // The form by which a user of the broker logs in.
 
 import { useState } from "preact/hooks";
-import type { SessionInfo } from "../../core/console/call.ts";
+import type { SessionInfo } from "../../core/broker/features/console/call.ts";
 import { logIn } from "../api.ts";
 import { Choice, Field, Form, useFields } from "../parts/form.tsx";
 

@@ -1,6 +1,9 @@
 // What to read of a topic: the form, and the call of `kq consume` that it stands for.
 
-import type { Call, CallFlags } from "../../core/console/call.ts";
+import type {
+  Call,
+  CallFlags,
+} from "../../core/broker/features/console/call.ts";
 import { Check, Choice, Field, Form, useFields } from "../parts/form.tsx";
 import { link, type Params } from "../place.ts";
 

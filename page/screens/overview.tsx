@@ -1,7 +1,7 @@
 // Is the cluster well? What is wrong as sentences, the traffic, who falls behind.
 
 import { useMemo, useRef } from "preact/hooks";
-import type { BrokerRow } from "../../core/console/rows.ts";
+import type { BrokerRow } from "../../core/broker/features/console/rows.ts";
 import {
   byteRate,
   bytes,

@@ -1,7 +1,7 @@
 // The forms that change topics. Each shows the command that it ran.
 
 import { useEffect, useState } from "preact/hooks";
-import type { Call } from "../../core/console/call.ts";
+import type { Call } from "../../core/broker/features/console/call.ts";
 import { bytes } from "../format.ts";
 import type { Parent } from "../parts/basics.tsx";
 import { Card } from "../parts/card.tsx";

@@ -1,6 +1,6 @@
 // All topics, the ailing ones first; and one topic with its partitions, readers and keys.
 
-import type { TopicUsage } from "../../core/console/rows.ts";
+import type { TopicUsage } from "../../core/broker/features/console/rows.ts";
 import { byteRate, bytes, count, rate, sum } from "../format.ts";
 import { Badge, Heading, Named, Tiles } from "../parts/basics.tsx";
 import { Card } from "../parts/card.tsx";

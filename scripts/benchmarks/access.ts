@@ -8,13 +8,13 @@
 // short: KQ_BENCH_ROUNDS=1 scripts/bench access
 
 import { createAdmin } from "../../core/client/admin.ts";
-import { denoHost } from "../../core/host/deno_host.ts";
+import { denoHost } from "../../core/platform/host/deno_host.ts";
 import {
   operations,
   patternTypes,
   permissions,
   resourceTypes,
-} from "../../core/security/acl/rule.ts";
+} from "../../core/platform/security/acl/rule.ts";
 import { freePorts } from "../../core/testing/free_ports.ts";
 import {
   type Broker,

@@ -8,8 +8,8 @@
 //
 // short: KQ_BENCH_GB=0.1 scripts/bench backup
 
-import { inTurns } from "../../core/base/in_turns.ts";
-import { MIB } from "../../core/base/units.ts";
+import { inTurns } from "../../core/platform/base/in_turns.ts";
+import { MIB } from "../../core/platform/base/units.ts";
 import { freePorts } from "../../core/testing/free_ports.ts";
 import { pause } from "../../core/testing/wait_until.ts";
 import { startKq } from "../harness/brokers/single_broker.ts";

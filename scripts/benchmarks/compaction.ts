@@ -10,8 +10,8 @@
 //
 // short: KQ_BENCH_ROUNDS=1 KQ_BENCH_MB=300 scripts/bench compaction
 
-import { encodeUtf8 } from "../../core/base/bytes.ts";
-import { encodeBatch } from "../../core/record/record_batch.ts";
+import { encodeUtf8 } from "../../core/platform/base/bytes.ts";
+import { encodeBatch } from "../../core/platform/record/record_batch.ts";
 import {
   type Broker,
   startKafka,

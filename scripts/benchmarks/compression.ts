@@ -9,15 +9,15 @@
 // short: KQ_BENCH_ROUNDS=1 scripts/bench compression
 
 import { createAdmin } from "../../core/client/admin.ts";
-import { denoHost } from "../../core/host/deno_host.ts";
-import { encodeBatch } from "../../core/record/record_batch.ts";
-import { KafkaConnection } from "../../core/rpc/client.ts";
-import { exchange } from "../../core/rpc/exchange.ts";
-import { errorByCode } from "../../core/wire/kafka/errors.ts";
+import { denoHost } from "../../core/platform/host/deno_host.ts";
+import { encodeBatch } from "../../core/platform/record/record_batch.ts";
+import { KafkaConnection } from "../../core/platform/rpc/client.ts";
+import { exchange } from "../../core/platform/rpc/exchange.ts";
+import { errorByCode } from "../../core/platform/wire/kafka/errors.ts";
 import {
   produceRequest,
   produceResponse,
-} from "../../core/wire/kafka/messages/produce.ts";
+} from "../../core/platform/wire/kafka/messages/produce.ts";
 import {
   type Broker,
   startKafka,

@@ -6,8 +6,8 @@
 //
 // short: KQ_BENCH_MS=1000 scripts/bench console
 
-import { denoHost } from "../../core/host/deno_host.ts";
-import { sleep } from "../../core/host/host.ts";
+import { denoHost } from "../../core/platform/host/deno_host.ts";
+import { sleep } from "../../core/platform/host/host.ts";
 import { freePorts } from "../../core/testing/free_ports.ts";
 import { startBrowser, Tab } from "../console/browser.ts";
 import { startKq, stopCleanly } from "../harness/brokers/single_broker.ts";

@@ -8,7 +8,7 @@
 // short: KQ_BENCH_ROUNDS=1 scripts/bench failover
 
 import { createProducer } from "../../core/client/producer.ts";
-import { denoHost } from "../../core/host/deno_host.ts";
+import { denoHost } from "../../core/platform/host/deno_host.ts";
 import { pause, waitUntil } from "../../core/testing/wait_until.ts";
 import {
   BROKER_COUNT,

@@ -7,13 +7,13 @@
 // short: KQ_BENCH_MB=200 KQ_BENCH_ROUNDS=1 scripts/bench moves
 
 import { type Admin, createAdmin } from "../../core/client/admin.ts";
-import { denoHost } from "../../core/host/deno_host.ts";
-import { exchange } from "../../core/rpc/exchange.ts";
+import { denoHost } from "../../core/platform/host/deno_host.ts";
+import { exchange } from "../../core/platform/rpc/exchange.ts";
 import { pause } from "../../core/testing/wait_until.ts";
 import {
   alterPartitionReassignmentsRequest,
   alterPartitionReassignmentsResponse,
-} from "../../core/wire/kafka/messages/alter_partition_reassignments.ts";
+} from "../../core/platform/wire/kafka/messages/alter_partition_reassignments.ts";
 import { BrokerCluster } from "../harness/brokers/broker_cluster.ts";
 import { kafkaClassPath, toolArgs } from "../harness/java/apache_kafka.ts";
 import { timed } from "../harness/probe.ts";

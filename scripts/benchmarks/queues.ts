@@ -8,7 +8,7 @@
 
 import { ConfigResourceType, createAdmin } from "../../core/client/admin.ts";
 import { createProducer } from "../../core/client/producer.ts";
-import { denoHost } from "../../core/host/deno_host.ts";
+import { denoHost } from "../../core/platform/host/deno_host.ts";
 import { KraftCluster } from "../harness/brokers/kraft_cluster.ts";
 import {
   freePort,

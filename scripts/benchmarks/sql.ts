@@ -7,7 +7,7 @@
 //
 // short: KQ_BENCH_ROUNDS=1 KQ_BENCH_RECORDS=100000 scripts/bench sql
 
-import { groupOfQuery } from "../../core/sql/server/world.ts";
+import { groupOfQuery } from "../../core/processing/sql/server/world.ts";
 import { freePorts } from "../../core/testing/free_ports.ts";
 import { SqlClient } from "../../core/testing/fixtures/sql_client.ts";
 import { orderText } from "../../core/testing/fixtures/sql_orders.ts";

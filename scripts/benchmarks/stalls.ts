@@ -5,14 +5,14 @@
 //
 // short: scripts/bench stalls
 
-import { denoHost } from "../../core/host/deno_host.ts";
-import { sleep } from "../../core/host/host.ts";
+import { denoHost } from "../../core/platform/host/deno_host.ts";
+import { sleep } from "../../core/platform/host/host.ts";
 import { TestClient } from "../../core/testing/fixtures/broker_fixture.ts";
 import { freePorts } from "../../core/testing/free_ports.ts";
 import {
   apiVersionsRequest,
   apiVersionsResponse,
-} from "../../core/wire/kafka/messages/api_versions.ts";
+} from "../../core/platform/wire/kafka/messages/api_versions.ts";
 import { startKq, stopCleanly } from "../harness/brokers/single_broker.ts";
 import { cpuSeconds, mainThreadCpuMs } from "../harness/probe.ts";
 import { AdminLoad } from "./loads/admin_load.ts";

@@ -8,7 +8,7 @@
 //
 // short: KQ_BENCH_KEYS=200000 KQ_BENCH_MB=50 scripts/bench streams-state
 
-import { encodeBase64 } from "../../core/base/bytes.ts";
+import { encodeBase64 } from "../../core/platform/base/bytes.ts";
 import { createProducer } from "../../library.ts";
 import { cpuSeconds, memoryMb } from "../harness/probe.ts";
 import {

@@ -6,7 +6,10 @@
 //
 // short: KQ_BENCH_ROUNDS=1 scripts/bench takeover
 
-import { CONTROLLER, statePath } from "../../core/metadata/znode_layout.ts";
+import {
+  CONTROLLER,
+  statePath,
+} from "../../core/replication/metadata/znode_layout.ts";
 import { pause, waitUntil } from "../../core/testing/wait_until.ts";
 import {
   BROKER_COUNT,

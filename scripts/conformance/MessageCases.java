@@ -3,7 +3,7 @@
 //
 //   java -cp 'KAFKA_LIBS/*' MessageCases.java | gzip -9n > kafka-messages-4.4.jsonl.gz
 //
-// The output depends only on the jars. core/wire/kafka/golden_test.ts reads it.
+// The output depends only on the jars. core/platform/wire/kafka/golden_test.ts reads it.
 
 import java.io.File;
 import java.nio.ByteBuffer;

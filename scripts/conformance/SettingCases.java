@@ -25,7 +25,7 @@ import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.storage.internals.log.LogConfig;
 
 public class SettingCases {
-  /** core/config/accepted_values_test.ts has the same. */
+  /** core/platform/config/accepted_values_test.ts has the same. */
   static final Map<String, String> NODE = Map.of(
       "process.roles", "broker,controller",
       "node.id", "1",

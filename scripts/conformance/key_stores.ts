@@ -1,12 +1,12 @@
 // Compares kq's loader of key stores and trust stores with Kafka's: see scripts/conformance/key_stores
 
 import { X509Certificate } from "node:crypto";
-import { brokerConfig } from "../../core/config/broker/broker_config.ts";
-import { ConfigError } from "../../core/config/config_error.ts";
-import { readConfig } from "../../core/config/table.ts";
-import { systemHost } from "../../core/host/system_host.ts";
-import { certificatesIn } from "../../core/host/tls/chain.ts";
-import { tlsServerOf } from "../../core/security/tls/server_tls.ts";
+import { brokerConfig } from "../../core/platform/config/broker/broker_config.ts";
+import { ConfigError } from "../../core/platform/config/config_error.ts";
+import { readConfig } from "../../core/platform/config/table.ts";
+import { systemHost } from "../../core/platform/host/system_host.ts";
+import { certificatesIn } from "../../core/platform/host/tls/chain.ts";
+import { tlsServerOf } from "../../core/platform/security/tls/server_tls.ts";
 import { kafkaClassPath } from "../harness/java/apache_kafka.ts";
 
 /** Setting names without `ssl.`. */

@@ -3,9 +3,9 @@
 // usage: scripts/deno run -A scripts/conformance/object_stores.ts [minio] [garage]
 
 import assert from "node:assert/strict";
-import { inTurns } from "../../core/base/in_turns.ts";
-import { denoHost } from "../../core/host/deno_host.ts";
-import { S3Store } from "../../core/objects/s3_store.ts";
+import { inTurns } from "../../core/platform/base/in_turns.ts";
+import { denoHost } from "../../core/platform/host/deno_host.ts";
+import { S3Store } from "../../core/platform/objects/s3_store.ts";
 import { checkObjectStore } from "../../core/testing/object_store_suite.ts";
 import {
   type ObjectServer,

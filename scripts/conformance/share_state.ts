@@ -4,9 +4,9 @@
 // usage: scripts/deno run -A scripts/conformance/share_state.ts
 
 import { deepEqual, equal, ok } from "node:assert/strict";
-import { OFFSETS_TOPIC } from "../../core/groups/group_coordinator.ts";
-import { AcknowledgeType } from "../../core/share/acknowledgements.ts";
-import { SHARE_STATE_TOPIC } from "../../core/share/coordinator/share_coordinator.ts";
+import { OFFSETS_TOPIC } from "../../core/coordinators/groups/group_coordinator.ts";
+import { AcknowledgeType } from "../../core/coordinators/share/acknowledgements.ts";
+import { SHARE_STATE_TOPIC } from "../../core/coordinators/share/coordinator/share_coordinator.ts";
 import {
   ack,
   bytesOfLog,

@@ -2,31 +2,31 @@
 // answers, what it stored, and what it gives to clients of magic 0 and 1: see
 // scripts/conformance/records.
 
-import { decodeUtf8 } from "../../core/base/bytes.ts";
+import { decodeUtf8 } from "../../core/platform/base/bytes.ts";
 import { createAdmin } from "../../core/client/admin.ts";
-import { compressions } from "../../core/compress/codecs.ts";
-import { denoHost } from "../../core/host/deno_host.ts";
-import { readMessage } from "../../core/record/message_set.ts";
+import { compressions } from "../../core/platform/compress/codecs.ts";
+import { denoHost } from "../../core/platform/host/deno_host.ts";
+import { readMessage } from "../../core/platform/record/message_set.ts";
 import {
   readBatchHeader,
   type Record as KafkaRecord,
-} from "../../core/record/record_batch.ts";
+} from "../../core/platform/record/record_batch.ts";
 import {
   batchesIn,
   type BatchSpan,
   recordsOfBatch,
-} from "../../core/record/record_stream.ts";
-import { KafkaConnection } from "../../core/rpc/client.ts";
-import { exchange } from "../../core/rpc/exchange.ts";
-import { errorByCode } from "../../core/wire/kafka/errors.ts";
+} from "../../core/platform/record/record_stream.ts";
+import { KafkaConnection } from "../../core/platform/rpc/client.ts";
+import { exchange } from "../../core/platform/rpc/exchange.ts";
+import { errorByCode } from "../../core/platform/wire/kafka/errors.ts";
 import {
   fetchRequest,
   fetchResponse,
-} from "../../core/wire/kafka/messages/fetch.ts";
+} from "../../core/platform/wire/kafka/messages/fetch.ts";
 import {
   produceRequest,
   produceResponse,
-} from "../../core/wire/kafka/messages/produce.ts";
+} from "../../core/platform/wire/kafka/messages/produce.ts";
 import {
   freePort,
   type RunningBroker,

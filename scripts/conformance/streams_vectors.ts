@@ -1,7 +1,7 @@
 // Compares kq's topologies with those of Kafka Streams: see scripts/conformance/streams_vectors
 
 import { gunzipSync, gzipSync } from "node:zlib";
-import { decodeUtf8, encodeUtf8 } from "../../core/base/bytes.ts";
+import { decodeUtf8, encodeUtf8 } from "../../core/platform/base/bytes.ts";
 import {
   streamsTestClassPath,
   toolArgs,

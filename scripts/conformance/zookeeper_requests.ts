@@ -3,7 +3,7 @@
 
 import { parseArgs } from "node:util";
 import { gzipSync } from "node:zlib";
-import { denoHost } from "../../core/host/deno_host.ts";
+import { denoHost } from "../../core/platform/host/deno_host.ts";
 import { Dialogue } from "../../core/testing/zookeeper/dialogue.ts";
 import { randomScenario } from "../../core/testing/zookeeper/random.ts";
 import {

@@ -1,7 +1,7 @@
 // The command reference, from the rows that also make `--help`.
 
 import { commands } from "../../commands/mod.ts";
-import { helpParts } from "../../core/cli/args/help.ts";
+import { helpParts } from "../../core/tools/cli/args/help.ts";
 import { code, escapeText, page, table } from "./markdown.ts";
 
 /** A flag that this many commands share is listed once. */

@@ -1,19 +1,22 @@
 // The settings reference, from the configuration tables.
 
-import { brokerConfig } from "../../core/config/broker/broker_config.ts";
+import { brokerConfig } from "../../core/platform/config/broker/broker_config.ts";
 import {
   adminConfig,
   consumerConfig,
   producerConfig,
-} from "../../core/config/client/client_config.ts";
-import { shareConsumerConfig } from "../../core/config/client/share_consumer_config.ts";
-import { groupConfig } from "../../core/config/group/group_config.ts";
-import { streamsConfig } from "../../core/config/client/streams_config.ts";
-import { coordinatorConfig } from "../../core/config/coordinator/coordinator_config.ts";
-import type { ConfigRows } from "../../core/config/row.ts";
-import { type ConfigTable, defaultValue } from "../../core/config/table.ts";
-import { topicConfig } from "../../core/config/topic/topic_config.ts";
-import { describeRow, formatValue } from "../../core/config/value.ts";
+} from "../../core/platform/config/client/client_config.ts";
+import { shareConsumerConfig } from "../../core/platform/config/client/share_consumer_config.ts";
+import { groupConfig } from "../../core/platform/config/group/group_config.ts";
+import { streamsConfig } from "../../core/platform/config/client/streams_config.ts";
+import { coordinatorConfig } from "../../core/platform/config/coordinator/coordinator_config.ts";
+import type { ConfigRows } from "../../core/platform/config/row.ts";
+import {
+  type ConfigTable,
+  defaultValue,
+} from "../../core/platform/config/table.ts";
+import { topicConfig } from "../../core/platform/config/topic/topic_config.ts";
+import { describeRow, formatValue } from "../../core/platform/config/value.ts";
 import { code, escapeText, page, table } from "./markdown.ts";
 
 const SCOPES: Readonly<Record<string, ConfigTable<ConfigRows>>> = {

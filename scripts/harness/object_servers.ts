@@ -5,9 +5,9 @@
 //   const store = await server.open("prefix");
 
 import { AwsV4Signer } from "aws4fetch";
-import { denoHost } from "../../core/host/deno_host.ts";
-import type { ObjectStore } from "../../core/objects/object_store.ts";
-import { openObjectStore } from "../../core/objects/open_store.ts";
+import { denoHost } from "../../core/platform/host/deno_host.ts";
+import type { ObjectStore } from "../../core/platform/objects/object_store.ts";
+import { openObjectStore } from "../../core/platform/objects/open_store.ts";
 import { freePorts } from "../../core/testing/free_ports.ts";
 import { condaTool } from "./install/install.ts";
 import { ManagedProcess } from "./process.ts";

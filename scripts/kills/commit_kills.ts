@@ -11,7 +11,7 @@
 // short: scripts/deno run -A scripts/kills/commit_kills.ts --seed 1 --rounds 4
 
 import { type Admin, createAdmin } from "../../core/client/admin.ts";
-import { denoHost } from "../../core/host/deno_host.ts";
+import { denoHost } from "../../core/platform/host/deno_host.ts";
 import { SimRandom } from "../../core/testing/sim/random.ts";
 import { pause } from "../../core/testing/wait_until.ts";
 import { BrokerProcess } from "../harness/brokers/broker_process.ts";

@@ -17,7 +17,7 @@
 import { type Admin, createAdmin } from "../../core/client/admin.ts";
 import { createConsumer } from "../../core/client/consumer.ts";
 import { createProducer, type Producer } from "../../core/client/producer.ts";
-import { denoHost } from "../../core/host/deno_host.ts";
+import { denoHost } from "../../core/platform/host/deno_host.ts";
 import { SimRandom } from "../../core/testing/sim/random.ts";
 import { pause, pollUntil } from "../../core/testing/wait_until.ts";
 import { BrokerProcess } from "../harness/brokers/broker_process.ts";

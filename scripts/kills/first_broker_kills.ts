@@ -11,13 +11,13 @@
 import { type Admin, createAdmin } from "../../core/client/admin.ts";
 import { createGroupConsumer } from "../../core/client/group_consumer.ts";
 import { createProducer } from "../../core/client/producer.ts";
-import { denoHost } from "../../core/host/deno_host.ts";
-import { exchange } from "../../core/rpc/exchange.ts";
+import { denoHost } from "../../core/platform/host/deno_host.ts";
+import { exchange } from "../../core/platform/rpc/exchange.ts";
 import { waitUntil } from "../../core/testing/wait_until.ts";
 import {
   alterPartitionReassignmentsRequest,
   alterPartitionReassignmentsResponse,
-} from "../../core/wire/kafka/messages/alter_partition_reassignments.ts";
+} from "../../core/platform/wire/kafka/messages/alter_partition_reassignments.ts";
 import { BrokerProcess } from "../harness/brokers/broker_process.ts";
 import {
   DEFAULT_SETTINGS,

@@ -12,7 +12,7 @@
 
 import type { TopicPartition } from "../../core/client/metadata.ts";
 import { createProducer } from "../../core/client/producer.ts";
-import { denoHost } from "../../core/host/deno_host.ts";
+import { denoHost } from "../../core/platform/host/deno_host.ts";
 import { SimRandom } from "../../core/testing/sim/random.ts";
 import { pause, waitUntil } from "../../core/testing/wait_until.ts";
 import { KqProcess } from "../harness/kq_process.ts";

@@ -1,11 +1,11 @@
 // One cluster of a mirror's kill run. Mirrors reach it over a line that can be cut:
 // what they send meanwhile arrives when it is restored, even if they have died.
 
-import { decodeUtf8 } from "../../core/base/bytes.ts";
+import { decodeUtf8 } from "../../core/platform/base/bytes.ts";
 import { type Admin, createAdmin } from "../../core/client/admin.ts";
 import { createConsumer } from "../../core/client/consumer.ts";
 import type { TopicPartition } from "../../core/client/metadata.ts";
-import { denoHost } from "../../core/host/deno_host.ts";
+import { denoHost } from "../../core/platform/host/deno_host.ts";
 import { freePorts } from "../../core/testing/free_ports.ts";
 import { HoldingProxy } from "../../core/testing/fakes/holding_proxy.ts";
 import { pause } from "../../core/testing/wait_until.ts";

@@ -11,7 +11,7 @@
 
 import { createAdmin } from "../../core/client/admin.ts";
 import { createProducer } from "../../core/client/producer.ts";
-import { denoHost } from "../../core/host/deno_host.ts";
+import { denoHost } from "../../core/platform/host/deno_host.ts";
 import {
   segmentValues,
   validBatches,

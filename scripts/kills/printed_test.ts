@@ -1,5 +1,5 @@
 import { deepStrictEqual, strictEqual } from "node:assert/strict";
-import { encodeUtf8 } from "../../core/base/bytes.ts";
+import { encodeUtf8 } from "../../core/platform/base/bytes.ts";
 import { type Checkpoint, judge } from "./printed.ts";
 
 const SCALE = { recordCount: 4, partitionCount: 2 };

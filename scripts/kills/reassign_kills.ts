@@ -11,7 +11,7 @@
 // short: scripts/deno run -A scripts/kills/reassign_kills.ts --seed 1 --moves 2 --partitions 8
 
 import { createAdmin } from "../../core/client/admin.ts";
-import { denoHost } from "../../core/host/deno_host.ts";
+import { denoHost } from "../../core/platform/host/deno_host.ts";
 import { SimRandom } from "../../core/testing/sim/random.ts";
 import { pause } from "../../core/testing/wait_until.ts";
 import {

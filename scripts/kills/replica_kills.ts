@@ -11,7 +11,7 @@
 //
 // short: scripts/deno run -A scripts/kills/replica_kills.ts --seed 1 --seconds 15 --every 2 --longest 2
 
-import { denoHost } from "../../core/host/deno_host.ts";
+import { denoHost } from "../../core/platform/host/deno_host.ts";
 import { SimRandom } from "../../core/testing/sim/random.ts";
 import { pause } from "../../core/testing/wait_until.ts";
 import { ReplicaCluster } from "../harness/brokers/replica_cluster.ts";

@@ -9,9 +9,9 @@
 // usage: scripts/deno run -A scripts/kills/share_kills.ts [--records N] [--rounds N] [--consumers N]
 // short: scripts/deno run -A scripts/kills/share_kills.ts --records 30000 --rounds 3
 
-import { deadLetterSource } from "../../core/admin/dead_letters.ts";
-import { boundsOf, sumOf } from "../../core/admin/groups.ts";
-import { decodeUtf8Lossy } from "../../core/base/bytes.ts";
+import { deadLetterSource } from "../../core/tools/admin/dead_letters.ts";
+import { boundsOf, sumOf } from "../../core/tools/admin/groups.ts";
+import { decodeUtf8Lossy } from "../../core/platform/base/bytes.ts";
 import { ConfigResourceType, createAdmin } from "../../core/client/admin.ts";
 import { createConsumer } from "../../core/client/consumer.ts";
 import { createProducer } from "../../core/client/producer.ts";
@@ -21,7 +21,7 @@ import {
   type ShareConsumer,
   type ShareRecord,
 } from "../../core/client/share/share_consumer.ts";
-import { denoHost } from "../../core/host/deno_host.ts";
+import { denoHost } from "../../core/platform/host/deno_host.ts";
 import { waitUntil } from "../../core/testing/wait_until.ts";
 import { ReplicaCluster } from "../harness/brokers/replica_cluster.ts";
 import { numberFlags } from "./flags.ts";

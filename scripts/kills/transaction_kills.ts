@@ -21,7 +21,7 @@
 // short: scripts/deno run -A scripts/kills/transaction_kills.ts --seed 1 --records 60000
 
 import { type Admin, createAdmin } from "../../core/client/admin.ts";
-import { denoHost } from "../../core/host/deno_host.ts";
+import { denoHost } from "../../core/platform/host/deno_host.ts";
 import { EndWatch } from "../../core/testing/end_watch.ts";
 import { freePorts } from "../../core/testing/free_ports.ts";
 import { HoldingProxy } from "../../core/testing/fakes/holding_proxy.ts";
@@ -29,7 +29,7 @@ import { RecordedReader } from "../../core/testing/history/recorded_reader.ts";
 import { SimRandom } from "../../core/testing/sim/random.ts";
 import { drawHold } from "../../core/testing/scenarios/held.ts";
 import { pause, pollUntil } from "../../core/testing/wait_until.ts";
-import { apis } from "../../core/wire/kafka/apis.ts";
+import { apis } from "../../core/platform/wire/kafka/apis.ts";
 import { ApacheKafkaProcess } from "../harness/brokers/apache_kafka_process.ts";
 import { BrokerProcess } from "../harness/brokers/broker_process.ts";
 import { numberFlags } from "./flags.ts";

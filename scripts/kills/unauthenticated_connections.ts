@@ -12,8 +12,8 @@
 
 import { ok } from "node:assert/strict";
 import { createProducer } from "../../core/client/producer.ts";
-import { denoHost } from "../../core/host/deno_host.ts";
-import { sleep } from "../../core/host/host.ts";
+import { denoHost } from "../../core/platform/host/deno_host.ts";
+import { sleep } from "../../core/platform/host/host.ts";
 import { freePorts } from "../../core/testing/free_ports.ts";
 import { waitUntil } from "../../core/testing/wait_until.ts";
 import { startKq } from "../harness/brokers/single_broker.ts";

@@ -1,6 +1,6 @@
 // Makes the packages: see scripts/package.
 
-import { VERSION } from "../../core/base/version.ts";
+import { VERSION } from "../../core/platform/base/version.ts";
 import { bundleProgram, run } from "./bundle.ts";
 import { makeDeb } from "./deb.ts";
 import { makeImage } from "./image.ts";

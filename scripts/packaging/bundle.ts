@@ -1,6 +1,6 @@
 // Makes one file of a program and all that it imports.
 
-import { builtPage } from "../../core/host/deno/page.ts";
+import { builtPage } from "../../core/platform/host/deno/page.ts";
 
 /** Runs a command; its output, trimmed. */
 export async function run(
@@ -67,7 +67,7 @@ export async function bundleProgram(
   return [...new Set(libraries)].sort();
 }
 
-/** The entry modules of worker threads under a folder: see core/host/deno/worker.ts. */
+/** The entry modules of worker threads under a folder: see core/platform/host/deno/worker.ts. */
 function threadEntries(folder: string): string[] {
   if (folder === "core/testing") return [];
   return [...Deno.readDirSync(folder)].flatMap(({ name, isDirectory }) => {
@@ -81,9 +81,9 @@ function threadEntries(folder: string): string[] {
 const NOT_FOR_CLIENTS = [
   "commands/consume/_record_decoder.ts",
   "commands/produce/_record_encoder.ts",
-  "core/backup/read_offline.ts",
-  "core/console/runner_jobs.ts",
-  "core/test_cluster/serve.ts",
+  "core/tools/backup/read_offline.ts",
+  "core/tools/console_runner/runner_jobs.ts",
+  "core/tools/test_cluster/serve.ts",
 ];
 
 /**

@@ -2,8 +2,8 @@
 
 import { gzipSync } from "node:zlib";
 import { commands } from "../../commands/mod.ts";
-import { VERSION } from "../../core/base/version.ts";
-import { SCRIPTS } from "../../core/cli/args/completion_shells.ts";
+import { VERSION } from "../../core/platform/base/version.ts";
+import { SCRIPTS } from "../../core/tools/cli/args/completion_shells.ts";
 import { run } from "./bundle.ts";
 import { manPages } from "./man_pages.ts";
 import {

@@ -6,7 +6,7 @@
 
 import { DatabaseSync } from "node:sqlite";
 import { gzipSync } from "node:zlib";
-import { VERSION } from "../../core/base/version.ts";
+import { VERSION } from "../../core/platform/base/version.ts";
 import { run } from "./bundle.ts";
 import {
   IMAGE_SCRIPTS,

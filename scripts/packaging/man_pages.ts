@@ -1,13 +1,13 @@
 // Manual pages, out of the rows that also make the help: kq(1), and one a command.
 
-import { VERSION } from "../../core/base/version.ts";
+import { VERSION } from "../../core/platform/base/version.ts";
 import type {
   AnyCommand,
   CommandEntry,
   CommandTable,
-} from "../../core/cli/command.ts";
-import { ExitCode } from "../../core/cli/exit_code.ts";
-import { helpParts } from "../../core/cli/args/help.ts";
+} from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { helpParts } from "../../core/tools/cli/args/help.ts";
 import { SUMMARY } from "./tree.ts";
 
 /** Texts in roff, by their headings. */

@@ -1,6 +1,6 @@
 import { ok, strictEqual } from "node:assert/strict";
 import { commands } from "../../commands/mod.ts";
-import { command } from "../../core/cli/command.ts";
+import { command } from "../../core/tools/cli/command.ts";
 import { run } from "./bundle.ts";
 import { manPages } from "./man_pages.ts";
 

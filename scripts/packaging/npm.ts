@@ -23,7 +23,7 @@ for (const name of ["library.js", "testing.js"]) {
   throw new Error(
     `${name} calls ${
       newer[1]
-    }, which Node 20 lacks: see core/base/older_runtimes.ts`,
+    }, which Node 20 lacks: see core/platform/base/older_runtimes.ts`,
   );
 }
 const types = `${work}/types`;

@@ -187,4 +187,4 @@ export type {
   OpenMode as Host_OpenMode,
   Process as Host_Process,
   SignalName as Host_SignalName,
-} from "../../core/host/host.ts";
+} from "../../core/platform/host/host.ts";

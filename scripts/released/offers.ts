@@ -3,26 +3,26 @@
 
 import { commands } from "../../commands/mod.ts";
 import { servedApis } from "../../core/broker/apis.ts";
-import type { ArgumentRow, FlagRow } from "../../core/cli/args/flags.ts";
-import { generalFlags } from "../../core/cli/args/flags.ts";
-import { ExitCode, exitCodeOfName } from "../../core/cli/exit_code.ts";
+import type { ArgumentRow, FlagRow } from "../../core/tools/cli/args/flags.ts";
+import { generalFlags } from "../../core/tools/cli/args/flags.ts";
+import { ExitCode, exitCodeOfName } from "../../core/tools/cli/exit_code.ts";
 import * as admin from "../../core/client/admin.ts";
 import * as consumer from "../../core/client/consumer.ts";
 import * as groupConsumer from "../../core/client/group_consumer.ts";
 import * as producer from "../../core/client/producer.ts";
-import { brokerConfig } from "../../core/config/broker/broker_config.ts";
+import { brokerConfig } from "../../core/platform/config/broker/broker_config.ts";
 import {
   adminConfig,
   consumerConfig,
   producerConfig,
-} from "../../core/config/client/client_config.ts";
-import { coordinatorConfig } from "../../core/config/coordinator/coordinator_config.ts";
-import { topicConfig } from "../../core/config/topic/topic_config.ts";
+} from "../../core/platform/config/client/client_config.ts";
+import { coordinatorConfig } from "../../core/platform/config/coordinator/coordinator_config.ts";
+import { topicConfig } from "../../core/platform/config/topic/topic_config.ts";
 import { adminCommands } from "../../core/ensemble/server/admin_commands.ts";
-import * as denoHost from "../../core/host/deno_host.ts";
-import * as host from "../../core/host/host.ts";
-import { errorTable } from "../../core/wire/kafka/errors.ts";
-import { zkErrors } from "../../core/wire/zookeeper/errors.ts";
+import * as denoHost from "../../core/platform/host/deno_host.ts";
+import * as host from "../../core/platform/host/host.ts";
+import { errorTable } from "../../core/platform/wire/kafka/errors.ts";
+import { zkErrors } from "../../core/platform/wire/zookeeper/errors.ts";
 import * as library from "../../library.ts";
 import "./exported_types.ts";
 

@@ -2,8 +2,8 @@
 // mirror and stream application.
 
 import { commands } from "../../commands/mod.ts";
-import { run } from "../../core/cli/run.ts";
-import { denoHost } from "../../core/host/deno_host.ts";
+import { run } from "../../core/tools/cli/run.ts";
+import { denoHost } from "../../core/platform/host/deno_host.ts";
 import { FakeProcess } from "../../core/testing/fakes/fake_process.ts";
 import { freePorts } from "../../core/testing/free_ports.ts";
 import { BROKER_FLAGS } from "./session.ts";

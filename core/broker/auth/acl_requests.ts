@@ -4,9 +4,9 @@
 // Source: Kafka protocol guide; KIP-140, KIP-290; observed: refusals of Apache Kafka
 // 3.9.1.
 
-import { parseNetwork } from "../../base/ip_network.ts";
-import { rangeField } from "../../security/acl/address.ts";
-import type { RuleFilter } from "../../security/acl/filter.ts";
+import { parseNetwork } from "../../platform/base/ip_network.ts";
+import { rangeField } from "../../platform/security/acl/address.ts";
+import type { RuleFilter } from "../../platform/security/acl/filter.ts";
 import {
   CLUSTER_NAME,
   operations,
@@ -16,11 +16,11 @@ import {
   resourceTypes,
   type Rule,
   wordOf,
-} from "../../security/acl/rule.ts";
-import { isZnodeName } from "../../security/acl/znodes.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
-import type { CreateAclsRequest } from "../../wire/kafka/messages/create_acls.ts";
-import type { DescribeAclsRequest } from "../../wire/kafka/messages/describe_acls.ts";
+} from "../../platform/security/acl/rule.ts";
+import { isZnodeName } from "../../platform/security/acl/znodes.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
+import type { CreateAclsRequest } from "../../platform/wire/kafka/messages/create_acls.ts";
+import type { DescribeAclsRequest } from "../../platform/wire/kafka/messages/describe_acls.ts";
 
 /** In place of a word in a filter: any will do. */
 const ANY = 1;

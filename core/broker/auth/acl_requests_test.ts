@@ -1,5 +1,5 @@
 import { equal, throws } from "node:assert/strict";
-import { encodeRules, parseRules } from "../../security/acl/znodes.ts";
+import { encodeRules, parseRules } from "../../platform/security/acl/znodes.ts";
 import { newRule } from "./acl_requests.ts";
 
 const CREATION = {

@@ -3,7 +3,7 @@
 // `scripts/conformance/run --client "access control" --record`.
 
 import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
-import { encodeScramCredential } from "../../security/sasl/scram_credential.ts";
+import { encodeScramCredential } from "../../platform/security/sasl/scram_credential.ts";
 import {
   type AccessAnswers,
   askAll,
@@ -23,14 +23,14 @@ import {
 import { withBrokers } from "../../testing/fixtures/broker_world.ts";
 import { shareRequests } from "../../testing/share_access_requests.ts";
 import { type SimHost, simHost } from "../../testing/sim/host.ts";
-import { apiKeys } from "../../wire/kafka/apis.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
+import { apiKeys } from "../../platform/wire/kafka/apis.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import {
   exportScramCredentialsRequest,
   exportScramCredentialsResponse,
   importScramCredentialsRequest,
   importScramCredentialsResponse,
-} from "../../wire/kafka/messages/backup.ts";
+} from "../../platform/wire/kafka/messages/backup.ts";
 import { servedApis } from "../apis.ts";
 
 const SHARED = [...kafkaRequests, ...brokerRequests];

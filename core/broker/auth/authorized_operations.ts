@@ -7,7 +7,7 @@ import {
   CLUSTER_NAME,
   operations,
   operationsOf,
-} from "../../security/acl/rule.ts";
+} from "../../platform/security/acl/rule.ts";
 import type { Authorizer } from "./authorizer.ts";
 
 /** The client did not request the authorized operations. */

@@ -3,22 +3,25 @@
 // Results are cached until an ACL changes, so that Produce and Fetch need one lookup
 // per topic.
 
-import { type Trace } from "../../base/trace.ts";
-import { BrokerLogger } from "../../config/log_levels.ts";
-import type { AclStore } from "../../security/acl/acl_store.ts";
-import { plainAddress } from "../../security/acl/address.ts";
+import { type Trace } from "../../platform/base/trace.ts";
+import { BrokerLogger } from "../../platform/config/log_levels.ts";
+import type { AclStore } from "../../platform/security/acl/acl_store.ts";
+import { plainAddress } from "../../platform/security/acl/address.ts";
 import {
   type AccessSettings,
   decide,
   mayToSome,
-} from "../../security/acl/decide.ts";
+} from "../../platform/security/acl/decide.ts";
 import {
   CLUSTER_NAME,
   type Operation,
   operations,
   type ResourceType,
-} from "../../security/acl/rule.ts";
-import { type ErrorName, KafkaError } from "../../wire/kafka/errors.ts";
+} from "../../platform/security/acl/rule.ts";
+import {
+  type ErrorName,
+  KafkaError,
+} from "../../platform/wire/kafka/errors.ts";
 
 /** The rules of a broker that has `authorizer.class.name`. */
 export interface Access {

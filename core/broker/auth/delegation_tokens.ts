@@ -7,28 +7,28 @@
 //
 // Source: KIP-48; observed in a ZooKeeper that Apache Kafka 3.9.1 uses.
 
-import { stackOf } from "../../base/trace.ts";
-import { encodeBase64, encodeUtf8 } from "../../base/bytes.ts";
-import { hmac, isSameSecret, pbkdf2 } from "../../base/hash.ts";
-import { MINUTE_MS } from "../../base/units.ts";
-import type { BrokerConfig } from "../../config/broker/broker_config.ts";
+import { stackOf } from "../../platform/base/trace.ts";
+import { encodeBase64, encodeUtf8 } from "../../platform/base/bytes.ts";
+import { hmac, isSameSecret, pbkdf2 } from "../../platform/base/hash.ts";
+import { MINUTE_MS } from "../../platform/base/units.ts";
+import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
 import {
   decodeToken,
   type DelegationToken,
   encodeToken,
   TOKENS,
-} from "../../metadata/token_znodes.ts";
-import { randomUuid } from "../../metadata/uuid.ts";
-import type { ZnodeClient } from "../../coordination/znode_client.ts";
-import type { Host } from "../../host/host.ts";
+} from "../../replication/metadata/token_znodes.ts";
+import { randomUuid } from "../../replication/metadata/uuid.ts";
+import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
+import type { Host } from "../../platform/host/host.ts";
 import {
   SCRAM_ITERATIONS_MIN,
   scramCredential,
   type ScramMechanism,
-} from "../../security/sasl/scram_credential.ts";
-import type { ScramAccount } from "../../security/sasl/scram_server.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
-import { isZkError } from "../../wire/zookeeper/errors.ts";
+} from "../../platform/security/sasl/scram_credential.ts";
+import type { ScramAccount } from "../../platform/security/sasl/scram_server.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
+import { isZkError } from "../../platform/wire/zookeeper/errors.ts";
 
 export interface DelegationTokensOptions {
   readonly host: Host;

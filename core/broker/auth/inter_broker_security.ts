@@ -4,19 +4,19 @@
 // Source: Kafka documentation, "Security: Configuring Kafka Brokers" (SASL).
 
 import { saslLogin } from "../../client/sasl_authentication.ts";
-import type { BrokerConfig } from "../../config/broker/broker_config.ts";
-import { ConfigError } from "../../config/config_error.ts";
-import { isSingleNode } from "../../config/broker/kraft_settings.ts";
-import { configOfListener } from "../../config/broker/listener_keys.ts";
-import type { BrokerListener } from "../../config/broker/listeners.ts";
-import type { Host } from "../../host/host.ts";
-import { type LinkSecurity, UNSECURED } from "../../rpc/client.ts";
-import type { ConnectionLogin } from "../../rpc/connection_login.ts";
-import type { JaasSections } from "../../security/sasl/jaas_logins.ts";
-import { nodeLogin } from "../../security/sasl/node_login.ts";
-import { CLIENT_MECHANISMS } from "../../security/sasl/own_login.ts";
-import { checksHosts } from "../../security/tls/client_tls.ts";
-import type { TlsServer } from "../../host/tls/tls.ts";
+import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
+import { ConfigError } from "../../platform/config/config_error.ts";
+import { isSingleNode } from "../../platform/config/broker/kraft_settings.ts";
+import { configOfListener } from "../../platform/config/broker/listener_keys.ts";
+import type { BrokerListener } from "../../platform/config/broker/listeners.ts";
+import type { Host } from "../../platform/host/host.ts";
+import { type LinkSecurity, UNSECURED } from "../../platform/rpc/client.ts";
+import type { ConnectionLogin } from "../../platform/rpc/connection_login.ts";
+import type { JaasSections } from "../../platform/security/sasl/jaas_logins.ts";
+import { nodeLogin } from "../../platform/security/sasl/node_login.ts";
+import { CLIENT_MECHANISMS } from "../../platform/security/sasl/own_login.ts";
+import { checksHosts } from "../../platform/security/tls/client_tls.ts";
+import type { TlsServer } from "../../platform/host/tls/tls.ts";
 
 export interface LinkSecurityOptions {
   readonly host: Host;

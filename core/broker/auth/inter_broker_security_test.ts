@@ -1,7 +1,7 @@
 // Brokers that log in at each other.
 
 import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
-import { sleep } from "../../host/host.ts";
+import { sleep } from "../../platform/host/host.ts";
 import {
   batchOf,
   produceOne,

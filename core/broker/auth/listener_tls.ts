@@ -1,31 +1,31 @@
 // The TLS keys and certificates of a broker's listeners. They are loaded at startup and
 // reloaded when the configuration or a file changes. Open connections are not affected.
 
-import type { BrokerConfig } from "../../config/broker/broker_config.ts";
+import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
 import {
   configOfListener,
   listenerPrefix,
-} from "../../config/broker/listener_keys.ts";
-import type { BrokerListener } from "../../config/broker/listeners.ts";
-import type { Host } from "../../host/host.ts";
-import type { TlsServer } from "../../host/tls/tls.ts";
-import { FrameError } from "../../rpc/frame_reader.ts";
-import type { ServerConnection } from "../../rpc/server_connection.ts";
+} from "../../platform/config/broker/listener_keys.ts";
+import type { BrokerListener } from "../../platform/config/broker/listeners.ts";
+import type { Host } from "../../platform/host/host.ts";
+import type { TlsServer } from "../../platform/host/tls/tls.ts";
+import { FrameError } from "../../platform/rpc/frame_reader.ts";
+import type { ServerConnection } from "../../platform/rpc/server_connection.ts";
 import {
   mappingRules,
   type NameRule,
-} from "../../security/tls/mapping_rules.ts";
-import { subjectOf } from "../../security/tls/subject.ts";
-import { RENEW_MS, Renewed } from "../../security/tls/renewed.ts";
-import { sourceOf } from "../../security/tls/ssl_source.ts";
-import { tlsServerOf } from "../../security/tls/server_tls.ts";
+} from "../../platform/security/tls/mapping_rules.ts";
+import { subjectOf } from "../../platform/security/tls/subject.ts";
+import { RENEW_MS, Renewed } from "../../platform/security/tls/renewed.ts";
+import { sourceOf } from "../../platform/security/tls/ssl_source.ts";
+import { tlsServerOf } from "../../platform/security/tls/server_tls.ts";
 import {
   certificateLine,
   checkRenewal,
   keyRemarks,
-} from "../../security/tls/own_certificate.ts";
+} from "../../platform/security/tls/own_certificate.ts";
 import { listenerBetweenBrokers } from "./inter_broker_security.ts";
-import { INFO, type Trace } from "../../base/trace.ts";
+import { INFO, type Trace } from "../../platform/base/trace.ts";
 
 export interface ListenerTlsOptions {
   readonly host: Host;

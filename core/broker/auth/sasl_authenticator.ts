@@ -10,17 +10,17 @@
 //
 // Source: KIP-43, KIP-152, KIP-368; observed: refusals of Apache Kafka 3.9.1.
 
-import { AssertionError } from "../../base/assert.ts";
-import { type Clock, sleep } from "../../host/host.ts";
-import { FrameError } from "../../rpc/frame_reader.ts";
+import { AssertionError } from "../../platform/base/assert.ts";
+import { type Clock, sleep } from "../../platform/host/host.ts";
+import { FrameError } from "../../platform/rpc/frame_reader.ts";
 import {
   type SaslAnswer,
   SaslError,
   type SaslLogin,
   type SaslServer,
-} from "../../security/sasl/mechanism.ts";
-import { apiByKey, apiKeys } from "../../wire/kafka/api_keys.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
+} from "../../platform/security/sasl/mechanism.ts";
+import { apiByKey, apiKeys } from "../../platform/wire/kafka/api_keys.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 
 /** A listener's authentication requirements. */
 export interface LoginRules {

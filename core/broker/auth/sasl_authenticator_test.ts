@@ -2,38 +2,42 @@
 
 import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
 import { generateKeyPairSync, sign } from "node:crypto";
-import { concatBytes, encodeBase64Url, encodeUtf8 } from "../../base/bytes.ts";
-import { pbkdf2 } from "../../base/hash.ts";
-import { Secret } from "../../config/secret.ts";
-import { sleep } from "../../host/host.ts";
-import type { SaslClient } from "../../security/sasl/mechanism.ts";
-import { BearerClient } from "../../security/sasl/oauthbearer.ts";
-import { plainClient } from "../../security/sasl/plain.ts";
-import { ScramClient } from "../../security/sasl/scram_client.ts";
-import { scramMechanism } from "../../security/sasl/scram_credential.ts";
+import {
+  concatBytes,
+  encodeBase64Url,
+  encodeUtf8,
+} from "../../platform/base/bytes.ts";
+import { pbkdf2 } from "../../platform/base/hash.ts";
+import { Secret } from "../../platform/config/secret.ts";
+import { sleep } from "../../platform/host/host.ts";
+import type { SaslClient } from "../../platform/security/sasl/mechanism.ts";
+import { BearerClient } from "../../platform/security/sasl/oauthbearer.ts";
+import { plainClient } from "../../platform/security/sasl/plain.ts";
+import { ScramClient } from "../../platform/security/sasl/scram_client.ts";
+import { scramMechanism } from "../../platform/security/sasl/scram_credential.ts";
 import {
   METADATA,
   TestBroker,
   TestClient,
 } from "../../testing/fixtures/broker_fixture.ts";
 import { type SimHost, simHost } from "../../testing/sim/host.ts";
-import { encodeRequestFrame } from "../../wire/kafka/frames.ts";
+import { encodeRequestFrame } from "../../platform/wire/kafka/frames.ts";
 import {
   alterUserScramCredentialsRequest,
   alterUserScramCredentialsResponse,
-} from "../../wire/kafka/messages/alter_user_scram_credentials.ts";
+} from "../../platform/wire/kafka/messages/alter_user_scram_credentials.ts";
 import {
   apiVersionsRequest,
   apiVersionsResponse,
-} from "../../wire/kafka/messages/api_versions.ts";
+} from "../../platform/wire/kafka/messages/api_versions.ts";
 import {
   saslAuthenticateRequest,
   saslAuthenticateResponse,
-} from "../../wire/kafka/messages/sasl_authenticate.ts";
+} from "../../platform/wire/kafka/messages/sasl_authenticate.ts";
 import {
   saslHandshakeRequest,
   saslHandshakeResponse,
-} from "../../wire/kafka/messages/sasl_handshake.ts";
+} from "../../platform/wire/kafka/messages/sasl_handshake.ts";
 
 const VERSIONS = [apiVersionsRequest, apiVersionsResponse] as const;
 const HANDSHAKE = [saslHandshakeRequest, saslHandshakeResponse] as const;

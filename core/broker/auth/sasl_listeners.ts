@@ -1,39 +1,39 @@
 // The SASL configuration of each of a broker's listeners.
 
-import { isLoopback } from "../../base/ip_network.ts";
-import { type Trace, WARN } from "../../base/trace.ts";
-import type { BrokerConfig } from "../../config/broker/broker_config.ts";
-import { ConfigError } from "../../config/config_error.ts";
-import { configOfListener } from "../../config/broker/listener_keys.ts";
-import type { BrokerListener } from "../../config/broker/listeners.ts";
-import { refusalOfOpen } from "../../config/broker/open_listeners.ts";
-import type { Host } from "../../host/host.ts";
-import type { ServerConnection } from "../../rpc/server_connection.ts";
+import { isLoopback } from "../../platform/base/ip_network.ts";
+import { type Trace, WARN } from "../../platform/base/trace.ts";
+import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
+import { ConfigError } from "../../platform/config/config_error.ts";
+import { configOfListener } from "../../platform/config/broker/listener_keys.ts";
+import type { BrokerListener } from "../../platform/config/broker/listeners.ts";
+import { refusalOfOpen } from "../../platform/config/broker/open_listeners.ts";
+import type { Host } from "../../platform/host/host.ts";
+import type { ServerConnection } from "../../platform/rpc/server_connection.ts";
 import {
   jaasKey,
   jaasOptions,
   type JaasSections,
   plainUsers,
-} from "../../security/sasl/jaas_logins.ts";
-import { documentAt } from "../../security/sasl/documents.ts";
-import { Jwks } from "../../security/sasl/jwks.ts";
+} from "../../platform/security/sasl/jaas_logins.ts";
+import { documentAt } from "../../platform/security/sasl/documents.ts";
+import { Jwks } from "../../platform/security/sasl/jwks.ts";
 import {
   BearerServer,
   signedValidator,
-} from "../../security/sasl/oauthbearer.ts";
-import type { SaslServer } from "../../security/sasl/mechanism.ts";
-import { plainServer } from "../../security/sasl/plain.ts";
-import { scramMechanism } from "../../security/sasl/scram_credential.ts";
-import { ScramServer } from "../../security/sasl/scram_server.ts";
-import { unsecuredValidator } from "../../security/sasl/unsecured_jwt.ts";
+} from "../../platform/security/sasl/oauthbearer.ts";
+import type { SaslServer } from "../../platform/security/sasl/mechanism.ts";
+import { plainServer } from "../../platform/security/sasl/plain.ts";
+import { scramMechanism } from "../../platform/security/sasl/scram_credential.ts";
+import { ScramServer } from "../../platform/security/sasl/scram_server.ts";
+import { unsecuredValidator } from "../../platform/security/sasl/unsecured_jwt.ts";
 import {
   unsecuredWarning,
   usesUnsecuredTokens,
-} from "../../security/sasl/unsecured_listeners.ts";
+} from "../../platform/security/sasl/unsecured_listeners.ts";
 import type { DelegationTokens } from "./delegation_tokens.ts";
 import { type LoginRules, SaslAuthenticator } from "./sasl_authenticator.ts";
 import type { ScramCredentials } from "./scram_credentials.ts";
-import type { BrokerMetrics } from "../../metrics/broker_metrics.ts";
+import type { BrokerMetrics } from "../../platform/metrics/broker_metrics.ts";
 
 export interface LoginsOptions {
   readonly host: Host;

@@ -5,13 +5,13 @@
 // once. If the coordinator does not respond, the last value read is used, so a user who
 // could authenticate a moment ago still can.
 
-import type { ClusterMembership } from "../../controller/cluster.ts";
-import type { ConfigOverrides } from "../../metadata/cluster_image.ts";
+import type { ClusterMembership } from "../../replication/controller/cluster.ts";
+import type { ConfigOverrides } from "../../replication/metadata/cluster_image.ts";
 import {
   parseScramCredential,
   type ScramMechanism,
-} from "../../security/sasl/scram_credential.ts";
-import type { ScramAccount } from "../../security/sasl/scram_server.ts";
+} from "../../platform/security/sasl/scram_credential.ts";
+import type { ScramAccount } from "../../platform/security/sasl/scram_server.ts";
 
 /** Users that are remembered; those who have not logged in for longest are forgotten. */
 const REMEMBERED_MAX = 10_000;

@@ -2,12 +2,12 @@
 
 import { doesNotMatch, equal, match, throws } from "node:assert/strict";
 import { generateKeyPairSync } from "node:crypto";
-import { loadBrokerConfig } from "../../config/broker/broker_config_load.ts";
-import { UNSECURED_VALIDATOR } from "../../config/broker/missing_protection.ts";
-import { parseJaasFile } from "../../security/sasl/jaas.ts";
-import { nodeLogin } from "../../security/sasl/node_login.ts";
-import { unsecuredIssuer } from "../../security/sasl/unsecured_jwt.ts";
-import { usesUnsecuredTokens } from "../../security/sasl/unsecured_listeners.ts";
+import { loadBrokerConfig } from "../../platform/config/broker/broker_config_load.ts";
+import { UNSECURED_VALIDATOR } from "../../platform/config/broker/missing_protection.ts";
+import { parseJaasFile } from "../../platform/security/sasl/jaas.ts";
+import { nodeLogin } from "../../platform/security/sasl/node_login.ts";
+import { unsecuredIssuer } from "../../platform/security/sasl/unsecured_jwt.ts";
+import { usesUnsecuredTokens } from "../../platform/security/sasl/unsecured_listeners.ts";
 import { DoctorScene } from "../../testing/fixtures/doctor_scene.ts";
 import { freePorts } from "../../testing/free_ports.ts";
 

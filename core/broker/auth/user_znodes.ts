@@ -8,19 +8,19 @@ import type {
   ScramUser,
   UserPassword,
 } from "../../client/admin/types.ts";
-import type { ZnodeClient } from "../../coordination/znode_client.ts";
-import type { Host } from "../../host/host.ts";
+import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
+import type { Host } from "../../platform/host/host.ts";
 import {
   formatScramCredential,
   SCRAM_MECHANISMS,
   scramIterations,
-} from "../../security/sasl/scram_credential.ts";
-import { isZkError } from "../../wire/zookeeper/errors.ts";
+} from "../../platform/security/sasl/scram_credential.ts";
+import { isZkError } from "../../platform/wire/zookeeper/errors.ts";
 import {
   changeClientEntity,
   readClientEntities,
-} from "../../metadata/entity_admin.ts";
-import { CONFIG_CHANGES } from "../../metadata/znode_layout.ts";
+} from "../../replication/metadata/entity_admin.ts";
+import { CONFIG_CHANGES } from "../../replication/metadata/znode_layout.ts";
 
 const SALT_BYTES = 32;
 

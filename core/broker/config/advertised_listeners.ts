@@ -1,12 +1,12 @@
 // Publishes this broker's endpoints again when `advertised.listeners` changes at
 // runtime.
 
-import { stackOf } from "../../base/trace.ts";
-import type { BrokerConfig } from "../../config/broker/broker_config.ts";
-import { Serial } from "../../base/serial.ts";
-import { brokerListeners } from "../../config/broker/listeners.ts";
-import type { ClusterMembership } from "../../controller/cluster.ts";
-import type { BrokerEndpoint } from "../../metadata/cluster_image.ts";
+import { stackOf } from "../../platform/base/trace.ts";
+import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
+import { Serial } from "../../platform/base/serial.ts";
+import { brokerListeners } from "../../platform/config/broker/listeners.ts";
+import type { ClusterMembership } from "../../replication/controller/cluster.ts";
+import type { BrokerEndpoint } from "../../replication/metadata/cluster_image.ts";
 import {
   advertisedEndpoints,
   type BoundListener,

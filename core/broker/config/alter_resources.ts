@@ -3,8 +3,8 @@
 //
 // Source: Kafka protocol guide; KIP-133, KIP-339.
 
-import type { ConfigOverrides } from "../../metadata/cluster_image.ts";
-import { ErrorCode, KafkaError } from "../../wire/kafka/errors.ts";
+import type { ConfigOverrides } from "../../replication/metadata/cluster_image.ts";
+import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   changeConfig,
   type ConfigResource,

@@ -10,20 +10,20 @@
 
 import { changeLoggers } from "../monitor/loggers.ts";
 import type { Authorizer } from "../auth/authorizer.ts";
-import { invalidValueMessage } from "../../config/broker/broker_layers.ts";
-import { ConfigError } from "../../config/config_error.ts";
-import { checkDynamicConfig } from "../../config/broker/dynamic_checks.ts";
-import { checkGroupOverrides } from "../../config/group/group_checks.ts";
+import { invalidValueMessage } from "../../platform/config/broker/broker_layers.ts";
+import { ConfigError } from "../../platform/config/config_error.ts";
+import { checkDynamicConfig } from "../../platform/config/broker/dynamic_checks.ts";
+import { checkGroupOverrides } from "../../platform/config/group/group_checks.ts";
 import {
   checkTiering,
   checkTopicOverrides,
-} from "../../config/topic/topic_checks.ts";
-import { topicConfigFromBroker } from "../../config/topic/topic_defaults.ts";
-import type { ConfigOverrides } from "../../metadata/cluster_image.ts";
-import { topicNameProblem } from "../../metadata/topic_name.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+} from "../../platform/config/topic/topic_checks.ts";
+import { topicConfigFromBroker } from "../../platform/config/topic/topic_defaults.ts";
+import type { ConfigOverrides } from "../../replication/metadata/cluster_image.ts";
+import { topicNameProblem } from "../../replication/metadata/topic_name.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { Broker } from "../broker.ts";
-import { isOfListenerStore } from "../../config/broker/listener_keys.ts";
+import { isOfListenerStore } from "../../platform/config/broker/listener_keys.ts";
 import { listenerTexts, withSealedPasswords } from "./listener_overrides.ts";
 
 /** Kinds of resources, by the protocol's numbers. */

@@ -1,12 +1,12 @@
 // The configuration of a running broker. Its file and command line are fixed; the
 // dynamic cluster-wide and per-broker settings change at runtime.
 
-import type { BrokerConfig } from "../../config/broker/broker_config.ts";
+import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
 import {
   type BrokerConfigLayers,
   effectiveBrokerConfig,
-} from "../../config/broker/broker_layers.ts";
-import type { ClusterImage } from "../../metadata/cluster_image.ts";
+} from "../../platform/config/broker/broker_layers.ts";
+import type { ClusterImage } from "../../replication/metadata/cluster_image.ts";
 import { listenerTexts } from "./listener_overrides.ts";
 
 /** The broker's configuration: what its file says, and what the cluster adds. */

@@ -2,7 +2,7 @@
 // effect within a second of the response that says it was changed.
 
 import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
-import { sleep } from "../../host/host.ts";
+import { sleep } from "../../platform/host/host.ts";
 import {
   batchOf,
   METADATA,
@@ -11,16 +11,16 @@ import {
   type TestClient,
 } from "../../testing/fixtures/broker_fixture.ts";
 import { type SimHost, simHost } from "../../testing/sim/host.ts";
-import { errorByCode, ErrorCode } from "../../wire/kafka/errors.ts";
+import { errorByCode, ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import {
   incrementalAlterConfigsRequest,
   incrementalAlterConfigsResponse,
-} from "../../wire/kafka/messages/incremental_alter_configs.ts";
+} from "../../platform/wire/kafka/messages/incremental_alter_configs.ts";
 import {
   listOffsetsRequest,
   listOffsetsResponse,
-} from "../../wire/kafka/messages/list_offsets.ts";
-import { readBatchHeader } from "../../record/record_batch.ts";
+} from "../../platform/wire/kafka/messages/list_offsets.ts";
+import { readBatchHeader } from "../../platform/record/record_batch.ts";
 
 const ALTER = [
   incrementalAlterConfigsRequest,

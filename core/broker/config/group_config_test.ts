@@ -1,33 +1,33 @@
 import { deepEqual, equal, match, ok } from "node:assert/strict";
-import { groupConfigOf } from "../../config/group/group_config.ts";
-import { parseOffsetReset } from "../../config/group/offset_reset.ts";
+import { groupConfigOf } from "../../platform/config/group/group_config.ts";
+import { parseOffsetReset } from "../../platform/config/group/offset_reset.ts";
 import {
   TestBroker,
   type TestClient,
 } from "../../testing/fixtures/broker_fixture.ts";
 import { simHost } from "../../testing/sim/host.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import {
   consumerGroupHeartbeatRequest,
   consumerGroupHeartbeatResponse,
-} from "../../wire/kafka/messages/consumer_group_heartbeat.ts";
+} from "../../platform/wire/kafka/messages/consumer_group_heartbeat.ts";
 import {
   describeConfigsRequest,
   describeConfigsResponse,
-} from "../../wire/kafka/messages/describe_configs.ts";
+} from "../../platform/wire/kafka/messages/describe_configs.ts";
 import {
   findCoordinatorRequest,
   findCoordinatorResponse,
-} from "../../wire/kafka/messages/find_coordinator.ts";
+} from "../../platform/wire/kafka/messages/find_coordinator.ts";
 import {
   incrementalAlterConfigsRequest,
   incrementalAlterConfigsResponse,
-} from "../../wire/kafka/messages/incremental_alter_configs.ts";
+} from "../../platform/wire/kafka/messages/incremental_alter_configs.ts";
 import {
   listConfigResourcesRequest,
   listConfigResourcesResponse,
-} from "../../wire/kafka/messages/list_config_resources.ts";
-import { type Host, sleep } from "../../host/host.ts";
+} from "../../platform/wire/kafka/messages/list_config_resources.ts";
+import { type Host, sleep } from "../../platform/host/host.ts";
 
 const GROUP = 32;
 

@@ -4,15 +4,18 @@
 // broker by connecting to it. Clients on the same machine are exempt from the
 // per-address limit, unless the configuration sets one.
 
-import { MIB, SECOND_MS } from "../../base/units.ts";
-import type { BrokerConfig } from "../../config/broker/broker_config.ts";
-import { INT_MAX } from "../../config/row.ts";
-import { type ListenerLimits, type ServerLimits } from "../../rpc/server.ts";
-import { listenerPrefix } from "../../config/broker/listener_keys.ts";
-import { brokerListeners } from "../../config/broker/listeners.ts";
+import { MIB, SECOND_MS } from "../../platform/base/units.ts";
+import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
+import { INT_MAX } from "../../platform/config/row.ts";
+import {
+  type ListenerLimits,
+  type ServerLimits,
+} from "../../platform/rpc/server.ts";
+import { listenerPrefix } from "../../platform/config/broker/listener_keys.ts";
+import { brokerListeners } from "../../platform/config/broker/listeners.ts";
 import type { Configuration } from "./configuration.ts";
 import { listenerBetweenBrokers } from "../auth/inter_broker_security.ts";
-import { isLoopback } from "../../base/ip_network.ts";
+import { isLoopback } from "../../platform/base/ip_network.ts";
 
 /** Connections at once, where `max.connections` says nothing. */
 const CONNECTIONS_MAX = 16_384;

@@ -1,24 +1,27 @@
 // Dynamic per-listener settings of a broker, in addition to its file: TLS stores,
 // connection limits, and passwords, which are stored encrypted.
 
-import type { BrokerConfigLayers } from "../../config/broker/broker_layers.ts";
-import { brokerConfig } from "../../config/broker/broker_config.ts";
-import { ConfigError } from "../../config/config_error.ts";
+import type { BrokerConfigLayers } from "../../platform/config/broker/broker_layers.ts";
+import { brokerConfig } from "../../platform/config/broker/broker_config.ts";
+import { ConfigError } from "../../platform/config/config_error.ts";
 import {
   baseKey,
   isChangeableForListener,
   isPassword,
-} from "../../config/broker/listener_keys.ts";
-import { parseValue } from "../../config/value.ts";
-import type { ConfigOverrides } from "../../metadata/cluster_image.ts";
-import { changeConfig, readConfig } from "../../metadata/config_writes.ts";
-import type { ZnodeClient } from "../../coordination/znode_client.ts";
-import type { Host } from "../../host/host.ts";
+} from "../../platform/config/broker/listener_keys.ts";
+import { parseValue } from "../../platform/config/value.ts";
+import type { ConfigOverrides } from "../../replication/metadata/cluster_image.ts";
+import {
+  changeConfig,
+  readConfig,
+} from "../../replication/metadata/config_writes.ts";
+import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
+import type { Host } from "../../platform/host/host.ts";
 import {
   type EncoderConfig,
   openPassword,
   sealPassword,
-} from "../../security/stored_passwords.ts";
+} from "../../platform/security/stored_passwords.ts";
 
 interface Keeper {
   readonly host: Host;

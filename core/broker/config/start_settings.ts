@@ -1,27 +1,27 @@
 // The settings that a broker reads at startup for its components.
 
-import type { BrokerConfig } from "../../config/broker/broker_config.ts";
-import type { BalanceSettings } from "../../controller/election/leader_balance.ts";
+import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
+import type { BalanceSettings } from "../../replication/controller/election/leader_balance.ts";
 import {
   hasEmbeddedCoordinator,
   kraftSettings,
-} from "../../config/broker/kraft_settings.ts";
-import type { ClusterOptions } from "../../controller/cluster.ts";
+} from "../../platform/config/broker/kraft_settings.ts";
+import type { ClusterOptions } from "../../replication/controller/cluster.ts";
 import type { MetadataQuorum } from "../metadata_quorum.ts";
 import { scanLogs } from "../recovery/metadata_copy.ts";
-import type { Host } from "../../host/host.ts";
-import { dataDirectories } from "../../config/broker/broker_checks.ts";
+import type { Host } from "../../platform/host/host.ts";
+import { dataDirectories } from "../../platform/config/broker/broker_checks.ts";
 import {
   readMarker,
   rejectInterruptedExport,
 } from "../../log/directories/adoption_marker.ts";
 import { readMetaProperties } from "../../log/directories/meta_properties.ts";
-import { ConfigError } from "../../config/config_error.ts";
+import { ConfigError } from "../../platform/config/config_error.ts";
 import {
   findKraftData,
   KRAFT_DATA_ADVICE,
 } from "../../log/directories/kraft_directory.ts";
-import type { QuotaWindows } from "../../security/quotas/quota_rate.ts";
+import type { QuotaWindows } from "../../platform/security/quotas/quota_rate.ts";
 
 export function windowsOf(
   config: BrokerConfig,
@@ -87,7 +87,7 @@ export function expectedCluster(
 }
 
 /**
- * A node with a quorum adopts Kafka's data (core/adoption); other brokers cannot.
+ * A node with a quorum adopts Kafka's data (core/broker/adoption); other brokers cannot.
  *
  * @throws {ConfigError} If such a broker finds partitions of a KRaft cluster.
  */

@@ -1,5 +1,5 @@
 import { equal, ok } from "node:assert/strict";
-import { type Disk, sleep } from "../../host/host.ts";
+import { type Disk, sleep } from "../../platform/host/host.ts";
 import {
   batchOf,
   produceOne,
@@ -10,11 +10,11 @@ import { simHost } from "../../testing/sim/host.ts";
 import {
   fetchRequest,
   fetchResponse,
-} from "../../wire/kafka/messages/fetch.ts";
+} from "../../platform/wire/kafka/messages/fetch.ts";
 import {
   listOffsetsRequest,
   listOffsetsResponse,
-} from "../../wire/kafka/messages/list_offsets.ts";
+} from "../../platform/wire/kafka/messages/list_offsets.ts";
 
 type Read = (client: TestClient) => Promise<void>;
 

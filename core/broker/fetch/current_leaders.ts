@@ -3,10 +3,10 @@
 //
 // Source: KIP-951.
 
-import { ErrorCode } from "../../wire/kafka/errors.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import { brokersFor, type NodeEndpoint } from "../broker_endpoints.ts";
 import type { RequestContext } from "../context.ts";
-import type { Partition } from "../../replication/partition.ts";
+import type { Partition } from "../../replication/replicas/partition.ts";
 
 /** Collects the leaders that one response names. */
 export class CurrentLeaders {

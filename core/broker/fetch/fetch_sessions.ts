@@ -12,13 +12,13 @@
 //
 // Source: KIP-227 (sessions), KIP-516 (topic ids).
 
-import type { FetchRequest } from "../../wire/kafka/messages/fetch.ts";
+import type { FetchRequest } from "../../platform/wire/kafka/messages/fetch.ts";
 import {
   FINAL_EPOCH,
   INITIAL_EPOCH,
   nextSessionEpoch,
-} from "../../wire/kafka/fetch_session_epoch.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
+} from "../../platform/wire/kafka/fetch_session_epoch.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 
 /** A session that was used within this time keeps its slot. */
 export const EVICTION_MS = 120_000;

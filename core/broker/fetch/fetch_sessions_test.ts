@@ -4,14 +4,14 @@ import {
   ok,
   strictEqual,
 } from "node:assert/strict";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
-import { codecFor } from "../../wire/kafka/codec.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
+import { codecFor } from "../../platform/wire/kafka/codec.ts";
 import {
   type FetchRequest,
   fetchRequest,
-} from "../../wire/kafka/messages/fetch.ts";
-import { Reader } from "../../wire/reader.ts";
-import { Writer } from "../../wire/writer.ts";
+} from "../../platform/wire/kafka/messages/fetch.ts";
+import { Reader } from "../../platform/wire/reader.ts";
+import { Writer } from "../../platform/wire/writer.ts";
 import {
   EVICTION_MS,
   type FetchPlan,

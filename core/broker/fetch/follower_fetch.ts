@@ -11,22 +11,22 @@
 // Source: Kafka protocol guide (Fetch); KIP-227, KIP-595, KIP-903.
 
 import { LogSlice } from "../../log/log_slice.ts";
-import type { Followed } from "../../replication/leader/follower_session.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
+import type { Followed } from "../../replication/replicas/leader/follower_session.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import type {
   FetchRequest,
   fetchResponse,
-} from "../../wire/kafka/messages/fetch.ts";
-import type { InferInput } from "../../wire/kafka/schema.ts";
+} from "../../platform/wire/kafka/messages/fetch.ts";
+import type { InferInput } from "../../platform/wire/kafka/schema.ts";
 import type { RequestContext } from "../context.ts";
 import { CurrentLeaders } from "./current_leaders.ts";
 import { refusalOf } from "../error_response.ts";
-import { INITIAL_EPOCH } from "../../wire/kafka/fetch_session_epoch.ts";
+import { INITIAL_EPOCH } from "../../platform/wire/kafka/fetch_session_epoch.ts";
 import type {
   FollowerId,
   OpenSession,
-} from "../../replication/leader/follower_reads.ts";
-import type { Partition } from "../../replication/partition.ts";
+} from "../../replication/replicas/leader/follower_reads.ts";
+import type { Partition } from "../../replication/replicas/partition.ts";
 import { type PartitionRead, readPartition } from "./read_partition.ts";
 
 type Response = InferInput<typeof fetchResponse>;

@@ -3,19 +3,19 @@
 
 import type { LogRead, ReadOptions } from "../../log/log_slice.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
-import { downConvert } from "../../record/convert.ts";
-import type { OldMagic } from "../../record/message_set.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
-import type { fetchResponse } from "../../wire/kafka/messages/fetch.ts";
-import type { InferInput } from "../../wire/kafka/schema.ts";
+import { downConvert } from "../../platform/record/convert.ts";
+import type { OldMagic } from "../../platform/record/message_set.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
+import type { fetchResponse } from "../../platform/wire/kafka/messages/fetch.ts";
+import type { InferInput } from "../../platform/wire/kafka/schema.ts";
 import {
   type RecordData,
   recordSize,
   type RecordSource,
-} from "../../wire/writer.ts";
-import type { RemoteLogManager } from "../../tiered/remote_log_manager.ts";
+} from "../../platform/wire/writer.ts";
+import type { RemoteLogManager } from "../features/tiered/remote_log_manager.ts";
 import type { AnsweredPartition, WantedPartition } from "./fetch_sessions.ts";
-import type { Partition } from "../../replication/partition.ts";
+import type { Partition } from "../../replication/replicas/partition.ts";
 
 type PartitionResponse = InferInput<
   typeof fetchResponse

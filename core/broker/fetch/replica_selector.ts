@@ -3,10 +3,10 @@
 //
 // Source: KIP-392.
 
-import { endpointOf } from "../../metadata/cluster_image.ts";
-import { preferredReplica } from "../../replication/leader/preferred_replica.ts";
+import { endpointOf } from "../../replication/metadata/cluster_image.ts";
+import { preferredReplica } from "../../replication/replicas/leader/preferred_replica.ts";
 import type { RequestContext } from "../context.ts";
-import type { Partition } from "../../replication/partition.ts";
+import type { Partition } from "../../replication/replicas/partition.ts";
 
 /** Value of `replica.selector.class` that has racks looked at. */
 const RACK_AWARE = "org.apache.kafka.common.replica.RackAwareReplicaSelector";

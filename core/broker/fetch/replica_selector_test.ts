@@ -1,7 +1,7 @@
 // Consumers that read from a replica in their own rack.
 
 import { deepEqual, equal, ok } from "node:assert/strict";
-import { decodeUtf8 } from "../../base/bytes.ts";
+import { decodeUtf8 } from "../../platform/base/bytes.ts";
 import { type Consumer, createConsumer } from "../../client/consumer.ts";
 import {
   batchOf,
@@ -13,11 +13,11 @@ import {
   type BrokerWorld,
   withBrokers,
 } from "../../testing/fixtures/broker_world.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import {
   fetchRequest,
   fetchResponse,
-} from "../../wire/kafka/messages/fetch.ts";
+} from "../../platform/wire/kafka/messages/fetch.ts";
 
 const FETCH = [fetchRequest, fetchResponse] as const;
 

@@ -3,33 +3,33 @@
 // each, the broker still serves a group.
 
 import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
-import { sleep } from "../../host/host.ts";
+import { sleep } from "../../platform/host/host.ts";
 import {
   TestBroker,
   type TestClient,
 } from "../../testing/fixtures/broker_fixture.ts";
 import { type SimHost, simHost } from "../../testing/sim/host.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import {
   describeGroupsRequest,
   describeGroupsResponse,
-} from "../../wire/kafka/messages/describe_groups.ts";
+} from "../../platform/wire/kafka/messages/describe_groups.ts";
 import {
   findCoordinatorRequest,
   findCoordinatorResponse,
-} from "../../wire/kafka/messages/find_coordinator.ts";
+} from "../../platform/wire/kafka/messages/find_coordinator.ts";
 import {
   joinGroupRequest,
   joinGroupResponse,
-} from "../../wire/kafka/messages/join_group.ts";
+} from "../../platform/wire/kafka/messages/join_group.ts";
 import {
   offsetCommitRequest,
   offsetCommitResponse,
-} from "../../wire/kafka/messages/offset_commit.ts";
+} from "../../platform/wire/kafka/messages/offset_commit.ts";
 import {
   syncGroupRequest,
   syncGroupResponse,
-} from "../../wire/kafka/messages/sync_group.ts";
+} from "../../platform/wire/kafka/messages/sync_group.ts";
 
 const FIND = [findCoordinatorRequest, findCoordinatorResponse] as const;
 const JOIN = [joinGroupRequest, joinGroupResponse] as const;

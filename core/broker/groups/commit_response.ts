@@ -3,7 +3,7 @@
 
 import type { RequestContext } from "../context.ts";
 import type { Authorizer } from "../auth/authorizer.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 
 /** Partitions of a topic in a request. */
 interface CommittedTopic<P> {

@@ -1,16 +1,16 @@
 // Notifies the group coordinator of created and deleted topics.
 
-import type { ClusterMembership } from "../../controller/cluster.ts";
+import type { ClusterMembership } from "../../replication/controller/cluster.ts";
 import {
   type ClusterImage,
   NO_LEADER,
   topicsDelta,
-} from "../../metadata/cluster_image.ts";
-import { ZERO_UUID } from "../../metadata/uuid.ts";
+} from "../../replication/metadata/cluster_image.ts";
+import { ZERO_UUID } from "../../replication/metadata/uuid.ts";
 import {
   type GroupCoordinator,
   OFFSETS_TOPIC,
-} from "../../groups/group_coordinator.ts";
+} from "../../coordinators/groups/group_coordinator.ts";
 
 /**
  * Tells it now and after each change of the cluster, once the coordinator has

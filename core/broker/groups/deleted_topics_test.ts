@@ -2,7 +2,7 @@
 // running or away when it happened.
 
 import { deepEqual, equal } from "node:assert/strict";
-import { encodeUtf8 } from "../../base/bytes.ts";
+import { encodeUtf8 } from "../../platform/base/bytes.ts";
 import {
   batchOf,
   produceOne,
@@ -18,13 +18,13 @@ import { simHost } from "../../testing/sim/host.ts";
 import {
   findCoordinatorRequest,
   findCoordinatorResponse,
-} from "../../wire/kafka/messages/find_coordinator.ts";
+} from "../../platform/wire/kafka/messages/find_coordinator.ts";
 import {
   offsetCommitRequest,
   offsetCommitResponse,
-} from "../../wire/kafka/messages/offset_commit.ts";
-import { OFFSETS_TOPIC } from "../../groups/group_coordinator.ts";
-import { TOPICS } from "../../metadata/znode_layout.ts";
+} from "../../platform/wire/kafka/messages/offset_commit.ts";
+import { OFFSETS_TOPIC } from "../../coordinators/groups/group_coordinator.ts";
+import { TOPICS } from "../../replication/metadata/znode_layout.ts";
 
 const COMMIT = [offsetCommitRequest, offsetCommitResponse] as const;
 const FIND = [findCoordinatorRequest, findCoordinatorResponse] as const;

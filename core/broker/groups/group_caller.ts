@@ -1,6 +1,6 @@
 // Identifies the client of a group request, in the form that Kafka prints.
 
-import type { Caller } from "../../groups/caller.ts";
+import type { Caller } from "../../coordinators/groups/caller.ts";
 import type { RequestContext } from "../context.ts";
 
 export function callerOf(context: RequestContext): Caller {

@@ -6,7 +6,7 @@
 import {
   alterConfigsRequest,
   alterConfigsResponse,
-} from "../../wire/kafka/messages/alter_configs.ts";
+} from "../../platform/wire/kafka/messages/alter_configs.ts";
 import {
   alterFailure,
   alterResources,

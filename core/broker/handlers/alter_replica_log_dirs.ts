@@ -4,12 +4,12 @@
 //
 // Source: Kafka protocol guide; KIP-113.
 
-import { ErrorCode, KafkaError } from "../../wire/kafka/errors.ts";
+import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   type AlterReplicaLogDirsRequest,
   alterReplicaLogDirsRequest,
   alterReplicaLogDirsResponse,
-} from "../../wire/kafka/messages/alter_replica_log_dirs.ts";
+} from "../../platform/wire/kafka/messages/alter_replica_log_dirs.ts";
 import type { Broker } from "../broker.ts";
 import { serve } from "../context.ts";
 import { failureOf, refusalOf } from "../error_response.ts";

@@ -9,15 +9,15 @@ import {
   until,
 } from "../../testing/fixtures/broker_fixture.ts";
 import { simHost } from "../../testing/sim/host.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import {
   alterReplicaLogDirsRequest,
   alterReplicaLogDirsResponse,
-} from "../../wire/kafka/messages/alter_replica_log_dirs.ts";
+} from "../../platform/wire/kafka/messages/alter_replica_log_dirs.ts";
 import {
   describeLogDirsRequest,
   describeLogDirsResponse,
-} from "../../wire/kafka/messages/describe_log_dirs.ts";
+} from "../../platform/wire/kafka/messages/describe_log_dirs.ts";
 
 const { NONE } = ErrorCode;
 const TWO_DIRECTORIES = { "log.dirs": "/data/one,/data/two" };

@@ -6,18 +6,18 @@
 //
 // Source: KIP-35, KIP-511, KIP-584.
 
-import { ErrorCode } from "../../wire/kafka/errors.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import {
   apiVersionsRequest,
   apiVersionsResponse,
-} from "../../wire/kafka/messages/api_versions.ts";
+} from "../../platform/wire/kafka/messages/api_versions.ts";
 import {
   apiRanges,
   checkApiVersionsRequest,
   SOFTWARE_NAME_SINCE,
 } from "../api_negotiation.ts";
 import { serve, type ServedApi } from "../context.ts";
-import { featureFields, FEATURES_EPOCH } from "../features.ts";
+import { featureFields, FEATURES_EPOCH } from "../feature_levels.ts";
 import { shareApis } from "./share/apis.ts";
 
 export const API_VERSIONS_KEY = apiVersionsRequest.key;

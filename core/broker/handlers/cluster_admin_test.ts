@@ -4,48 +4,48 @@ import {
   type TestClient,
 } from "../../testing/fixtures/broker_fixture.ts";
 import { simHost } from "../../testing/sim/host.ts";
-import { ErrorCode, type ErrorName } from "../../wire/kafka/errors.ts";
+import { ErrorCode, type ErrorName } from "../../platform/wire/kafka/errors.ts";
 import {
   alterClientQuotasRequest,
   alterClientQuotasResponse,
-} from "../../wire/kafka/messages/alter_client_quotas.ts";
+} from "../../platform/wire/kafka/messages/alter_client_quotas.ts";
 import {
   alterPartitionReassignmentsRequest,
   alterPartitionReassignmentsResponse,
-} from "../../wire/kafka/messages/alter_partition_reassignments.ts";
+} from "../../platform/wire/kafka/messages/alter_partition_reassignments.ts";
 import {
   alterUserScramCredentialsRequest,
   alterUserScramCredentialsResponse,
-} from "../../wire/kafka/messages/alter_user_scram_credentials.ts";
+} from "../../platform/wire/kafka/messages/alter_user_scram_credentials.ts";
 import {
   createAclsRequest,
   createAclsResponse,
-} from "../../wire/kafka/messages/create_acls.ts";
+} from "../../platform/wire/kafka/messages/create_acls.ts";
 import {
   deleteAclsRequest,
   deleteAclsResponse,
-} from "../../wire/kafka/messages/delete_acls.ts";
+} from "../../platform/wire/kafka/messages/delete_acls.ts";
 import {
   describeAclsRequest,
   describeAclsResponse,
-} from "../../wire/kafka/messages/describe_acls.ts";
+} from "../../platform/wire/kafka/messages/describe_acls.ts";
 import {
   describeClientQuotasRequest,
   describeClientQuotasResponse,
-} from "../../wire/kafka/messages/describe_client_quotas.ts";
+} from "../../platform/wire/kafka/messages/describe_client_quotas.ts";
 import {
   describeUserScramCredentialsRequest,
   describeUserScramCredentialsResponse,
-} from "../../wire/kafka/messages/describe_user_scram_credentials.ts";
+} from "../../platform/wire/kafka/messages/describe_user_scram_credentials.ts";
 import {
   electLeadersRequest,
   electLeadersResponse,
-} from "../../wire/kafka/messages/elect_leaders.ts";
+} from "../../platform/wire/kafka/messages/elect_leaders.ts";
 import {
   listPartitionReassignmentsRequest,
   listPartitionReassignmentsResponse,
-} from "../../wire/kafka/messages/list_partition_reassignments.ts";
-import type { InferInput } from "../../wire/kafka/schema.ts";
+} from "../../platform/wire/kafka/messages/list_partition_reassignments.ts";
+import type { InferInput } from "../../platform/wire/kafka/schema.ts";
 
 const ELECT = [electLeadersRequest, electLeadersResponse] as const;
 const MOVE = [

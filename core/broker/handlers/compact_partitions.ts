@@ -3,12 +3,12 @@
 // reports its outcome.
 
 import { isCompacted } from "../../log/compaction/cleaner_schedule.ts";
-import { ErrorCode, KafkaError } from "../../wire/kafka/errors.ts";
+import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   compactPartitionsRequest,
   compactPartitionsResponse,
-} from "../../wire/kafka/messages/compact_partitions.ts";
-import type { InferInput } from "../../wire/kafka/schema.ts";
+} from "../../platform/wire/kafka/messages/compact_partitions.ts";
+import type { InferInput } from "../../platform/wire/kafka/schema.ts";
 import { type RequestContext, serve } from "../context.ts";
 import { refusalOf } from "../error_response.ts";
 import { eachPartition, ledLog } from "./each_partition.ts";

@@ -6,27 +6,27 @@ import {
   type TestClient,
 } from "../../testing/fixtures/broker_fixture.ts";
 import { simHost } from "../../testing/sim/host.ts";
-import { ErrorCode, type ErrorName } from "../../wire/kafka/errors.ts";
+import { ErrorCode, type ErrorName } from "../../platform/wire/kafka/errors.ts";
 import {
   alterConfigsRequest,
   alterConfigsResponse,
-} from "../../wire/kafka/messages/alter_configs.ts";
+} from "../../platform/wire/kafka/messages/alter_configs.ts";
 import {
   describeClusterRequest,
   describeClusterResponse,
-} from "../../wire/kafka/messages/describe_cluster.ts";
+} from "../../platform/wire/kafka/messages/describe_cluster.ts";
 import {
   describeConfigsRequest,
   describeConfigsResponse,
-} from "../../wire/kafka/messages/describe_configs.ts";
+} from "../../platform/wire/kafka/messages/describe_configs.ts";
 import {
   describeLogDirsRequest,
   describeLogDirsResponse,
-} from "../../wire/kafka/messages/describe_log_dirs.ts";
+} from "../../platform/wire/kafka/messages/describe_log_dirs.ts";
 import {
   incrementalAlterConfigsRequest,
   incrementalAlterConfigsResponse,
-} from "../../wire/kafka/messages/incremental_alter_configs.ts";
+} from "../../platform/wire/kafka/messages/incremental_alter_configs.ts";
 
 const DESCRIBE = [describeConfigsRequest, describeConfigsResponse] as const;
 const ALTER = [alterConfigsRequest, alterConfigsResponse] as const;

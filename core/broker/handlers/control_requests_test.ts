@@ -5,29 +5,29 @@ import {
   deleteTopicPath,
   encodeTopic,
   topicPath,
-} from "../../metadata/znode_layout.ts";
+} from "../../replication/metadata/znode_layout.ts";
 import {
   TestBroker,
   type TestClient,
 } from "../../testing/fixtures/broker_fixture.ts";
 import { simHost } from "../../testing/sim/host.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import {
   allocateProducerIdsRequest,
   allocateProducerIdsResponse,
-} from "../../wire/kafka/messages/allocate_producer_ids.ts";
+} from "../../platform/wire/kafka/messages/allocate_producer_ids.ts";
 import {
   leaderAndIsrRequest,
   leaderAndIsrResponse,
-} from "../../wire/kafka/messages/leader_and_isr.ts";
+} from "../../platform/wire/kafka/messages/leader_and_isr.ts";
 import {
   stopReplicaRequest,
   stopReplicaResponse,
-} from "../../wire/kafka/messages/stop_replica.ts";
+} from "../../platform/wire/kafka/messages/stop_replica.ts";
 import {
   updateMetadataRequest,
   updateMetadataResponse,
-} from "../../wire/kafka/messages/update_metadata.ts";
+} from "../../platform/wire/kafka/messages/update_metadata.ts";
 
 const LEADER_AND_ISR = [leaderAndIsrRequest, leaderAndIsrResponse] as const;
 const STOP_REPLICA = [stopReplicaRequest, stopReplicaResponse] as const;

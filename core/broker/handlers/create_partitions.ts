@@ -2,13 +2,13 @@
 //
 // Source: Kafka protocol guide; KIP-195; observed: refusals of Apache Kafka 3.9.1.
 
-import { ErrorCode, KafkaError } from "../../wire/kafka/errors.ts";
+import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   type CreatePartitionsRequest,
   createPartitionsRequest,
   createPartitionsResponse,
-} from "../../wire/kafka/messages/create_partitions.ts";
-import type { InferInput } from "../../wire/kafka/schema.ts";
+} from "../../platform/wire/kafka/messages/create_partitions.ts";
+import type { InferInput } from "../../platform/wire/kafka/schema.ts";
 import { repeated } from "../config/config_changes.ts";
 import { type RequestContext, serve } from "../context.ts";
 import { countMutations } from "../quotas/client_throttle.ts";

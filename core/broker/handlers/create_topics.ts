@@ -10,19 +10,19 @@
 // Source: Kafka protocol guide; KIP-464 (defaults), KIP-525 (configuration in
 // the answer); observed: refusals and their order in Apache Kafka 3.9.1.
 
-import { CLUSTER_NAME } from "../../security/acl/rule.ts";
-import { startInTurns } from "../../host/job_turns.ts";
-import { describeTopicConfig } from "../../config/describe.ts";
-import type { CreateTopicOptions } from "../../controller/cluster.ts";
-import { checkNewTopicName } from "../../controller/topics/topic_checks.ts";
-import { collidingNames } from "../../metadata/topic_name.ts";
-import { ErrorCode, KafkaError } from "../../wire/kafka/errors.ts";
+import { CLUSTER_NAME } from "../../platform/security/acl/rule.ts";
+import { startInTurns } from "../../platform/host/job_turns.ts";
+import { describeTopicConfig } from "../../platform/config/describe.ts";
+import type { CreateTopicOptions } from "../../replication/controller/cluster.ts";
+import { checkNewTopicName } from "../../replication/controller/topics/topic_checks.ts";
+import { collidingNames } from "../../replication/metadata/topic_name.ts";
+import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   type CreateTopicsRequest,
   createTopicsRequest,
   createTopicsResponse,
-} from "../../wire/kafka/messages/create_topics.ts";
-import type { InferInput } from "../../wire/kafka/schema.ts";
+} from "../../platform/wire/kafka/messages/create_topics.ts";
+import type { InferInput } from "../../platform/wire/kafka/schema.ts";
 import type { Broker } from "../broker.ts";
 import { checkTopicConfig, repeated } from "../config/config_changes.ts";
 import { type RequestContext, serve } from "../context.ts";

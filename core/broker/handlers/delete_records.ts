@@ -3,16 +3,16 @@
 //
 // Source: KIP-107.
 
-import { isInternalTopic } from "../../metadata/topic_name.ts";
-import { ErrorCode, KafkaError } from "../../wire/kafka/errors.ts";
+import { isInternalTopic } from "../../replication/metadata/topic_name.ts";
+import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   type DeleteRecordsRequest,
   deleteRecordsRequest,
   deleteRecordsResponse,
-} from "../../wire/kafka/messages/delete_records.ts";
-import type { InferInput } from "../../wire/kafka/schema.ts";
+} from "../../platform/wire/kafka/messages/delete_records.ts";
+import type { InferInput } from "../../platform/wire/kafka/schema.ts";
 import { type RequestContext, serve } from "../context.ts";
-import { deleteOnReplicas } from "../../replication/leader/delete_records.ts";
+import { deleteOnReplicas } from "../../replication/replicas/leader/delete_records.ts";
 import { refusalOf } from "../error_response.ts";
 
 type PartitionRequest =

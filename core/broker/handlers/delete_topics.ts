@@ -3,14 +3,17 @@
 // Source: Kafka protocol guide; KIP-516 (topic ids); observed: what is named
 // twice, by whatever name, is refused.
 
-import { ErrorCode, KafkaError } from "../../wire/kafka/errors.ts";
-import { startInTurns } from "../../host/job_turns.ts";
+import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
+import { startInTurns } from "../../platform/host/job_turns.ts";
 import {
   type DeleteTopicsRequest,
   deleteTopicsRequest,
   deleteTopicsResponse,
-} from "../../wire/kafka/messages/delete_topics.ts";
-import { type InferInput, ZERO_UUID } from "../../wire/kafka/schema.ts";
+} from "../../platform/wire/kafka/messages/delete_topics.ts";
+import {
+  type InferInput,
+  ZERO_UUID,
+} from "../../platform/wire/kafka/schema.ts";
 import { repeated } from "../config/config_changes.ts";
 import { type RequestContext, serve } from "../context.ts";
 import { countMutations } from "../quotas/client_throttle.ts";

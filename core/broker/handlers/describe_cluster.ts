@@ -3,11 +3,11 @@
 // Source: Kafka protocol guide; KIP-700, KIP-919 (endpoint types), KIP-1073 (fenced
 // brokers).
 
-import { ErrorCode, KafkaError } from "../../wire/kafka/errors.ts";
+import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   describeClusterRequest,
   describeClusterResponse,
-} from "../../wire/kafka/messages/describe_cluster.ts";
+} from "../../platform/wire/kafka/messages/describe_cluster.ts";
 import {
   OPERATIONS_NOT_ASKED,
   operationsOnCluster,

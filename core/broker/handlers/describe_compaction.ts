@@ -4,12 +4,12 @@
 import { isCompacted } from "../../log/compaction/cleaner_schedule.ts";
 import type { CompactionState } from "../../log/compaction/compaction_state.ts";
 import { CorruptFileError } from "../../log/corrupt_file_error.ts";
-import { ErrorCode, KafkaError } from "../../wire/kafka/errors.ts";
+import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   describeCompactionRequest,
   describeCompactionResponse,
-} from "../../wire/kafka/messages/describe_compaction.ts";
-import type { InferInput } from "../../wire/kafka/schema.ts";
+} from "../../platform/wire/kafka/messages/describe_compaction.ts";
+import type { InferInput } from "../../platform/wire/kafka/schema.ts";
 import { type RequestContext, serve } from "../context.ts";
 import { type Failure } from "../error_response.ts";
 import { refusalOf } from "../error_response.ts";

@@ -12,14 +12,14 @@ import {
   describeClusterConfig,
   describeGroupConfig,
   describeTopicConfig,
-} from "../../config/describe.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
+} from "../../platform/config/describe.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import {
   type DescribeConfigsRequest,
   describeConfigsRequest,
   describeConfigsResponse,
-} from "../../wire/kafka/messages/describe_configs.ts";
-import type { InferInput } from "../../wire/kafka/schema.ts";
+} from "../../platform/wire/kafka/messages/describe_configs.ts";
+import type { InferInput } from "../../platform/wire/kafka/schema.ts";
 import type { Broker } from "../broker.ts";
 import {
   configTarget,

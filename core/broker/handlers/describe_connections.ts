@@ -3,7 +3,7 @@
 import {
   describeConnectionsRequest,
   describeConnectionsResponse,
-} from "../../wire/kafka/messages/describe_connections.ts";
+} from "../../platform/wire/kafka/messages/describe_connections.ts";
 import { serve } from "../context.ts";
 import type { BrokerConnection } from "../dispatch.ts";
 

@@ -3,17 +3,17 @@
 //
 // Source: Kafka protocol guide; KIP-113, KIP-827 (sizes of the file system).
 
-import { type Host, HostError } from "../../host/host.ts";
+import { type Host, HostError } from "../../platform/host/host.ts";
 import type { LogDirectory } from "../../log/directories/log_directory.ts";
 import type { LogMoves } from "../../log/directories/log_moves.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import {
   type DescribeLogDirsRequest,
   describeLogDirsRequest,
   describeLogDirsResponse,
-} from "../../wire/kafka/messages/describe_log_dirs.ts";
-import type { InferInput } from "../../wire/kafka/schema.ts";
+} from "../../platform/wire/kafka/messages/describe_log_dirs.ts";
+import type { InferInput } from "../../platform/wire/kafka/schema.ts";
 import type { Broker } from "../broker.ts";
 import { serve } from "../context.ts";
 

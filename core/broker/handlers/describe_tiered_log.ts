@@ -2,12 +2,12 @@
 // from the object store; kq's get it from the leader, so they also recover while the store
 // is down.
 
-import { NO_BYTES } from "../../base/bytes.ts";
+import { NO_BYTES } from "../../platform/base/bytes.ts";
 import { encodeProducerSnapshot } from "../../log/producers/producer_snapshot.ts";
 import {
   describeTieredLogRequest,
   describeTieredLogResponse,
-} from "../../wire/kafka/messages/describe_tiered_log.ts";
+} from "../../platform/wire/kafka/messages/describe_tiered_log.ts";
 import { serve } from "../context.ts";
 
 export const describeTieredLog = serve(

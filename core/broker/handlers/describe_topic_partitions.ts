@@ -9,18 +9,21 @@ import type { Authorizer } from "../auth/authorizer.ts";
 import type {
   PartitionImage,
   TopicImage,
-} from "../../metadata/cluster_image.ts";
+} from "../../replication/metadata/cluster_image.ts";
 import {
   isInternalTopic,
   topicNameProblem,
-} from "../../metadata/topic_name.ts";
-import { ErrorCode, KafkaError } from "../../wire/kafka/errors.ts";
+} from "../../replication/metadata/topic_name.ts";
+import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   type DescribeTopicPartitionsRequest,
   describeTopicPartitionsRequest,
   describeTopicPartitionsResponse,
-} from "../../wire/kafka/messages/describe_topic_partitions.ts";
-import { type InferInput, ZERO_UUID } from "../../wire/kafka/schema.ts";
+} from "../../platform/wire/kafka/messages/describe_topic_partitions.ts";
+import {
+  type InferInput,
+  ZERO_UUID,
+} from "../../platform/wire/kafka/schema.ts";
 import {
   OPERATIONS_NOT_ASKED,
   operationsOn,
@@ -29,7 +32,7 @@ import type { Broker } from "../broker.ts";
 import { brokersFor } from "../broker_endpoints.ts";
 import { type RequestContext, serve } from "../context.ts";
 import { offlineReplicas } from "../lifecycle/offline_replicas.ts";
-import { describeElr } from "../../metadata/eligible_replicas.ts";
+import { describeElr } from "../../replication/metadata/eligible_replicas.ts";
 
 type Response = InferInput<typeof describeTopicPartitionsResponse>;
 type TopicResponse = Response["topics"][number];

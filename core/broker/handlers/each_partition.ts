@@ -1,11 +1,11 @@
 // Shared code of requests that list topics and partition indexes: computes a result for
 // each partition from its log on this broker.
 
-import type { Operation } from "../../security/acl/rule.ts";
-import { topicNameProblem } from "../../metadata/topic_name.ts";
+import type { Operation } from "../../platform/security/acl/rule.ts";
+import { topicNameProblem } from "../../replication/metadata/topic_name.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
-import type { Partition } from "../../replication/partition.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import type { Partition } from "../../replication/replicas/partition.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { RequestContext } from "../context.ts";
 
 interface NamedPartitions {

@@ -20,14 +20,14 @@
 // KIP-320 (leader epochs), KIP-392 (reading from followers), KIP-516 (topic ids), KIP-951 (the new leader).
 
 import type { ReadOptions } from "../../log/log_slice.ts";
-import { CLUSTER_NAME } from "../../security/acl/rule.ts";
-import { ErrorCode, KafkaError } from "../../wire/kafka/errors.ts";
+import { CLUSTER_NAME } from "../../platform/security/acl/rule.ts";
+import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   type FetchRequest,
   fetchRequest,
   fetchResponse,
-} from "../../wire/kafka/messages/fetch.ts";
-import type { InferInput } from "../../wire/kafka/schema.ts";
+} from "../../platform/wire/kafka/messages/fetch.ts";
+import type { InferInput } from "../../platform/wire/kafka/schema.ts";
 import type { Broker } from "../broker.ts";
 import { type RequestContext, serve } from "../context.ts";
 import { countRead } from "../monitor/traffic.ts";
@@ -37,8 +37,8 @@ import { refusalOf } from "../error_response.ts";
 import type { FetchPlan, WantedPartition } from "../fetch/fetch_sessions.ts";
 import { ANY_REPLICA_SINCE, placeOfReader } from "../fetch/replica_selector.ts";
 import { answerFollower } from "../fetch/follower_fetch.ts";
-import type { FollowerId } from "../../replication/leader/follower_reads.ts";
-import type { Partition } from "../../replication/partition.ts";
+import type { FollowerId } from "../../replication/replicas/leader/follower_reads.ts";
+import type { Partition } from "../../replication/replicas/partition.ts";
 import {
   type Found,
   MAGIC_2_SINCE,

@@ -1,9 +1,12 @@
 import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
-import { decodeUtf8 } from "../../base/bytes.ts";
-import { type Host, sleep } from "../../host/host.ts";
-import { encodeEndTransactionMarker } from "../../record/control_record.ts";
-import type { Record } from "../../record/record_batch.ts";
-import { batchesIn, recordsOfBatch } from "../../record/record_stream.ts";
+import { decodeUtf8 } from "../../platform/base/bytes.ts";
+import { type Host, sleep } from "../../platform/host/host.ts";
+import { encodeEndTransactionMarker } from "../../platform/record/control_record.ts";
+import type { Record } from "../../platform/record/record_batch.ts";
+import {
+  batchesIn,
+  recordsOfBatch,
+} from "../../platform/record/record_stream.ts";
 import {
   batchOf,
   beginTerm,
@@ -12,13 +15,13 @@ import {
   type TestClient,
 } from "../../testing/fixtures/broker_fixture.ts";
 import { simHost } from "../../testing/sim/host.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import {
   fetchRequest,
   type FetchResponse,
   fetchResponse,
-} from "../../wire/kafka/messages/fetch.ts";
-import type { InferInput } from "../../wire/kafka/schema.ts";
+} from "../../platform/wire/kafka/messages/fetch.ts";
+import type { InferInput } from "../../platform/wire/kafka/schema.ts";
 
 const FETCH = [fetchRequest, fetchResponse] as const;
 

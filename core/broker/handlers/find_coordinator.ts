@@ -6,17 +6,17 @@
 //
 // Source: Kafka protocol guide; KIP-699.
 
-import { OFFSETS_TOPIC } from "../../groups/group_coordinator.ts";
-import { CLUSTER_NAME } from "../../security/acl/rule.ts";
-import { SHARE_STATE_TOPIC } from "../../share/coordinator/share_coordinator.ts";
-import { TRANSACTIONS_TOPIC } from "../../transactions/transaction_coordinator.ts";
-import { ErrorCode, KafkaError } from "../../wire/kafka/errors.ts";
+import { OFFSETS_TOPIC } from "../../coordinators/groups/group_coordinator.ts";
+import { CLUSTER_NAME } from "../../platform/security/acl/rule.ts";
+import { SHARE_STATE_TOPIC } from "../../coordinators/share/coordinator/share_coordinator.ts";
+import { TRANSACTIONS_TOPIC } from "../../coordinators/transactions/transaction_coordinator.ts";
+import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   type FindCoordinatorRequest,
   findCoordinatorRequest,
   findCoordinatorResponse,
-} from "../../wire/kafka/messages/find_coordinator.ts";
-import type { InferInput } from "../../wire/kafka/schema.ts";
+} from "../../platform/wire/kafka/messages/find_coordinator.ts";
+import type { InferInput } from "../../platform/wire/kafka/schema.ts";
 import type { Broker } from "../broker.ts";
 import { brokersFor } from "../broker_endpoints.ts";
 import { type RequestContext, serve } from "../context.ts";

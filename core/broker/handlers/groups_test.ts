@@ -2,59 +2,59 @@
 // and kills in between.
 
 import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
-import { OFFSETS_TOPIC } from "../../groups/group_coordinator.ts";
-import { sleep } from "../../host/host.ts";
+import { OFFSETS_TOPIC } from "../../coordinators/groups/group_coordinator.ts";
+import { sleep } from "../../platform/host/host.ts";
 import {
   TestBroker,
   type TestClient,
   until,
 } from "../../testing/fixtures/broker_fixture.ts";
 import { type SimHost, simHost } from "../../testing/sim/host.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import {
   deleteGroupsRequest,
   deleteGroupsResponse,
-} from "../../wire/kafka/messages/delete_groups.ts";
+} from "../../platform/wire/kafka/messages/delete_groups.ts";
 import {
   describeGroupsRequest,
   describeGroupsResponse,
-} from "../../wire/kafka/messages/describe_groups.ts";
+} from "../../platform/wire/kafka/messages/describe_groups.ts";
 import {
   findCoordinatorRequest,
   findCoordinatorResponse,
-} from "../../wire/kafka/messages/find_coordinator.ts";
+} from "../../platform/wire/kafka/messages/find_coordinator.ts";
 import {
   heartbeatRequest,
   heartbeatResponse,
-} from "../../wire/kafka/messages/heartbeat.ts";
+} from "../../platform/wire/kafka/messages/heartbeat.ts";
 import {
   joinGroupRequest,
   joinGroupResponse,
-} from "../../wire/kafka/messages/join_group.ts";
+} from "../../platform/wire/kafka/messages/join_group.ts";
 import {
   leaveGroupRequest,
   leaveGroupResponse,
-} from "../../wire/kafka/messages/leave_group.ts";
+} from "../../platform/wire/kafka/messages/leave_group.ts";
 import {
   listGroupsRequest,
   listGroupsResponse,
-} from "../../wire/kafka/messages/list_groups.ts";
+} from "../../platform/wire/kafka/messages/list_groups.ts";
 import {
   offsetCommitRequest,
   offsetCommitResponse,
-} from "../../wire/kafka/messages/offset_commit.ts";
+} from "../../platform/wire/kafka/messages/offset_commit.ts";
 import {
   offsetDeleteRequest,
   offsetDeleteResponse,
-} from "../../wire/kafka/messages/offset_delete.ts";
+} from "../../platform/wire/kafka/messages/offset_delete.ts";
 import {
   offsetFetchRequest,
   offsetFetchResponse,
-} from "../../wire/kafka/messages/offset_fetch.ts";
+} from "../../platform/wire/kafka/messages/offset_fetch.ts";
 import {
   syncGroupRequest,
   syncGroupResponse,
-} from "../../wire/kafka/messages/sync_group.ts";
+} from "../../platform/wire/kafka/messages/sync_group.ts";
 
 const FIND = [findCoordinatorRequest, findCoordinatorResponse] as const;
 const JOIN = [joinGroupRequest, joinGroupResponse] as const;

@@ -4,18 +4,18 @@
 // Source: Kafka protocol guide; KIP-339; observed: unsetting a key that is not
 // set, or that nobody knows, is fine.
 
-import { brokerConfig } from "../../config/broker/broker_config.ts";
-import { groupConfig } from "../../config/group/group_config.ts";
-import { defaultValue } from "../../config/table.ts";
-import { topicConfig } from "../../config/topic/topic_config.ts";
-import { formatValue } from "../../config/value.ts";
-import type { ConfigOverrides } from "../../metadata/cluster_image.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import { brokerConfig } from "../../platform/config/broker/broker_config.ts";
+import { groupConfig } from "../../platform/config/group/group_config.ts";
+import { defaultValue } from "../../platform/config/table.ts";
+import { topicConfig } from "../../platform/config/topic/topic_config.ts";
+import { formatValue } from "../../platform/config/value.ts";
+import type { ConfigOverrides } from "../../replication/metadata/cluster_image.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   type IncrementalAlterConfigsRequest,
   incrementalAlterConfigsRequest,
   incrementalAlterConfigsResponse,
-} from "../../wire/kafka/messages/incremental_alter_configs.ts";
+} from "../../platform/wire/kafka/messages/incremental_alter_configs.ts";
 import {
   alterFailure,
   alterResources,

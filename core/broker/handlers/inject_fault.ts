@@ -1,11 +1,11 @@
 // InjectFault (key 15030, kq's own) on an ordinary broker: always rejected. With
-// `fault.injection.enable`, core/faults/injector.ts replaces this handler.
+// `fault.injection.enable`, core/broker/features/faults/injector.ts replaces this handler.
 
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   injectFaultRequest,
   injectFaultResponse,
-} from "../../wire/kafka/messages/inject_fault.ts";
+} from "../../platform/wire/kafka/messages/inject_fault.ts";
 import { serve } from "../context.ts";
 
 export const injectFault = serve(injectFaultRequest, injectFaultResponse, {

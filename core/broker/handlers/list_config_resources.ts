@@ -4,12 +4,12 @@
 //
 // Source: Kafka protocol guide; KIP-1142.
 
-import { ErrorCode, KafkaError } from "../../wire/kafka/errors.ts";
+import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   listConfigResourcesRequest,
   listConfigResourcesResponse,
-} from "../../wire/kafka/messages/list_config_resources.ts";
-import type { ClusterImage } from "../../metadata/cluster_image.ts";
+} from "../../platform/wire/kafka/messages/list_config_resources.ts";
+import type { ClusterImage } from "../../replication/metadata/cluster_image.ts";
 import { ResourceType } from "../config/config_changes.ts";
 import { serve } from "../context.ts";
 

@@ -16,20 +16,20 @@
 // Source: Kafka protocol guide; KIP-79, KIP-207, KIP-734, KIP-405, KIP-1005, KIP-1023,
 // KIP-1075.
 
-import type { Int64 } from "../../base/int64.ts";
-import { JobTurn } from "../../host/job_turns.ts";
-import { ErrorCode, KafkaError } from "../../wire/kafka/errors.ts";
+import type { Int64 } from "../../platform/base/int64.ts";
+import { JobTurn } from "../../platform/host/job_turns.ts";
+import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   type ListOffsetsRequest,
   listOffsetsRequest,
   listOffsetsResponse,
-} from "../../wire/kafka/messages/list_offsets.ts";
-import type { InferInput } from "../../wire/kafka/schema.ts";
+} from "../../platform/wire/kafka/messages/list_offsets.ts";
+import type { InferInput } from "../../platform/wire/kafka/schema.ts";
 import { type RequestContext, serve } from "../context.ts";
 import { refusalOf } from "../error_response.ts";
-import { isTiered } from "../../tiered/remote_log_manager.ts";
+import { isTiered } from "../features/tiered/remote_log_manager.ts";
 import type { Broker } from "../broker.ts";
-import type { Partition } from "../../replication/partition.ts";
+import type { Partition } from "../../replication/replicas/partition.ts";
 
 type TopicRequest = ListOffsetsRequest["topics"][number];
 type PartitionRequest = TopicRequest["partitions"][number];

@@ -7,15 +7,15 @@ import {
   type TestClient,
 } from "../../testing/fixtures/broker_fixture.ts";
 import { simHost } from "../../testing/sim/host.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import {
   listOffsetsRequest,
   listOffsetsResponse,
-} from "../../wire/kafka/messages/list_offsets.ts";
+} from "../../platform/wire/kafka/messages/list_offsets.ts";
 import {
   offsetForLeaderEpochRequest,
   offsetForLeaderEpochResponse,
-} from "../../wire/kafka/messages/offset_for_leader_epoch.ts";
+} from "../../platform/wire/kafka/messages/offset_for_leader_epoch.ts";
 
 const LIST_OFFSETS = [listOffsetsRequest, listOffsetsResponse] as const;
 const OFFSET_FOR_LEADER_EPOCH = [

@@ -12,19 +12,22 @@
 // Source: Kafka protocol guide; KIP-361 (auto-creation by the client's leave),
 // KIP-430 (authorized operations), KIP-516 (topic ids).
 
-import { CLUSTER_NAME } from "../../security/acl/rule.ts";
+import { CLUSTER_NAME } from "../../platform/security/acl/rule.ts";
 import type {
   PartitionImage,
   TopicImage,
-} from "../../metadata/cluster_image.ts";
-import { isInternalTopic } from "../../metadata/topic_name.ts";
-import { ErrorCode, KafkaError } from "../../wire/kafka/errors.ts";
+} from "../../replication/metadata/cluster_image.ts";
+import { isInternalTopic } from "../../replication/metadata/topic_name.ts";
+import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   type MetadataRequest,
   metadataRequest,
   metadataResponse,
-} from "../../wire/kafka/messages/metadata.ts";
-import { type InferInput, ZERO_UUID } from "../../wire/kafka/schema.ts";
+} from "../../platform/wire/kafka/messages/metadata.ts";
+import {
+  type InferInput,
+  ZERO_UUID,
+} from "../../platform/wire/kafka/schema.ts";
 import {
   OPERATIONS_NOT_ASKED,
   operationsOn,

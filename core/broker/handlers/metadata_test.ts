@@ -9,9 +9,9 @@ import type { RequestContext } from "../context.ts";
 import { Authorizer } from "../auth/authorizer.ts";
 import { metadata } from "./metadata.ts";
 import { simHost } from "../../testing/sim/host.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
-import type { MetadataResponse } from "../../wire/kafka/messages/metadata.ts";
-import { ZERO_UUID } from "../../wire/kafka/schema.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
+import type { MetadataResponse } from "../../platform/wire/kafka/messages/metadata.ts";
+import { ZERO_UUID } from "../../platform/wire/kafka/schema.ts";
 
 async function withBroker(
   test: (broker: TestBroker, client: TestClient) => Promise<void>,

@@ -2,11 +2,11 @@
 // preserve their source offsets. The implementation is in `mirrored_partition.ts`,
 // which a broker without such topics never loads.
 
-import { ErrorCode } from "../../wire/kafka/errors.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import {
   mirrorPartitionsRequest,
   mirrorPartitionsResponse,
-} from "../../wire/kafka/messages/mirror_partitions.ts";
+} from "../../platform/wire/kafka/messages/mirror_partitions.ts";
 import { serve } from "../context.ts";
 import { refusalOf } from "../error_response.ts";
 

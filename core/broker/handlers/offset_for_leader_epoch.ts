@@ -3,14 +3,14 @@
 //
 // Source: KIP-101, KIP-279, KIP-320.
 
-import { CLUSTER_NAME } from "../../security/acl/rule.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
+import { CLUSTER_NAME } from "../../platform/security/acl/rule.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import {
   type OffsetForLeaderEpochRequest,
   offsetForLeaderEpochRequest,
   offsetForLeaderEpochResponse,
-} from "../../wire/kafka/messages/offset_for_leader_epoch.ts";
-import type { InferInput } from "../../wire/kafka/schema.ts";
+} from "../../platform/wire/kafka/messages/offset_for_leader_epoch.ts";
+import type { InferInput } from "../../platform/wire/kafka/schema.ts";
 import { type RequestContext, serve } from "../context.ts";
 import { refusalOf } from "../error_response.ts";
 

@@ -14,27 +14,30 @@
 // Source: Kafka protocol guide; KIP-467 (errors of single records), KIP-951
 // (the new leader in the answer), KIP-890 (verification).
 
-import { RejectedRecordsError } from "../../record/validate_checks.ts";
-import { isInternalTopic } from "../../metadata/topic_name.ts";
-import { FrameError } from "../../rpc/frame_reader.ts";
-import { ErrorCode, KafkaError } from "../../wire/kafka/errors.ts";
+import { RejectedRecordsError } from "../../platform/record/validate_checks.ts";
+import { isInternalTopic } from "../../replication/metadata/topic_name.ts";
+import { FrameError } from "../../platform/rpc/frame_reader.ts";
+import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   type ProduceRequest,
   produceRequest,
   produceResponse,
-} from "../../wire/kafka/messages/produce.ts";
-import type { InferInput } from "../../wire/kafka/schema.ts";
+} from "../../platform/wire/kafka/messages/produce.ts";
+import type { InferInput } from "../../platform/wire/kafka/schema.ts";
 import { type RequestContext, serve } from "../context.ts";
 import { dropDuplicatePartitions } from "./produce_duplicates.ts";
 import { CurrentLeaders } from "../fetch/current_leaders.ts";
 import { failureOf, refusalOf } from "../error_response.ts";
 import { countAppended, countRefused } from "../monitor/traffic.ts";
-import type { Appended, Partition } from "../../replication/partition.ts";
+import type {
+  Appended,
+  Partition,
+} from "../../replication/replicas/partition.ts";
 import {
   type ProducedTransaction,
   verifyProduced,
 } from "../transactions/produce_transactions.ts";
-import { reachAllReplicas } from "../../replication/leader/await_replication.ts";
+import { reachAllReplicas } from "../../replication/replicas/leader/await_replication.ts";
 import { produceOrder } from "../request_order.ts";
 import {
   requireValidated,

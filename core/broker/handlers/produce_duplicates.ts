@@ -2,7 +2,7 @@
 //
 // Source: observed: Apache Kafka 4.4 appends only the last entry, and responds once.
 
-import type { ProduceRequest } from "../../wire/kafka/messages/produce.ts";
+import type { ProduceRequest } from "../../platform/wire/kafka/messages/produce.ts";
 
 /** Keeps only the last entry of each partition. Changes the request in place. */
 export function dropDuplicatePartitions({ topicData }: ProduceRequest): void {

@@ -1,7 +1,10 @@
 import { deepStrictEqual, match, ok, strictEqual } from "node:assert/strict";
-import { encodeMessageSet } from "../../record/message_set.ts";
-import { encodeUtf8 } from "../../base/bytes.ts";
-import { BATCH_HEADER_BYTES, sealBatch } from "../../record/record_batch.ts";
+import { encodeMessageSet } from "../../platform/record/message_set.ts";
+import { encodeUtf8 } from "../../platform/base/bytes.ts";
+import {
+  BATCH_HEADER_BYTES,
+  sealBatch,
+} from "../../platform/record/record_batch.ts";
 import {
   batchOf,
   METADATA,
@@ -11,8 +14,8 @@ import {
   type TestClient,
 } from "../../testing/fixtures/broker_fixture.ts";
 import { simHost } from "../../testing/sim/host.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
-import { produceRequest } from "../../wire/kafka/messages/produce.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
+import { produceRequest } from "../../platform/wire/kafka/messages/produce.ts";
 
 /** Runs a test against a broker with one topic, `t`, of two partitions. */
 async function withBroker(

@@ -4,7 +4,7 @@
 import {
   readMbeansRequest,
   readMbeansResponse,
-} from "../../wire/kafka/messages/read_mbeans.ts";
+} from "../../platform/wire/kafka/messages/read_mbeans.ts";
 import { serve } from "../context.ts";
 
 export const readMbeans = serve(readMbeansRequest, readMbeansResponse, {

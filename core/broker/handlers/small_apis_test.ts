@@ -7,23 +7,23 @@ import {
 } from "../../testing/fixtures/broker_fixture.ts";
 import { withBrokers } from "../../testing/fixtures/broker_world.ts";
 import { simHost } from "../../testing/sim/host.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import {
   deleteRecordsRequest,
   deleteRecordsResponse,
-} from "../../wire/kafka/messages/delete_records.ts";
+} from "../../platform/wire/kafka/messages/delete_records.ts";
 import {
   describeProducersRequest,
   describeProducersResponse,
-} from "../../wire/kafka/messages/describe_producers.ts";
+} from "../../platform/wire/kafka/messages/describe_producers.ts";
 import {
   findCoordinatorRequest,
   findCoordinatorResponse,
-} from "../../wire/kafka/messages/find_coordinator.ts";
+} from "../../platform/wire/kafka/messages/find_coordinator.ts";
 import {
   initProducerIdRequest,
   initProducerIdResponse,
-} from "../../wire/kafka/messages/init_producer_id.ts";
+} from "../../platform/wire/kafka/messages/init_producer_id.ts";
 
 const INIT_PRODUCER_ID = [
   initProducerIdRequest,

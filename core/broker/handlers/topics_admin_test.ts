@@ -7,24 +7,27 @@ import {
   until,
 } from "../../testing/fixtures/broker_fixture.ts";
 import { simHost } from "../../testing/sim/host.ts";
-import { ErrorCode, type ErrorName } from "../../wire/kafka/errors.ts";
+import { ErrorCode, type ErrorName } from "../../platform/wire/kafka/errors.ts";
 import {
   createPartitionsRequest,
   createPartitionsResponse,
-} from "../../wire/kafka/messages/create_partitions.ts";
+} from "../../platform/wire/kafka/messages/create_partitions.ts";
 import {
   createTopicsRequest,
   createTopicsResponse,
-} from "../../wire/kafka/messages/create_topics.ts";
+} from "../../platform/wire/kafka/messages/create_topics.ts";
 import {
   deleteTopicsRequest,
   deleteTopicsResponse,
-} from "../../wire/kafka/messages/delete_topics.ts";
+} from "../../platform/wire/kafka/messages/delete_topics.ts";
 import {
   describeTopicPartitionsRequest,
   describeTopicPartitionsResponse,
-} from "../../wire/kafka/messages/describe_topic_partitions.ts";
-import { type InferInput, ZERO_UUID } from "../../wire/kafka/schema.ts";
+} from "../../platform/wire/kafka/messages/describe_topic_partitions.ts";
+import {
+  type InferInput,
+  ZERO_UUID,
+} from "../../platform/wire/kafka/schema.ts";
 
 const CREATE = [createTopicsRequest, createTopicsResponse] as const;
 const DELETE = [deleteTopicsRequest, deleteTopicsResponse] as const;

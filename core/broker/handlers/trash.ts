@@ -1,7 +1,7 @@
 // ListDeletedTopics, UndeleteTopic and PurgeDeletedTopics (keys 15010 to 15012, specific
 // to kq): the trash of deleted topics.
 
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   listDeletedTopicsRequest,
   listDeletedTopicsResponse,
@@ -9,9 +9,9 @@ import {
   purgeDeletedTopicsResponse,
   undeleteTopicRequest,
   undeleteTopicResponse,
-} from "../../wire/kafka/messages/trash.ts";
-import { ZERO_UUID } from "../../wire/kafka/schema.ts";
-import { CLUSTER_NAME } from "../../security/acl/rule.ts";
+} from "../../platform/wire/kafka/messages/trash.ts";
+import { ZERO_UUID } from "../../platform/wire/kafka/schema.ts";
+import { CLUSTER_NAME } from "../../platform/security/acl/rule.ts";
 import { serve } from "../context.ts";
 
 const OK = { throttleTimeMs: 0, errorCode: 0 };

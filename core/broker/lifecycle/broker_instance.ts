@@ -1,7 +1,7 @@
 // The parts of one run of a broker, from its startup to its shutdown. A part that is `null`
 // has not been opened yet, so a failed startup can close exactly what it opened.
 
-import { ERROR, stackOf } from "../../base/trace.ts";
+import { ERROR, stackOf } from "../../platform/base/trace.ts";
 import type { Access } from "../auth/authorizer.ts";
 import { ListenerTls } from "../auth/listener_tls.ts";
 import { type OwnName, ownNameOf } from "../bound_listeners.ts";
@@ -16,23 +16,23 @@ import { Monitoring } from "../monitor/monitoring.ts";
 import { RestartForRecovery } from "../recovery/join_coordinator.ts";
 import { MetadataKeeper } from "../recovery/metadata_keeper.ts";
 import { BrokerSchemas } from "../schemas/broker_schemas.ts";
-import { BrokerLogger, logLevels } from "../../config/log_levels.ts";
-import type { ClusterMembership } from "../../controller/cluster.ts";
-import type { ZnodeClient } from "../../coordination/znode_client.ts";
-import type { Listener } from "../../host/host.ts";
+import { BrokerLogger, logLevels } from "../../platform/config/log_levels.ts";
+import type { ClusterMembership } from "../../replication/controller/cluster.ts";
+import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
+import type { Listener } from "../../platform/host/host.ts";
 import { LogDirs } from "../../log/directories/log_dirs.ts";
 import type { FilePool } from "../../log/segment/file_pool.ts";
 import { sharedFiles } from "../../log/segment/open_files.ts";
-import { BrokerMetrics } from "../../metrics/broker_metrics.ts";
-import { ServerLog } from "../../monitor/server_log.ts";
-import type { ObjectStore } from "../../objects/object_store.ts";
-import { type LinkSecurity, UNSECURED } from "../../rpc/client.ts";
-import { RpcServer } from "../../rpc/server.ts";
+import { BrokerMetrics } from "../../platform/metrics/broker_metrics.ts";
+import { ServerLog } from "../../platform/monitor/server_log.ts";
+import type { ObjectStore } from "../../platform/objects/object_store.ts";
+import { type LinkSecurity, UNSECURED } from "../../platform/rpc/client.ts";
+import { RpcServer } from "../../platform/rpc/server.ts";
 import {
   type FrameHandler,
   PendingAnswer,
-} from "../../rpc/server_connection.ts";
-import { ClientQuotas } from "../../security/quotas/client_quotas.ts";
+} from "../../platform/rpc/server_connection.ts";
+import { ClientQuotas } from "../../platform/security/quotas/client_quotas.ts";
 
 export class BrokerInstance {
   readonly options: BrokerOptions;

@@ -5,15 +5,15 @@ import type { BoundListener } from "../bound_listeners.ts";
 import type { Broker, Trace } from "../broker.ts";
 import type { MetadataQuorum } from "../metadata_quorum.ts";
 import { MonitorServer } from "../monitor/monitor_server.ts";
-import type { BrokerConfig } from "../../config/broker/broker_config.ts";
-import type { ConsoleProgram } from "../../console/console_routes.ts";
-import type { ZnodeClient } from "../../coordination/znode_client.ts";
-import type { Host } from "../../host/host.ts";
-import type { SendSpan } from "../../host/spans.ts";
+import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
+import type { ConsoleProgram } from "../features/console/console_routes.ts";
+import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
+import type { Host } from "../../platform/host/host.ts";
+import type { SendSpan } from "../../platform/host/spans.ts";
 import type { LogDirsOptions } from "../../log/directories/log_dirs.ts";
-import type { Program } from "../../monitor/process_mbeans.ts";
-import type { ObjectStore } from "../../objects/object_store.ts";
-import type { JaasSections } from "../../security/sasl/jaas_logins.ts";
+import type { Program } from "../../platform/monitor/process_mbeans.ts";
+import type { ObjectStore } from "../../platform/objects/object_store.ts";
+import type { JaasSections } from "../../platform/security/sasl/jaas_logins.ts";
 
 export interface BrokerOptions {
   readonly host: Host;

@@ -3,18 +3,18 @@
 //
 // Source: Kafka documentation, "Graceful shutdown".
 
-import type { BrokerConfig } from "../../config/broker/broker_config.ts";
-import type { ClusterMembership } from "../../controller/cluster.ts";
-import { type Clock, sleep } from "../../host/host.ts";
-import { exchange } from "../../rpc/exchange.ts";
-import { ErrorCode, KafkaError } from "../../wire/kafka/errors.ts";
+import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
+import type { ClusterMembership } from "../../replication/controller/cluster.ts";
+import { type Clock, sleep } from "../../platform/host/host.ts";
+import { exchange } from "../../platform/rpc/exchange.ts";
+import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   controlledShutdownRequest,
   controlledShutdownResponse,
-} from "../../wire/kafka/messages/controlled_shutdown.ts";
-import type { Partition } from "../../replication/partition.ts";
-import type { Partitions } from "../../replication/partitions.ts";
-import type { PeerBrokers } from "../../replication/peer_brokers.ts";
+} from "../../platform/wire/kafka/messages/controlled_shutdown.ts";
+import type { Partition } from "../../replication/replicas/partition.ts";
+import type { Partitions } from "../../replication/replicas/partitions.ts";
+import type { PeerBrokers } from "../../replication/replicas/peer_brokers.ts";
 
 const CONTROLLED_SHUTDOWN = exchange(
   controlledShutdownRequest,

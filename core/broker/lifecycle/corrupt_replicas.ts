@@ -6,7 +6,7 @@
 import {
   type ClusterImage,
   partitionOf,
-} from "../../metadata/cluster_image.ts";
+} from "../../replication/metadata/cluster_image.ts";
 import type { LogDirs } from "../../log/directories/log_dirs.ts";
 import type { Trace } from "../broker.ts";
 

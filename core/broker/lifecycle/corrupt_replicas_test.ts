@@ -1,8 +1,8 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
-import { sleep } from "../../host/host.ts";
+import { sleep } from "../../platform/host/host.ts";
 import { batchOf, produceOne } from "../../testing/fixtures/broker_fixture.ts";
 import { withBrokers } from "../../testing/fixtures/broker_world.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 
 const LOG = "/data/logs/t-0/00000000000000000000.log";
 /** By then it is written down how far logs are synced. */

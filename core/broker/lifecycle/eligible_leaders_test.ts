@@ -1,8 +1,8 @@
 // Elections when the ISR is gone: from the ELR, or by comparing logs.
 
 import { deepEqual, equal, match } from "node:assert/strict";
-import { sleep } from "../../host/host.ts";
-import { describeElr } from "../../metadata/eligible_replicas.ts";
+import { sleep } from "../../platform/host/host.ts";
+import { describeElr } from "../../replication/metadata/eligible_replicas.ts";
 import {
   batchOf,
   produceOne,

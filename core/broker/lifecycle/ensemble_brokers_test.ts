@@ -2,10 +2,10 @@
 // each owns, and what becomes of it when brokers, connections or sessions end.
 
 import { deepEqual, equal, ok, rejects } from "node:assert/strict";
-import { decodeUtf8 } from "../../base/bytes.ts";
+import { decodeUtf8 } from "../../platform/base/bytes.ts";
 import { createConsumer } from "../../client/consumer.ts";
 import { createProducer } from "../../client/producer.ts";
-import { type Host, sleep } from "../../host/host.ts";
+import { type Host, sleep } from "../../platform/host/host.ts";
 import {
   batchOf,
   produceOne,
@@ -17,15 +17,15 @@ import {
   startZnodeServer,
   type ZnodeServer,
 } from "../../testing/fakes/znode_server.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import {
   createTopicsRequest,
   createTopicsResponse,
-} from "../../wire/kafka/messages/create_topics.ts";
+} from "../../platform/wire/kafka/messages/create_topics.ts";
 import {
   findCoordinatorRequest,
   findCoordinatorResponse,
-} from "../../wire/kafka/messages/find_coordinator.ts";
+} from "../../platform/wire/kafka/messages/find_coordinator.ts";
 
 const SESSION_MS = 6000;
 

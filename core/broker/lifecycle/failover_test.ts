@@ -2,7 +2,7 @@
 // before its session does.
 
 import { equal, ok } from "node:assert/strict";
-import { sleep } from "../../host/host.ts";
+import { sleep } from "../../platform/host/host.ts";
 import {
   batchOf,
   produceOne,
@@ -13,7 +13,7 @@ import {
   type BrokerWorld,
   withBrokers,
 } from "../../testing/fixtures/broker_world.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 
 const SESSION_MS = 6000;
 

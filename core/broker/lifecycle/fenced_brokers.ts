@@ -3,16 +3,19 @@
 // A broker's znode ends with its session, so each broker also keeps a persistent copy in
 // /kq/registrations. UnregisterBroker deletes it.
 
-import { createIfMissing, find } from "../../controller/recovery/history.ts";
-import { childrenOf } from "../../controller/recovery/snapshot.ts";
-import type { ZnodeClient } from "../../coordination/znode_client.ts";
-import type { ClusterImage } from "../../metadata/cluster_image.ts";
-import { KQ_ROOT } from "../../metadata/tombstones.ts";
+import {
+  createIfMissing,
+  find,
+} from "../../replication/controller/recovery/history.ts";
+import { childrenOf } from "../../replication/controller/recovery/snapshot.ts";
+import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
+import type { ClusterImage } from "../../replication/metadata/cluster_image.ts";
+import { KQ_ROOT } from "../../replication/metadata/tombstones.ts";
 import {
   brokerPath,
   type BrokerRegistration,
   parseBroker,
-} from "../../metadata/znode_layout.ts";
+} from "../../replication/metadata/znode_layout.ts";
 
 const REGISTRATIONS = `${KQ_ROOT}/registrations`;
 

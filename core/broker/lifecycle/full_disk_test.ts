@@ -2,10 +2,10 @@
 // and all of it passes when there is room again.
 
 import { deepStrictEqual, match, ok, strictEqual } from "node:assert/strict";
-import { clusterHealth } from "../../admin/cluster_health.ts";
-import { MIB } from "../../base/units.ts";
+import { clusterHealth } from "../../tools/admin/cluster_health.ts";
+import { MIB } from "../../platform/base/units.ts";
 import { createAdmin } from "../../client/admin.ts";
-import { sleep } from "../../host/host.ts";
+import { sleep } from "../../platform/host/host.ts";
 import {
   batchOf,
   produceOne,
@@ -13,11 +13,11 @@ import {
 } from "../../testing/fixtures/broker_fixture.ts";
 import { loadLazyModules } from "../../testing/lazy_modules.ts";
 import { simHost } from "../../testing/sim/host.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import {
   offsetCommitRequest,
   offsetCommitResponse,
-} from "../../wire/kafka/messages/offset_commit.ts";
+} from "../../platform/wire/kafka/messages/offset_commit.ts";
 
 await loadLazyModules();
 

@@ -1,7 +1,7 @@
 // The middle of a broker's startup: it compares the coordinator's metadata with its own copy,
 // recovers its logs, and registers.
 
-import { ERROR } from "../../base/trace.ts";
+import { ERROR } from "../../platform/base/trace.ts";
 import type { BoundListener } from "../bound_listeners.ts";
 import {
   balanceSettings,
@@ -20,20 +20,20 @@ import {
   RestartForRecovery,
 } from "../recovery/join_coordinator.ts";
 import { MetadataKeeper } from "../recovery/metadata_keeper.ts";
-import { dataDirectories } from "../../config/broker/broker_checks.ts";
+import { dataDirectories } from "../../platform/config/broker/broker_checks.ts";
 import {
   brokerSessionTimeoutMs,
   hasEmbeddedCoordinator,
-} from "../../config/broker/kraft_settings.ts";
-import { topicConfigFromBroker } from "../../config/topic/topic_defaults.ts";
-import type { ClusterMembership } from "../../controller/cluster.ts";
-import { openCluster } from "../../controller/cluster_member.ts";
-import { beginRecovery } from "../../controller/recovery/metadata_recovery.ts";
-import type { ZnodeClient } from "../../coordination/znode_client.ts";
+} from "../../platform/config/broker/kraft_settings.ts";
+import { topicConfigFromBroker } from "../../platform/config/topic/topic_defaults.ts";
+import type { ClusterMembership } from "../../replication/controller/cluster.ts";
+import { openCluster } from "../../replication/controller/cluster_member.ts";
+import { beginRecovery } from "../../replication/controller/recovery/metadata_recovery.ts";
+import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
 import { stalledError } from "../../log/directories/log_directory_state.ts";
 import { LogDirs } from "../../log/directories/log_dirs.ts";
-import type { StorageReport } from "../../metadata/broker_start.ts";
-import { endpointBetweenBrokers } from "../../replication/peer_brokers.ts";
+import type { StorageReport } from "../../replication/metadata/broker_start.ts";
+import { endpointBetweenBrokers } from "../../replication/replicas/peer_brokers.ts";
 
 /**
  * A broker that was killed is registered until its session expires; a server counts

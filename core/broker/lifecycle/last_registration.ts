@@ -10,8 +10,8 @@
 // a copy of a directory whose process still runs elsewhere. If any of this cannot be
 // verified, startup waits for the session to expire.
 
-import { decodeUtf8, encodeUtf8 } from "../../base/bytes.ts";
-import { type Disk, HostError } from "../../host/host.ts";
+import { decodeUtf8, encodeUtf8 } from "../../platform/base/bytes.ts";
+import { type Disk, HostError } from "../../platform/host/host.ts";
 import { readWhole, writeFileUnsynced } from "../../log/replace_file.ts";
 
 const NAME = ".kq-registration";

@@ -2,9 +2,9 @@
 // A few logs in a row are handled at once, so that a small topic is complete when the
 // metadata shows it.
 
-import type { Clock } from "../../host/host.ts";
-import type { JobTurn } from "../../host/job_turns.ts";
-import type { Partitions } from "../../replication/partitions.ts";
+import type { Clock } from "../../platform/host/host.ts";
+import type { JobTurn } from "../../platform/host/job_turns.ts";
+import type { Partitions } from "../../replication/replicas/partitions.ts";
 
 /** So many logs in a row are handled at once; further ones only while the turn lasts. */
 const LOGS_AT_ONCE = 8;

@@ -2,7 +2,7 @@
 // repair.
 
 import { deepStrictEqual, match, ok, strictEqual } from "node:assert/strict";
-import type { Host } from "../../host/host.ts";
+import type { Host } from "../../platform/host/host.ts";
 import {
   batchOf,
   METADATA,
@@ -12,27 +12,27 @@ import {
   until,
 } from "../../testing/fixtures/broker_fixture.ts";
 import { simHost } from "../../testing/sim/host.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import {
   describeLogDirsRequest,
   describeLogDirsResponse,
-} from "../../wire/kafka/messages/describe_log_dirs.ts";
+} from "../../platform/wire/kafka/messages/describe_log_dirs.ts";
 import {
   deleteRecordsRequest,
   deleteRecordsResponse,
-} from "../../wire/kafka/messages/delete_records.ts";
+} from "../../platform/wire/kafka/messages/delete_records.ts";
 import {
   fetchRequest,
   fetchResponse,
-} from "../../wire/kafka/messages/fetch.ts";
+} from "../../platform/wire/kafka/messages/fetch.ts";
 import {
   offsetCommitRequest,
   offsetCommitResponse,
-} from "../../wire/kafka/messages/offset_commit.ts";
+} from "../../platform/wire/kafka/messages/offset_commit.ts";
 import {
   listOffsetsRequest,
   listOffsetsResponse,
-} from "../../wire/kafka/messages/list_offsets.ts";
+} from "../../platform/wire/kafka/messages/list_offsets.ts";
 
 const { KAFKA_STORAGE_ERROR, LEADER_NOT_AVAILABLE, NONE } = ErrorCode;
 const PARTITIONS = [0, 1, 2, 3];

@@ -5,22 +5,22 @@
 // replica was reassigned. Every other log without a replica is set aside; the trash
 // decides what becomes of it, and it is restored if the replica comes back.
 
-import { ERROR, INFO, stackOf } from "../../base/trace.ts";
-import type { TopicConfig } from "../../config/topic/topic_config.ts";
-import { topicConfigFromBroker } from "../../config/topic/topic_defaults.ts";
-import type { ClusterMembership } from "../../controller/cluster.ts";
+import { ERROR, INFO, stackOf } from "../../platform/base/trace.ts";
+import type { TopicConfig } from "../../platform/config/topic/topic_config.ts";
+import { topicConfigFromBroker } from "../../platform/config/topic/topic_defaults.ts";
+import type { ClusterMembership } from "../../replication/controller/cluster.ts";
 import {
   type ClusterImage,
   NO_LEADER,
   type PartitionImage,
   type TopicImage,
   topicsDelta,
-} from "../../metadata/cluster_image.ts";
-import { hasStaleBrokerEpoch } from "../../metadata/broker_epoch.ts";
-import type { Clock } from "../../host/host.ts";
-import { JobTurn } from "../../host/job_turns.ts";
-import { ZERO_UUID } from "../../metadata/uuid.ts";
-import { lineageOf } from "../../metadata/tombstones.ts";
+} from "../../replication/metadata/cluster_image.ts";
+import { hasStaleBrokerEpoch } from "../../replication/metadata/broker_epoch.ts";
+import type { Clock } from "../../platform/host/host.ts";
+import { JobTurn } from "../../platform/host/job_turns.ts";
+import { ZERO_UUID } from "../../replication/metadata/uuid.ts";
+import { lineageOf } from "../../replication/metadata/tombstones.ts";
 import type { LogDirs } from "../../log/directories/log_dirs.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
 import type { Trace } from "../broker.ts";
@@ -29,8 +29,8 @@ import {
   type LeaderContext,
   type Leadership,
   Partition,
-} from "../../replication/partition.ts";
-import type { Partitions } from "../../replication/partitions.ts";
+} from "../../replication/replicas/partition.ts";
+import type { Partitions } from "../../replication/replicas/partitions.ts";
 import { LogTurns } from "./log_turns.ts";
 import { RetiredIndex } from "./retired_index.ts";
 

@@ -1,5 +1,5 @@
 import { equal, ok } from "node:assert/strict";
-import type { Host } from "../../host/host.ts";
+import type { Host } from "../../platform/host/host.ts";
 import {
   batchOf,
   produceOne,
@@ -11,7 +11,7 @@ import { simHost } from "../../testing/sim/host.ts";
 import {
   createTopicsRequest,
   createTopicsResponse,
-} from "../../wire/kafka/messages/create_topics.ts";
+} from "../../platform/wire/kafka/messages/create_topics.ts";
 
 /** Makes each new or renamed directory take 1 ms of the event loop. */
 function slowDownDirectories({ clock, disk }: Host): void {

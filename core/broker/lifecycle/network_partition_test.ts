@@ -2,10 +2,10 @@
 // have taken their place, and nothing that was acknowledged by all is lost.
 
 import { deepEqual, equal } from "node:assert/strict";
-import { decodeUtf8 } from "../../base/bytes.ts";
+import { decodeUtf8 } from "../../platform/base/bytes.ts";
 import { createConsumer } from "../../client/consumer.ts";
 import { createProducer } from "../../client/producer.ts";
-import { sleep } from "../../host/host.ts";
+import { sleep } from "../../platform/host/host.ts";
 import {
   batchOf,
   produceOne,
@@ -15,7 +15,7 @@ import {
   type BrokerWorld,
   withBrokers,
 } from "../../testing/fixtures/broker_world.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 
 /** `zookeeper.session.timeout.ms` of these brokers. */
 const SESSION_MS = 6000;

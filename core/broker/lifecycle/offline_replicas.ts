@@ -1,7 +1,7 @@
 // The offline replicas of a partition: those on offline brokers, and this broker's if
 // its log directory has failed. (It knows nothing about other brokers' directories.)
 
-import type { PartitionImage } from "../../metadata/cluster_image.ts";
+import type { PartitionImage } from "../../replication/metadata/cluster_image.ts";
 import type { Broker } from "../broker.ts";
 
 /** Ids of brokers, in the order of the replicas. */

@@ -11,14 +11,18 @@
 // reached before: nothing listens there any more. Silence proves nothing: the broker
 // may be paused, busy or partitioned, and its session decides.
 
-import type { ClusterMembership } from "../../controller/cluster.ts";
+import type { ClusterMembership } from "../../replication/controller/cluster.ts";
 import type {
   BrokerImage,
   ClusterImage,
-} from "../../metadata/cluster_image.ts";
-import { type Connection, type Host, HostError } from "../../host/host.ts";
-import { sleep } from "../../host/host.ts";
-import type { LinkSecurity } from "../../rpc/client.ts";
+} from "../../replication/metadata/cluster_image.ts";
+import {
+  type Connection,
+  type Host,
+  HostError,
+} from "../../platform/host/host.ts";
+import { sleep } from "../../platform/host/host.ts";
+import type { LinkSecurity } from "../../platform/rpc/client.ts";
 
 /** Between two refusals that are proof together. */
 const SURE_MS = 30;

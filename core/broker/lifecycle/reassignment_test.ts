@@ -10,27 +10,27 @@ import {
   type BrokerWorld,
   withBrokers,
 } from "../../testing/fixtures/broker_world.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import {
   metadataRequest,
   metadataResponse,
-} from "../../wire/kafka/messages/metadata.ts";
+} from "../../platform/wire/kafka/messages/metadata.ts";
 import {
   alterPartitionReassignmentsRequest,
   alterPartitionReassignmentsResponse,
-} from "../../wire/kafka/messages/alter_partition_reassignments.ts";
+} from "../../platform/wire/kafka/messages/alter_partition_reassignments.ts";
 import {
   electLeadersRequest,
   electLeadersResponse,
-} from "../../wire/kafka/messages/elect_leaders.ts";
+} from "../../platform/wire/kafka/messages/elect_leaders.ts";
 import {
   listPartitionReassignmentsRequest,
   listPartitionReassignmentsResponse,
-} from "../../wire/kafka/messages/list_partition_reassignments.ts";
+} from "../../platform/wire/kafka/messages/list_partition_reassignments.ts";
 import {
   movePartitionsRequest,
   movePartitionsResponse,
-} from "../../wire/kafka/messages/move_partitions.ts";
+} from "../../platform/wire/kafka/messages/move_partitions.ts";
 
 const MOVE = [
   alterPartitionReassignmentsRequest,

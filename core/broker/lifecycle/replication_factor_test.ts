@@ -2,12 +2,12 @@
 
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { brokerZnodes } from "../../client/zookeeper/broker_znodes.ts";
-import { loadBrokerConfig } from "../../config/broker/broker_config_load.ts";
+import { loadBrokerConfig } from "../../platform/config/broker/broker_config_load.ts";
 import {
   encodeTopic,
   parseTopic,
   topicPath,
-} from "../../metadata/znode_layout.ts";
+} from "../../replication/metadata/znode_layout.ts";
 import {
   batchOf,
   produceOne,
@@ -17,7 +17,7 @@ import {
   type BrokerWorld,
   withBrokers,
 } from "../../testing/fixtures/broker_world.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 
 const OWN = ["__consumer_offsets", "__transaction_state"];
 

@@ -1,10 +1,10 @@
 // The shutdown of a broker: hand over leaderships, accept no new work, finish in-flight
 // requests, close the logs and mark them clean, end the session.
 
-import { stackOf } from "../../base/trace.ts";
+import { stackOf } from "../../platform/base/trace.ts";
 import type { BrokerInstance } from "./broker_instance.ts";
 import { controlledShutdown } from "./controlled_shutdown.ts";
-import type { ClusterMembership } from "../../controller/cluster.ts";
+import type { ClusterMembership } from "../../replication/controller/cluster.ts";
 
 /** How long the broker waits for the coordinator to confirm a last write. */
 const COORDINATOR_WAIT_MS = 3000;

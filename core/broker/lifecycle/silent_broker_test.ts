@@ -1,7 +1,7 @@
 // A paused or unreachable broker is replaced within seconds, and a busy one is not.
 
 import { deepEqual, equal, ok } from "node:assert/strict";
-import { sleep } from "../../host/host.ts";
+import { sleep } from "../../platform/host/host.ts";
 import {
   batchOf,
   produceOne,
@@ -11,7 +11,7 @@ import {
   type BrokerWorld,
   withBrokers,
 } from "../../testing/fixtures/broker_world.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 
 const partitionsOn = (world: BrokerWorld, id: number) =>
   world.broker(id).broker.cluster.image.topics.get("t")!.partitions;

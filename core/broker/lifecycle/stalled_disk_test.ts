@@ -7,10 +7,10 @@ import {
   rejects,
   strictEqual,
 } from "node:assert/strict";
-import { clusterHealth } from "../../admin/cluster_health.ts";
+import { clusterHealth } from "../../tools/admin/cluster_health.ts";
 import { createAdmin } from "../../client/admin.ts";
-import { MIB } from "../../base/units.ts";
-import { sleep } from "../../host/host.ts";
+import { MIB } from "../../platform/base/units.ts";
+import { sleep } from "../../platform/host/host.ts";
 import {
   batchOf,
   PRODUCE,
@@ -21,7 +21,7 @@ import {
 import { withBrokers } from "../../testing/fixtures/broker_world.ts";
 import { readAll, valuesOf } from "../../testing/fixtures/log_fixture.ts";
 import { type SimHost, simHost } from "../../testing/sim/host.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 
 const { KAFKA_STORAGE_ERROR, NONE } = ErrorCode;
 const TWO_DIRECTORIES = {

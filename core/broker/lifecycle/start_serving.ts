@@ -1,6 +1,6 @@
 // The last step of a broker's startup: it starts the services and opens the listeners to requests.
 
-import { assert } from "../../base/assert.ts";
+import { assert } from "../../platform/base/assert.ts";
 import { servedApis } from "../apis.ts";
 import { SaslListeners } from "../auth/sasl_listeners.ts";
 import type { BoundListener } from "../bound_listeners.ts";
@@ -11,7 +11,7 @@ import { FetchSessions } from "../fetch/fetch_sessions.ts";
 import type { BrokerInstance } from "./broker_instance.ts";
 import { readFencedBrokers } from "./fenced_brokers.ts";
 import { requestTraces } from "../monitor/request_traces.ts";
-import type { ClusterMembership } from "../../controller/cluster.ts";
+import type { ClusterMembership } from "../../replication/controller/cluster.ts";
 
 /** Returns what the request handlers see. */
 export function startServing(

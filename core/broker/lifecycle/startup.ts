@@ -17,25 +17,25 @@ import { shutDown } from "./shutdown.ts";
 import { startServing } from "./start_serving.ts";
 import { timedZnodes } from "../monitor/timed_znodes.ts";
 import { followQuotas } from "../quotas/quota_follower.ts";
-import { ERROR } from "../../base/trace.ts";
-import { superUsersOf } from "../../config/broker/broker_checks.ts";
-import { httpListeners } from "../../config/broker/http_listeners.ts";
-import { hasEmbeddedCoordinator } from "../../config/broker/kraft_settings.ts";
-import { listenerPrefix } from "../../config/broker/listener_keys.ts";
+import { ERROR } from "../../platform/base/trace.ts";
+import { superUsersOf } from "../../platform/config/broker/broker_checks.ts";
+import { httpListeners } from "../../platform/config/broker/http_listeners.ts";
+import { hasEmbeddedCoordinator } from "../../platform/config/broker/kraft_settings.ts";
+import { listenerPrefix } from "../../platform/config/broker/listener_keys.ts";
 import {
   type BrokerListener,
   brokerListeners,
-} from "../../config/broker/listeners.ts";
-import { ConfigError } from "../../config/config_error.ts";
-import type { ZnodeClient } from "../../coordination/znode_client.ts";
-import type { Listener } from "../../host/host.ts";
-import type { TlsThreading } from "../../host/tls/tls.ts";
+} from "../../platform/config/broker/listeners.ts";
+import { ConfigError } from "../../platform/config/config_error.ts";
+import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
+import type { Listener } from "../../platform/host/host.ts";
+import type { TlsThreading } from "../../platform/host/tls/tls.ts";
 import {
   type ObjectStore,
   ObjectStoreError,
-} from "../../objects/object_store.ts";
-import { openObjectStore } from "../../objects/open_store.ts";
-import { AclStore } from "../../security/acl/acl_store.ts";
+} from "../../platform/objects/object_store.ts";
+import { openObjectStore } from "../../platform/objects/open_store.ts";
+import { AclStore } from "../../platform/security/acl/acl_store.ts";
 
 /** Resolves when the broker serves. After a rejection, call `undoStartup`. */
 export async function startUp(

@@ -1,12 +1,12 @@
 // Judges, before a broker registers, whether its log directories still hold everything
 // that it had written.
 
-import { ERROR, type Trace } from "../../base/trace.ts";
-import type { Host } from "../../host/host.ts";
+import { ERROR, type Trace } from "../../platform/base/trace.ts";
+import type { Host } from "../../platform/host/host.ts";
 import type { LogDirs } from "../../log/directories/log_dirs.ts";
-import type { StorageReport } from "../../metadata/broker_start.ts";
-import type { ClusterImage } from "../../metadata/cluster_image.ts";
-import type { DataLosses } from "../../metrics/data_loss.ts";
+import type { StorageReport } from "../../replication/metadata/broker_start.ts";
+import type { ClusterImage } from "../../replication/metadata/cluster_image.ts";
+import type { DataLosses } from "../../platform/metrics/data_loss.ts";
 import { endedRegistration } from "./last_registration.ts";
 
 export interface StorageCheck {

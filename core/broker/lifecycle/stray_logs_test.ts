@@ -2,7 +2,7 @@
 // one is asked. They may be all that is left of their records.
 
 import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
-import { sleep } from "../../host/host.ts";
+import { sleep } from "../../platform/host/host.ts";
 import {
   batchOf,
   produceOne,

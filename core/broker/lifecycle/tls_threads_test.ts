@@ -1,11 +1,11 @@
 // A real broker whose TLS listener runs on worker threads.
 
 import { deepEqual, equal, ok, rejects } from "node:assert/strict";
-import { usesWorkers } from "../../host/deno/worker.ts";
-import { denoHost } from "../../host/deno_host.ts";
-import { linux } from "../../host/linux/libc.ts";
-import { batchSize } from "../../record/batch_header.ts";
-import { decodeBatch } from "../../record/record_batch.ts";
+import { usesWorkers } from "../../platform/host/deno/worker.ts";
+import { denoHost } from "../../platform/host/deno_host.ts";
+import { linux } from "../../platform/host/linux/libc.ts";
+import { batchSize } from "../../platform/record/batch_header.ts";
+import { decodeBatch } from "../../platform/record/record_batch.ts";
 import {
   batchOf,
   produceOne,
@@ -24,7 +24,7 @@ import { watchWorkers } from "../../testing/watch_workers.ts";
 import {
   fetchRequest,
   fetchResponse,
-} from "../../wire/kafka/messages/fetch.ts";
+} from "../../platform/wire/kafka/messages/fetch.ts";
 
 Deno.test({
   name: "a TLS thread that dies loses no acknowledged record",

@@ -2,17 +2,17 @@
 // from the moment on that it does.
 
 import { deepEqual, equal } from "node:assert/strict";
-import { sleep } from "../../host/host.ts";
+import { sleep } from "../../platform/host/host.ts";
 import { until } from "../../testing/fixtures/broker_fixture.ts";
 import {
   type BrokerWorld,
   withBrokers,
 } from "../../testing/fixtures/broker_world.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import {
   listOffsetsRequest,
   listOffsetsResponse,
-} from "../../wire/kafka/messages/list_offsets.ts";
+} from "../../platform/wire/kafka/messages/list_offsets.ts";
 
 const KEY = "unclean.leader.election.enable";
 

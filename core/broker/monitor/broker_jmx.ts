@@ -1,15 +1,15 @@
 // A broker's JMX port. It is bound before any data is touched, and has no MBeans until
 // the broker serves requests.
 
-import type { Listener } from "../../host/host.ts";
-import type { TlsServer } from "../../host/tls/tls.ts";
-import type { BrokerListener } from "../../config/broker/listeners.ts";
+import type { Listener } from "../../platform/host/host.ts";
+import type { TlsServer } from "../../platform/host/tls/tls.ts";
+import type { BrokerListener } from "../../platform/config/broker/listeners.ts";
 import {
   type JmxOptions,
   startJmxServer,
-} from "../../monitor/jmx/jmx_server.ts";
-import { MbeanTable } from "../../monitor/mbean_table.ts";
-import { tlsListening } from "../../security/tls/secured_net.ts";
+} from "../../platform/monitor/jmx/jmx_server.ts";
+import { MbeanTable } from "../../platform/monitor/mbean_table.ts";
+import { tlsListening } from "../../platform/security/tls/secured_net.ts";
 import type { Broker } from "../broker.ts";
 import { brokerMbeans } from "./broker_mbeans.ts";
 

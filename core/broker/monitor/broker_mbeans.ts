@@ -3,9 +3,17 @@
 //
 // Source: Kafka documentation, "Monitoring".
 
-import { type MbeanRow, only, Rows, subjects } from "../../monitor/mbean.ts";
-import { MbeanTable } from "../../monitor/mbean_table.ts";
-import { processRows, type Program } from "../../monitor/process_mbeans.ts";
+import {
+  type MbeanRow,
+  only,
+  Rows,
+  subjects,
+} from "../../platform/monitor/mbean.ts";
+import { MbeanTable } from "../../platform/monitor/mbean_table.ts";
+import {
+  processRows,
+  type Program,
+} from "../../platform/monitor/process_mbeans.ts";
 import { isInTrash } from "../../log/directories/retired_logs.ts";
 import type { Broker } from "../broker.ts";
 import { certificateRows } from "./certificate_mbeans.ts";

@@ -2,15 +2,15 @@
 
 import { deepEqual, equal, ok, rejects } from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
-import { decodeUtf8 } from "../../base/bytes.ts";
+import { decodeUtf8 } from "../../platform/base/bytes.ts";
 import { createAdmin } from "../../client/admin.ts";
-import { sleep } from "../../host/host.ts";
-import type { Span } from "../../host/spans.ts";
-import { only, sumOf } from "../../monitor/mbean.ts";
-import { parseName } from "../../monitor/object_name.ts";
-import { Pace } from "../../monitor/pace.ts";
-import { seriesOf } from "../../monitor/prometheus.ts";
-import { UNSECURED } from "../../rpc/client.ts";
+import { sleep } from "../../platform/host/host.ts";
+import type { Span } from "../../platform/host/spans.ts";
+import { only, sumOf } from "../../platform/monitor/mbean.ts";
+import { parseName } from "../../platform/monitor/object_name.ts";
+import { Pace } from "../../platform/monitor/pace.ts";
+import { seriesOf } from "../../platform/monitor/prometheus.ts";
+import { UNSECURED } from "../../platform/rpc/client.ts";
 import {
   batchOf,
   produceOne,
@@ -28,9 +28,9 @@ import { samplesOf } from "../../testing/fixtures/samples.ts";
 import {
   fetchRequest,
   fetchResponse,
-} from "../../wire/kafka/messages/fetch.ts";
+} from "../../platform/wire/kafka/messages/fetch.ts";
 import type { RequestContext } from "../context.ts";
-import { PeerBrokers } from "../../replication/peer_brokers.ts";
+import { PeerBrokers } from "../../replication/replicas/peer_brokers.ts";
 import { brokerMbeans } from "./broker_mbeans.ts";
 import { withinLimit } from "./cluster_share.ts";
 import { mbeanValues } from "./mbean_values.ts";

@@ -2,11 +2,11 @@
 //
 // Source: RFC 5280, 4.1.
 
-import { decodeLatin1 } from "../../base/bytes.ts";
-import { type MbeanRow, Rows, subjects } from "../../monitor/mbean.ts";
-import { derValues } from "../../base/der.ts";
-import { derOf, pemBlocks } from "../../security/tls/pem.ts";
-import { subjectOf } from "../../security/tls/subject.ts";
+import { decodeLatin1 } from "../../platform/base/bytes.ts";
+import { type MbeanRow, Rows, subjects } from "../../platform/monitor/mbean.ts";
+import { derValues } from "../../platform/base/der.ts";
+import { derOf, pemBlocks } from "../../platform/security/tls/pem.ts";
+import { subjectOf } from "../../platform/security/tls/subject.ts";
 import type { Broker } from "../broker.ts";
 
 /** Of the version, which certificates of the first lack. */

@@ -1,13 +1,13 @@
 // A broker's share of the cluster-wide exporter metrics: the partitions that it leads
 // and the groups that it coordinates, so that sums over all brokers are correct.
 
-import type { TopicImage } from "../../metadata/cluster_image.ts";
-import type { Group } from "../../groups/group.ts";
-import { only, sumOf } from "../../monitor/mbean.ts";
-import type { Pace } from "../../monitor/pace.ts";
-import { type Series, seriesOf } from "../../monitor/prometheus.ts";
+import type { TopicImage } from "../../replication/metadata/cluster_image.ts";
+import type { Group } from "../../coordinators/groups/group.ts";
+import { only, sumOf } from "../../platform/monitor/mbean.ts";
+import type { Pace } from "../../platform/monitor/pace.ts";
+import { type Series, seriesOf } from "../../platform/monitor/prometheus.ts";
 import type { Broker } from "../broker.ts";
-import type { Partition } from "../../replication/partition.ts";
+import type { Partition } from "../../replication/replicas/partition.ts";
 import type { EndOffsets } from "./end_offsets.ts";
 import { coordinatedGroups } from "./group_mbeans.ts";
 

@@ -1,6 +1,11 @@
 // MBeans that report lost records, and elections that wait for offline replicas.
 
-import { type MbeanRow, only, Rows, subjects } from "../../monitor/mbean.ts";
+import {
+  type MbeanRow,
+  only,
+  Rows,
+  subjects,
+} from "../../platform/monitor/mbean.ts";
 import type { Broker } from "../broker.ts";
 import { PARTITION_TAGS } from "./replica_mbeans.ts";
 

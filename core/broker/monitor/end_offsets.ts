@@ -1,16 +1,16 @@
 // The end offsets of partitions led by other brokers, fetched on demand and cached
 // briefly.
 
-import { exchange } from "../../rpc/exchange.ts";
+import { exchange } from "../../platform/rpc/exchange.ts";
 import {
   listOffsetsRequest,
   listOffsetsResponse,
-} from "../../wire/kafka/messages/list_offsets.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
-import { HostError } from "../../host/host.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+} from "../../platform/wire/kafka/messages/list_offsets.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
+import { HostError } from "../../platform/host/host.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { Broker } from "../broker.ts";
-import type { PeerBrokers } from "../../replication/peer_brokers.ts";
+import type { PeerBrokers } from "../../replication/replicas/peer_brokers.ts";
 
 const LIST_OFFSETS = exchange(listOffsetsRequest, listOffsetsResponse);
 const KEPT_MS = 10_000;

@@ -1,8 +1,8 @@
 // Finds the error codes in a response from its schema, so that handlers need not count
 // them.
 
-import type { MessageSchema } from "../../wire/kafka/schema.ts";
-import { type Walk, walkOf } from "../../wire/kafka/walks.ts";
+import type { MessageSchema } from "../../platform/wire/kafka/schema.ts";
+import { type Walk, walkOf } from "../../platform/wire/kafka/walks.ts";
 
 const ERROR_FIELDS = ["errorCode", "partitionErrorCode"];
 

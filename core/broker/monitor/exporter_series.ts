@@ -2,10 +2,10 @@
 //
 // Source: kafka_exporter's documentation, "Metrics".
 
-import { only, subjects, sumOf } from "../../monitor/mbean.ts";
-import { type Series, seriesOf } from "../../monitor/prometheus.ts";
+import { only, subjects, sumOf } from "../../platform/monitor/mbean.ts";
+import { type Series, seriesOf } from "../../platform/monitor/prometheus.ts";
 import type { Broker } from "../broker.ts";
-import type { Partition } from "../../replication/partition.ts";
+import type { Partition } from "../../replication/replicas/partition.ts";
 import {
   type ClusterShare,
   type Detail,

@@ -8,7 +8,7 @@ import {
   type Reads,
   Rows,
   sumOf,
-} from "../../monitor/mbean.ts";
+} from "../../platform/monitor/mbean.ts";
 import type { Broker } from "../broker.ts";
 
 /** The groups that this broker currently coordinates, each with its shard's offsets. */

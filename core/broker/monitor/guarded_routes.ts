@@ -7,26 +7,29 @@
 //
 // (*) Open to all clients with http.metrics.open.
 
-import type { HttpListener } from "../../config/broker/http_listeners.ts";
-import { configOfListener } from "../../config/broker/listener_keys.ts";
+import type { HttpListener } from "../../platform/config/broker/http_listeners.ts";
+import { configOfListener } from "../../platform/config/broker/listener_keys.ts";
 import {
   type ConsoleProgram,
   ConsoleRoutes,
-} from "../../console/console_routes.ts";
+} from "../features/console/console_routes.ts";
 import {
   HttpUsers,
   loginNeeded,
   type LoginWay,
-} from "../../console/http_users.ts";
-import type { WayIn } from "../../console/way_in.ts";
-import type { BrokerEndpoint } from "../../metadata/cluster_image.ts";
-import type { ZnodeClient } from "../../coordination/znode_client.ts";
-import { joinHostPort } from "../../host/node/connection.ts";
-import { type HttpAnswer, HttpRefusal } from "../../http/http_answer.ts";
-import type { HttpRequest } from "../../http/http_request.ts";
-import type { HttpRoute } from "../../http/http_server.ts";
-import { isOwnHost } from "../../http/site_guard.ts";
-import { CLUSTER_NAME } from "../../security/acl/rule.ts";
+} from "../features/console/http_users.ts";
+import type { WayIn } from "../features/console/way_in.ts";
+import type { BrokerEndpoint } from "../../replication/metadata/cluster_image.ts";
+import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
+import { joinHostPort } from "../../platform/host/node/connection.ts";
+import {
+  type HttpAnswer,
+  HttpRefusal,
+} from "../../platform/http/http_answer.ts";
+import type { HttpRequest } from "../../platform/http/http_request.ts";
+import type { HttpRoute } from "../../platform/http/http_server.ts";
+import { isOwnHost } from "../../platform/http/site_guard.ts";
+import { CLUSTER_NAME } from "../../platform/security/acl/rule.ts";
 import type { SaslListeners } from "../auth/sasl_listeners.ts";
 import { Authorizer } from "../auth/authorizer.ts";
 import { metricsRoutes, type Monitored } from "./metrics_routes.ts";

@@ -3,13 +3,13 @@
 // Source: KMinion's documentation, "Exported Metrics".
 
 import { decodeAssignment } from "../../client/group/consumer_protocol.ts";
-import { ClassicGroup } from "../../groups/classic/classic_group.ts";
-import { ConsumerGroup } from "../../groups/consumer/consumer_group.ts";
-import type { Group } from "../../groups/group.ts";
-import { subjects, sumOf } from "../../monitor/mbean.ts";
-import { type Series, seriesOf } from "../../monitor/prometheus.ts";
+import { ClassicGroup } from "../../coordinators/groups/classic/classic_group.ts";
+import { ConsumerGroup } from "../../coordinators/groups/consumer/consumer_group.ts";
+import type { Group } from "../../coordinators/groups/group.ts";
+import { subjects, sumOf } from "../../platform/monitor/mbean.ts";
+import { type Series, seriesOf } from "../../platform/monitor/prometheus.ts";
 import type { Broker } from "../broker.ts";
-import type { Partition } from "../../replication/partition.ts";
+import type { Partition } from "../../replication/replicas/partition.ts";
 import {
   type ClusterShare,
   type Detail,

@@ -11,8 +11,8 @@ import {
   type Subjects,
   subjects,
   sumOf,
-} from "../../monitor/mbean.ts";
-import { quoted } from "../../monitor/object_name.ts";
+} from "../../platform/monitor/mbean.ts";
+import { quoted } from "../../platform/monitor/object_name.ts";
 import type { Broker } from "../broker.ts";
 import { spaceOf } from "./monitoring.ts";
 import { PARTITION_TAGS } from "./replica_mbeans.ts";

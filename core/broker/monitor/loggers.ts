@@ -3,20 +3,20 @@
 //
 // Source: KIP-412.
 
-import { ConfigError } from "../../config/config_error.ts";
+import { ConfigError } from "../../platform/config/config_error.ts";
 import {
   CONFIG_TYPE_CODES,
   type ConfigEntry,
   ConfigSource,
-} from "../../config/describe.ts";
+} from "../../platform/config/describe.ts";
 import {
   BrokerLogger,
   checkedLevels,
   loggerNames,
   ROOT_LOGGER,
-} from "../../config/log_levels.ts";
-import type { ServerLog } from "../../monitor/server_log.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+} from "../../platform/config/log_levels.ts";
+import type { ServerLog } from "../../platform/monitor/server_log.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 
 export function describeLoggers(log: ServerLog): ConfigEntry[] {
   return loggerNames(BrokerLogger).map((name) => ({

@@ -1,15 +1,15 @@
 // The MBeans that a Kafka protocol client requests and is authorized to see.
 
-import type { Mbean } from "../../monitor/mbean_table.ts";
+import type { Mbean } from "../../platform/monitor/mbean_table.ts";
 import {
   type Keys,
   MalformedNameError,
   type NamePattern,
   parseName,
-} from "../../monitor/object_name.ts";
-import { Pace } from "../../monitor/pace.ts";
-import { CLUSTER_NAME } from "../../security/acl/rule.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+} from "../../platform/monitor/object_name.ts";
+import { Pace } from "../../platform/monitor/pace.ts";
+import { CLUSTER_NAME } from "../../platform/security/acl/rule.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { RequestContext } from "../context.ts";
 import type { Authorizer } from "../auth/authorizer.ts";
 import { brokerMbeans } from "./broker_mbeans.ts";

@@ -2,27 +2,30 @@
 //
 //   /metrics?names=strimzi|confluent|kminion &case=lower|keep|snake &partitions=some|all
 
-import { HttpRefusal } from "../../http/http_answer.ts";
-import { expectMethod, type HttpRequest } from "../../http/http_request.ts";
-import type { HttpRoute } from "../../http/http_server.ts";
-import { jolokiaRoute } from "../../monitor/jolokia.ts";
+import { HttpRefusal } from "../../platform/http/http_answer.ts";
+import {
+  expectMethod,
+  type HttpRequest,
+} from "../../platform/http/http_request.ts";
+import type { HttpRoute } from "../../platform/http/http_server.ts";
+import { jolokiaRoute } from "../../platform/monitor/jolokia.ts";
 import {
   confluent,
   type Dialect,
   strimzi,
   strimziKeepingCase,
   strimziLinted,
-} from "../../monitor/kafka_names.ts";
-import { Pace } from "../../monitor/pace.ts";
-import { processSeries } from "../../monitor/process_mbeans.ts";
+} from "../../platform/monitor/kafka_names.ts";
+import { Pace } from "../../platform/monitor/pace.ts";
+import { processSeries } from "../../platform/monitor/process_mbeans.ts";
 import {
   mbeanSeries,
   metricsAnswer,
   metricsText,
   type Series,
-} from "../../monitor/prometheus.ts";
+} from "../../platform/monitor/prometheus.ts";
 import type { Broker } from "../broker.ts";
-import type { PeerBrokers } from "../../replication/peer_brokers.ts";
+import type { PeerBrokers } from "../../replication/replicas/peer_brokers.ts";
 import { brokerMbeans } from "./broker_mbeans.ts";
 import { clusterShare } from "./cluster_share.ts";
 import { EndOffsets } from "./end_offsets.ts";

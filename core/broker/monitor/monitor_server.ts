@@ -7,13 +7,22 @@
 // is not ready. All other routes are in guarded_routes.ts, which is loaded on first
 // use.
 
-import { ERROR, stackOf, type Trace } from "../../base/trace.ts";
-import type { HttpListener } from "../../config/broker/http_listeners.ts";
-import { type Host, HostError } from "../../host/host.ts";
-import { joinHostPort } from "../../host/node/connection.ts";
-import { type HttpAnswer, plainAnswer } from "../../http/http_answer.ts";
-import { expectMethod, type HttpRequest } from "../../http/http_request.ts";
-import { type HttpServer, startHttpServer } from "../../http/http_server.ts";
+import { ERROR, stackOf, type Trace } from "../../platform/base/trace.ts";
+import type { HttpListener } from "../../platform/config/broker/http_listeners.ts";
+import { type Host, HostError } from "../../platform/host/host.ts";
+import { joinHostPort } from "../../platform/host/node/connection.ts";
+import {
+  type HttpAnswer,
+  plainAnswer,
+} from "../../platform/http/http_answer.ts";
+import {
+  expectMethod,
+  type HttpRequest,
+} from "../../platform/http/http_request.ts";
+import {
+  type HttpServer,
+  startHttpServer,
+} from "../../platform/http/http_server.ts";
 import type { ListenerTls } from "../auth/listener_tls.ts";
 import type { GuardedRoutes, Served } from "./guarded_routes.ts";
 

@@ -1,8 +1,8 @@
 import { deepEqual, equal, match } from "node:assert/strict";
 import { gzipSync } from "node:zlib";
-import { loadBrokerConfig } from "../../config/broker/broker_config_load.ts";
+import { loadBrokerConfig } from "../../platform/config/broker/broker_config_load.ts";
 import { openEmbeddedCoordinator } from "../../ensemble/embedded.ts";
-import { HostError } from "../../host/host.ts";
+import { HostError } from "../../platform/host/host.ts";
 import {
   askHttp,
   type Heard,

@@ -1,20 +1,20 @@
 // The monitoring work that a broker always does: it ticks its meters, counts unclean
 // elections and tracks disk usage. Everything else is loaded on demand.
 
-import type { ClusterMembership } from "../../controller/cluster.ts";
+import type { ClusterMembership } from "../../replication/controller/cluster.ts";
 import {
   type ClusterImage,
   NO_LEADER,
   topicsDelta,
-} from "../../metadata/cluster_image.ts";
-import { type Host, HostError } from "../../host/host.ts";
+} from "../../replication/metadata/cluster_image.ts";
+import { type Host, HostError } from "../../platform/host/host.ts";
 import type { LogDirs } from "../../log/directories/log_dirs.ts";
-import type { BrokerMetrics } from "../../metrics/broker_metrics.ts";
-import { DiskTrend } from "../../metrics/disk_trend.ts";
-import { Tick, TICK_MS } from "../../metrics/meter.ts";
-import type { EndedRequest } from "../../metrics/request_metrics.ts";
-import type { Program } from "../../monitor/process_mbeans.ts";
-import type { ServerConnection } from "../../rpc/server_connection.ts";
+import type { BrokerMetrics } from "../../platform/metrics/broker_metrics.ts";
+import { DiskTrend } from "../../platform/metrics/disk_trend.ts";
+import { Tick, TICK_MS } from "../../platform/metrics/meter.ts";
+import type { EndedRequest } from "../../platform/metrics/request_metrics.ts";
+import type { Program } from "../../platform/monitor/process_mbeans.ts";
+import type { ServerConnection } from "../../platform/rpc/server_connection.ts";
 
 const TICKS_PER_DISK_LOOK = 12;
 

@@ -4,8 +4,8 @@
 //
 // Source: Kafka documentation, "Monitoring"; KIP-511 (clients' software).
 
-import type { ListenerMetrics } from "../../metrics/broker_metrics.ts";
-import { Meter } from "../../metrics/meter.ts";
+import type { ListenerMetrics } from "../../platform/metrics/broker_metrics.ts";
+import { Meter } from "../../platform/metrics/meter.ts";
 import {
   type MbeanRow,
   only,
@@ -13,8 +13,8 @@ import {
   Rows,
   subjects,
   sumOf,
-} from "../../monitor/mbean.ts";
-import { quotedIfOdd } from "../../monitor/object_name.ts";
+} from "../../platform/monitor/mbean.ts";
+import { quotedIfOdd } from "../../platform/monitor/object_name.ts";
 import type { Broker } from "../broker.ts";
 import type { ClientConnection } from "../context.ts";
 

@@ -3,9 +3,9 @@
 //
 // Source: Kafka documentation, "Monitoring".
 
-import { encodeName } from "../../metadata/entity_admin.ts";
-import { type MbeanRow, Rows, subjects } from "../../monitor/mbean.ts";
-import { quotedIfOdd } from "../../monitor/object_name.ts";
+import { encodeName } from "../../replication/metadata/entity_admin.ts";
+import { type MbeanRow, Rows, subjects } from "../../platform/monitor/mbean.ts";
+import { quotedIfOdd } from "../../platform/monitor/object_name.ts";
 import type { Broker } from "../broker.ts";
 
 const KINDS = [

@@ -3,16 +3,19 @@
 //
 // Source: Kafka documentation, "Monitoring".
 
-import type { PartitionImage } from "../../metadata/cluster_image.ts";
+import type { PartitionImage } from "../../replication/metadata/cluster_image.ts";
 import {
   type MbeanRow,
   only,
   Rows,
   subjects,
   sumOf,
-} from "../../monitor/mbean.ts";
+} from "../../platform/monitor/mbean.ts";
 import type { Broker } from "../broker.ts";
-import type { Leadership, Partition } from "../../replication/partition.ts";
+import type {
+  Leadership,
+  Partition,
+} from "../../replication/replicas/partition.ts";
 
 export function replicaRows(broker: Broker): MbeanRow[] {
   return [

@@ -2,7 +2,7 @@
 //
 // Source: Kafka documentation, "Monitoring"; KIP-896 (deprecated versions).
 
-import type { TopicMetrics } from "../../metrics/broker_metrics.ts";
+import type { TopicMetrics } from "../../platform/metrics/broker_metrics.ts";
 import {
   type MbeanRow,
   only,
@@ -10,8 +10,8 @@ import {
   type Subjects,
   subjects,
   sumOf,
-} from "../../monitor/mbean.ts";
-import { errorByCode } from "../../wire/kafka/errors.ts";
+} from "../../platform/monitor/mbean.ts";
+import { errorByCode } from "../../platform/wire/kafka/errors.ts";
 import type { Broker } from "../broker.ts";
 
 const REQUESTS = "kafka.network:type=RequestMetrics";

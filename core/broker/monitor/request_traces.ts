@@ -3,9 +3,12 @@
 //
 // Source: OpenTelemetry, "Semantic conventions for RPC spans".
 
-import { SECOND_MS } from "../../base/units.ts";
-import type { SendSpan, Span } from "../../host/spans.ts";
-import { type EndedRequest, phasesOf } from "../../metrics/request_metrics.ts";
+import { SECOND_MS } from "../../platform/base/units.ts";
+import type { SendSpan, Span } from "../../platform/host/spans.ts";
+import {
+  type EndedRequest,
+  phasesOf,
+} from "../../platform/metrics/request_metrics.ts";
 import type { Broker } from "../broker.ts";
 
 /** They wait for records or members, as their clients want: that is not being slow. */

@@ -1,17 +1,17 @@
 // Times one request from its last received byte to the last byte of its response, and
 // counts it.
 
-import { BrokerLogger } from "../../config/log_levels.ts";
-import type { ListenerMetrics } from "../../metrics/broker_metrics.ts";
+import { BrokerLogger } from "../../platform/config/log_levels.ts";
+import type { ListenerMetrics } from "../../platform/metrics/broker_metrics.ts";
 import {
   type EndedRequest,
   phasesOf,
   type RequestMetrics,
   type RequestTimes,
-} from "../../metrics/request_metrics.ts";
-import type { SendWatch } from "../../rpc/server_connection.ts";
-import { apiByKey, apiKeys } from "../../wire/kafka/api_keys.ts";
-import { errorByCode } from "../../wire/kafka/errors.ts";
+} from "../../platform/metrics/request_metrics.ts";
+import type { SendWatch } from "../../platform/rpc/server_connection.ts";
+import { apiByKey, apiKeys } from "../../platform/wire/kafka/api_keys.ts";
+import { errorByCode } from "../../platform/wire/kafka/errors.ts";
 import type { RequestContext, ServedApi } from "../context.ts";
 import { isOfFollower } from "../quotas/client_throttle.ts";
 import { errorWalkOf } from "./error_walk.ts";

@@ -8,8 +8,8 @@ import {
   Rows,
   subjects,
   sumOf,
-} from "../../monitor/mbean.ts";
-import { AcknowledgeType } from "../../share/acknowledgements.ts";
+} from "../../platform/monitor/mbean.ts";
+import { AcknowledgeType } from "../../coordinators/share/acknowledgements.ts";
 import type { Broker } from "../broker.ts";
 import { coordinatedGroups, loadRows } from "./group_mbeans.ts";
 

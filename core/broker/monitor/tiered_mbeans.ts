@@ -8,8 +8,8 @@ import {
   Rows,
   subjects,
   sumOf,
-} from "../../monitor/mbean.ts";
-import type { TieredStatus } from "../../tiered/tiered_partition.ts";
+} from "../../platform/monitor/mbean.ts";
+import type { TieredStatus } from "../features/tiered/tiered_partition.ts";
 import type { Broker } from "../broker.ts";
 import { PARTITION_TAGS } from "./replica_mbeans.ts";
 

@@ -1,9 +1,9 @@
 // Wraps a coordinator session to time its calls and count its disconnects.
 
-import type { ZnodeClient } from "../../coordination/znode_client.ts";
-import type { Clock } from "../../host/host.ts";
-import type { SessionMetrics } from "../../metrics/broker_metrics.ts";
-import { isZkError } from "../../wire/zookeeper/errors.ts";
+import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
+import type { Clock } from "../../platform/host/host.ts";
+import type { SessionMetrics } from "../../platform/metrics/broker_metrics.ts";
+import { isZkError } from "../../platform/wire/zookeeper/errors.ts";
 
 /** @param znodes Is connected. */
 export function timedZnodes(

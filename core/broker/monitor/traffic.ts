@@ -3,15 +3,15 @@
 // An error after which the client refreshes its state and retries does not count as a
 // failed request.
 
-import type { BrokerMetrics } from "../../metrics/broker_metrics.ts";
+import type { BrokerMetrics } from "../../platform/metrics/broker_metrics.ts";
 import {
   batchMagic,
   batchSize,
   LOG_OVERHEAD_BYTES,
-} from "../../record/batch_header.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
+} from "../../platform/record/batch_header.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import { failureOf } from "../error_response.ts";
-import type { Appended } from "../../replication/partition.ts";
+import type { Appended } from "../../replication/replicas/partition.ts";
 import type { PartitionRead } from "../fetch/read_partition.ts";
 
 const TOO_LARGE: readonly number[] = [

@@ -4,8 +4,8 @@
 // Source: KIP-13, KIP-124, KIP-546, KIP-599, KIP-612; observed in a ZooKeeper that
 // Apache Kafka 3.9.1 uses.
 
-import type { ClientEntity } from "../../metadata/entity_admin.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import type { ClientEntity } from "../../replication/metadata/entity_admin.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 
 /** One part of who a quota is for. */
 export interface EntityPart {

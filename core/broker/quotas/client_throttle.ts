@@ -3,13 +3,13 @@
 //
 // Source: KIP-13, KIP-124, KIP-219 (the answer first), KIP-599 (changes to topics).
 
-import { apiKeys } from "../../wire/kafka/api_keys.ts";
+import { apiKeys } from "../../platform/wire/kafka/api_keys.ts";
 import type {
   ClientQuotas,
   QuotaUser,
-} from "../../security/quotas/client_quotas.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
-import type { FetchRequest } from "../../wire/kafka/messages/fetch.ts";
+} from "../../platform/security/quotas/client_quotas.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
+import type { FetchRequest } from "../../platform/wire/kafka/messages/fetch.ts";
 import type { RequestContext, ServedApi } from "../context.ts";
 
 /** The longest wait for time that was used on the broker, as in Kafka. */

@@ -1,16 +1,16 @@
 // Watches the stored quotas of users, client ids and addresses. Each change is
 // announced by a znode under /config/changes.
 
-import { Serial } from "../../base/serial.ts";
-import { readClientEntities } from "../../metadata/entity_admin.ts";
+import { Serial } from "../../platform/base/serial.ts";
+import { readClientEntities } from "../../replication/metadata/entity_admin.ts";
 import {
   CONFIG_CHANGES,
   LayoutError,
   parseConfigChange,
-} from "../../metadata/znode_layout.ts";
-import type { ZnodeClient } from "../../coordination/znode_client.ts";
-import type { ClientQuotas } from "../../security/quotas/client_quotas.ts";
-import { isZkError } from "../../wire/zookeeper/errors.ts";
+} from "../../replication/metadata/znode_layout.ts";
+import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
+import type { ClientQuotas } from "../../platform/security/quotas/client_quotas.ts";
+import { isZkError } from "../../platform/wire/zookeeper/errors.ts";
 
 const KINDS: ReadonlySet<string> = new Set(["users", "clients", "ips"]);
 

@@ -10,16 +10,16 @@ import {
   until,
 } from "../../testing/fixtures/broker_fixture.ts";
 import { type SimHost, simHost } from "../../testing/sim/host.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import {
   createTopicsRequest,
   createTopicsResponse,
-} from "../../wire/kafka/messages/create_topics.ts";
+} from "../../platform/wire/kafka/messages/create_topics.ts";
 import {
   fetchRequest,
   fetchResponse,
-} from "../../wire/kafka/messages/fetch.ts";
-import type { QuotaKey } from "../../security/quotas/quota_book.ts";
+} from "../../platform/wire/kafka/messages/fetch.ts";
+import type { QuotaKey } from "../../platform/security/quotas/quota_book.ts";
 
 const FETCH = [fetchRequest, fetchResponse] as const;
 const CREATE = [createTopicsRequest, createTopicsResponse] as const;

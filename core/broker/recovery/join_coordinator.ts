@@ -1,19 +1,19 @@
 // What a broker does before it registers: it compares the coordinator's metadata with
 // its own copy, and begins or joins a metadata recovery if that is older.
 
-import type { Trace } from "../../base/trace.ts";
-import { dataDirectories } from "../../config/broker/broker_checks.ts";
-import type { BrokerConfig } from "../../config/broker/broker_config.ts";
+import type { Trace } from "../../platform/base/trace.ts";
+import { dataDirectories } from "../../platform/config/broker/broker_checks.ts";
+import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
 import {
   hasEmbeddedCoordinator,
   kraftSettings,
-} from "../../config/broker/kraft_settings.ts";
-import { ConfigError } from "../../config/config_error.ts";
+} from "../../platform/config/broker/kraft_settings.ts";
+import { ConfigError } from "../../platform/config/config_error.ts";
 import {
   type CoordinatorState,
   judgeCoordinator,
   readCoordinatorState,
-} from "../../controller/recovery/history.ts";
+} from "../../replication/controller/recovery/history.ts";
 import {
   awaitRecovery,
   beginRecovery,
@@ -21,10 +21,10 @@ import {
   mergeLateBroker,
   type Participant,
   type RecoveryOptions,
-} from "../../controller/recovery/metadata_recovery.ts";
-import type { Host } from "../../host/host.ts";
+} from "../../replication/controller/recovery/metadata_recovery.ts";
+import type { Host } from "../../platform/host/host.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
-import type { ClusterImage } from "../../metadata/cluster_image.ts";
+import type { ClusterImage } from "../../replication/metadata/cluster_image.ts";
 import { knownIdentity } from "../config/start_settings.ts";
 import {
   findForeignCopy,

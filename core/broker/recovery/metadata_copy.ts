@@ -3,16 +3,16 @@
 //
 //   "kq-metadata 1 " CRC-32C of the rest, LF, one JSON object
 
-import { decodeUtf8Lossy, encodeUtf8 } from "../../base/bytes.ts";
-import { crc32c } from "../../base/crc32c.ts";
-import type { Trace } from "../../base/trace.ts";
+import { decodeUtf8Lossy, encodeUtf8 } from "../../platform/base/bytes.ts";
+import { crc32c } from "../../platform/base/crc32c.ts";
+import type { Trace } from "../../platform/base/trace.ts";
 import {
   type HistoryMark,
   isLater,
-} from "../../controller/recovery/history.ts";
-import type { LocalLog } from "../../controller/recovery/merge.ts";
-import type { MetadataSnapshot } from "../../controller/recovery/snapshot.ts";
-import { type Disk, HostError } from "../../host/host.ts";
+} from "../../replication/controller/recovery/history.ts";
+import type { LocalLog } from "../../replication/controller/recovery/merge.ts";
+import type { MetadataSnapshot } from "../../replication/controller/recovery/snapshot.ts";
+import { type Disk, HostError } from "../../platform/host/host.ts";
 import { CorruptFileError } from "../../log/corrupt_file_error.ts";
 import {
   isMetadataFolder,
@@ -30,7 +30,7 @@ import { readWhole } from "../../log/replace_file.ts";
 import {
   savedTopicFromJson,
   savedTopicToJson,
-} from "../../metadata/saved_topic.ts";
+} from "../../replication/metadata/saved_topic.ts";
 
 export interface MetadataCopy {
   readonly clusterId: string;

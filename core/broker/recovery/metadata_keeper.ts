@@ -1,29 +1,29 @@
 // Keeps a running broker's copy of the metadata up to date, and checks the coordinator
 // against it after every reconnect.
 
-import { Serial } from "../../base/serial.ts";
-import { stackOf, type Trace } from "../../base/trace.ts";
-import type { ClusterMembership } from "../../controller/cluster.ts";
+import { Serial } from "../../platform/base/serial.ts";
+import { stackOf, type Trace } from "../../platform/base/trace.ts";
+import type { ClusterMembership } from "../../replication/controller/cluster.ts";
 import {
   type HistoryMark,
   judgeCoordinator,
   readCoordinatorState,
   RECOVERY,
   writeCounter,
-} from "../../controller/recovery/history.ts";
-import { beginRecovery } from "../../controller/recovery/metadata_recovery.ts";
+} from "../../replication/controller/recovery/history.ts";
+import { beginRecovery } from "../../replication/controller/recovery/metadata_recovery.ts";
 import {
   SNAPSHOT_TREES,
   snapshotOf,
-} from "../../controller/recovery/snapshot.ts";
-import type { ZnodeClient } from "../../coordination/znode_client.ts";
-import { type Host, HostError } from "../../host/host.ts";
+} from "../../replication/controller/recovery/snapshot.ts";
+import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
+import { type Host, HostError } from "../../platform/host/host.ts";
 import type { LogDirs } from "../../log/directories/log_dirs.ts";
-import type { ClusterImage } from "../../metadata/cluster_image.ts";
-import { savedTopic } from "../../metadata/saved_topic.ts";
-import { tombstonePath } from "../../metadata/tombstones.ts";
-import { topicPath } from "../../metadata/znode_layout.ts";
-import { ZnodeMirror } from "../../metadata/znode_mirror.ts";
+import type { ClusterImage } from "../../replication/metadata/cluster_image.ts";
+import { savedTopic } from "../../replication/metadata/saved_topic.ts";
+import { tombstonePath } from "../../replication/metadata/tombstones.ts";
+import { topicPath } from "../../replication/metadata/znode_layout.ts";
+import { ZnodeMirror } from "../../replication/metadata/znode_mirror.ts";
 import type { Joined } from "./join_coordinator.ts";
 import { encodeSnapshot, writeCopy } from "./metadata_copy.ts";
 

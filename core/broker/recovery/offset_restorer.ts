@@ -4,24 +4,24 @@
 // looks for parts that are left. So a restore resumes after a crash or a failover. Until
 // a shard is done with a topic, OffsetFetch for that topic gets a retriable error.
 
-import { decodeUtf8Lossy } from "../../base/bytes.ts";
-import type { Trace } from "../../base/trace.ts";
-import type { ClusterMembership } from "../../controller/cluster.ts";
-import { find } from "../../controller/recovery/history.ts";
-import { childrenOf } from "../../controller/recovery/snapshot.ts";
-import type { ZnodeClient } from "../../coordination/znode_client.ts";
-import type { GroupShard } from "../../groups/group_content.ts";
-import type { GroupCoordinator } from "../../groups/group_coordinator.ts";
-import type { Host } from "../../host/host.ts";
-import { JobTurn } from "../../host/job_turns.ts";
-import type { TopicImage } from "../../metadata/cluster_image.ts";
+import { decodeUtf8Lossy } from "../../platform/base/bytes.ts";
+import type { Trace } from "../../platform/base/trace.ts";
+import type { ClusterMembership } from "../../replication/controller/cluster.ts";
+import { find } from "../../replication/controller/recovery/history.ts";
+import { childrenOf } from "../../replication/controller/recovery/snapshot.ts";
+import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
+import type { GroupShard } from "../../coordinators/groups/group_content.ts";
+import type { GroupCoordinator } from "../../coordinators/groups/group_coordinator.ts";
+import type { Host } from "../../platform/host/host.ts";
+import { JobTurn } from "../../platform/host/job_turns.ts";
+import type { TopicImage } from "../../replication/metadata/cluster_image.ts";
 import {
   lineageOf,
   predecessorId,
   tombstonePath,
-} from "../../metadata/tombstones.ts";
-import { ZERO_UUID } from "../../metadata/uuid.ts";
-import { isZkError } from "../../wire/zookeeper/errors.ts";
+} from "../../replication/metadata/tombstones.ts";
+import { ZERO_UUID } from "../../replication/metadata/uuid.ts";
+import { isZkError } from "../../platform/wire/zookeeper/errors.ts";
 import {
   type OffsetsPart,
   partPrefix,

@@ -1,11 +1,11 @@
 // Brokers with a coordinator that comes back restored or empty.
 
 import { deepStrictEqual, ok, rejects, strictEqual } from "node:assert/strict";
-import { encodeUtf8 } from "../../base/bytes.ts";
-import { beginRecovery } from "../../controller/recovery/metadata_recovery.ts";
+import { encodeUtf8 } from "../../platform/base/bytes.ts";
+import { beginRecovery } from "../../replication/controller/recovery/metadata_recovery.ts";
 import { brokerZnodes } from "../../client/zookeeper/broker_znodes.ts";
 import { backUp, restore } from "../../ensemble/storage/backup_files.ts";
-import { sleep } from "../../host/host.ts";
+import { sleep } from "../../platform/host/host.ts";
 import { startZnodeServer } from "../../testing/fakes/znode_server.ts";
 import {
   batchOf,

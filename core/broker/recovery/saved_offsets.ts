@@ -1,14 +1,14 @@
 // The format of the committed offsets of deleted topics. They are stored in parts, each
 // in a znode below the topic's tombstone.
 
-import { crc32c } from "../../base/crc32c.ts";
-import { toInt64 } from "../../base/int64.ts";
-import { KIB } from "../../base/units.ts";
-import type { CoordinatorRecord } from "../../groups/coordinator_record.ts";
-import type { DeletedOffsets } from "../../groups/deleted_offsets.ts";
-import type { ShardState } from "../../groups/shard_state.ts";
-import { ZERO_UUID } from "../../metadata/uuid.ts";
-import { encodeJson } from "../../metadata/znode_layout.ts";
+import { crc32c } from "../../platform/base/crc32c.ts";
+import { toInt64 } from "../../platform/base/int64.ts";
+import { KIB } from "../../platform/base/units.ts";
+import type { CoordinatorRecord } from "../../coordinators/groups/coordinator_record.ts";
+import type { DeletedOffsets } from "../../coordinators/groups/deleted_offsets.ts";
+import type { ShardState } from "../../coordinators/groups/shard_state.ts";
+import { ZERO_UUID } from "../../replication/metadata/uuid.ts";
+import { encodeJson } from "../../replication/metadata/znode_layout.ts";
 
 const PART_BYTES = 64 * KIB;
 

@@ -2,20 +2,20 @@
 // topic id a log moves to the trash, and is deleted when `log.trash.retention.ms` has
 // passed, when the topic is purged, or when the disk gets tight. Without one it stays.
 
-import { Serial } from "../../base/serial.ts";
-import { ERROR, INFO, stackOf, type Trace } from "../../base/trace.ts";
-import { DAY_MS, MINUTE_MS } from "../../base/units.ts";
-import type { BrokerConfig } from "../../config/broker/broker_config.ts";
-import type { ClusterMembership } from "../../controller/cluster.ts";
+import { Serial } from "../../platform/base/serial.ts";
+import { ERROR, INFO, stackOf, type Trace } from "../../platform/base/trace.ts";
+import { DAY_MS, MINUTE_MS } from "../../platform/base/units.ts";
+import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
+import type { ClusterMembership } from "../../replication/controller/cluster.ts";
 import {
   counterPath,
   createIfMissing,
-} from "../../controller/recovery/history.ts";
-import type { ZnodeClient } from "../../coordination/znode_client.ts";
-import type { DeletedOffsets } from "../../groups/deleted_offsets.ts";
-import type { GroupCoordinator } from "../../groups/group_coordinator.ts";
-import type { Host } from "../../host/host.ts";
-import { JobTurn } from "../../host/job_turns.ts";
+} from "../../replication/controller/recovery/history.ts";
+import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
+import type { DeletedOffsets } from "../../coordinators/groups/deleted_offsets.ts";
+import type { GroupCoordinator } from "../../coordinators/groups/group_coordinator.ts";
+import type { Host } from "../../platform/host/host.ts";
+import { JobTurn } from "../../platform/host/job_turns.ts";
 import type { LogDirectory } from "../../log/directories/log_directory.ts";
 import type { LogDirs } from "../../log/directories/log_dirs.ts";
 import {
@@ -26,8 +26,8 @@ import {
   type ClusterImage,
   type TopicImage,
   topicsDelta,
-} from "../../metadata/cluster_image.ts";
-import { savedTopic } from "../../metadata/saved_topic.ts";
+} from "../../replication/metadata/cluster_image.ts";
+import { savedTopic } from "../../replication/metadata/saved_topic.ts";
 import {
   encodeTombstone,
   KQ_ROOT,
@@ -40,11 +40,11 @@ import {
   tombstonePath,
   TOMBSTONES,
   withoutContent,
-} from "../../metadata/tombstones.ts";
-import { ZERO_UUID } from "../../metadata/uuid.ts";
-import { deleteTopicPath } from "../../metadata/znode_layout.ts";
-import type { MirroredZnode } from "../../metadata/znode_mirror.ts";
-import { isZkError } from "../../wire/zookeeper/errors.ts";
+} from "../../replication/metadata/tombstones.ts";
+import { ZERO_UUID } from "../../replication/metadata/uuid.ts";
+import { deleteTopicPath } from "../../replication/metadata/znode_layout.ts";
+import type { MirroredZnode } from "../../replication/metadata/znode_mirror.ts";
+import { isZkError } from "../../platform/wire/zookeeper/errors.ts";
 import { DeletedNames } from "./deleted_names.ts";
 import type { MetadataKeeper } from "./metadata_keeper.ts";
 import { OffsetRestorer } from "./offset_restorer.ts";

@@ -1,36 +1,36 @@
 // Lists, undeletes and purges the topics in the trash of all brokers.
 
-import type { ClusterMembership } from "../../controller/cluster.ts";
+import type { ClusterMembership } from "../../replication/controller/cluster.ts";
 import {
   replicasKey,
   SIDES,
-} from "../../controller/reassignment/decide_throttle.ts";
-import { checkNewTopicName } from "../../controller/topics/topic_checks.ts";
-import type { ZnodeClient } from "../../coordination/znode_client.ts";
-import { type Host, sleep } from "../../host/host.ts";
+} from "../../replication/controller/reassignment/decide_throttle.ts";
+import { checkNewTopicName } from "../../replication/controller/topics/topic_checks.ts";
+import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
+import { type Host, sleep } from "../../platform/host/host.ts";
 import type { LogDirs } from "../../log/directories/log_dirs.ts";
-import type { TopicImage } from "../../metadata/cluster_image.ts";
+import type { TopicImage } from "../../replication/metadata/cluster_image.ts";
 import {
   leaderlessState,
   type SavedPartition,
-} from "../../metadata/saved_topic.ts";
+} from "../../replication/metadata/saved_topic.ts";
 import {
   encodeTombstone,
   lineageOf,
   successorId,
   type Tombstone,
   tombstonePath,
-} from "../../metadata/tombstones.ts";
-import type { PartitionState } from "../../metadata/znode_layout.ts";
-import type { Partitions } from "../../replication/partitions.ts";
-import type { PeerBrokers } from "../../replication/peer_brokers.ts";
-import { exchange } from "../../rpc/exchange.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+} from "../../replication/metadata/tombstones.ts";
+import type { PartitionState } from "../../replication/metadata/znode_layout.ts";
+import type { Partitions } from "../../replication/replicas/partitions.ts";
+import type { PeerBrokers } from "../../replication/replicas/peer_brokers.ts";
+import { exchange } from "../../platform/rpc/exchange.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   listDeletedTopicsRequest,
   listDeletedTopicsResponse,
-} from "../../wire/kafka/messages/trash.ts";
-import { isZkError } from "../../wire/zookeeper/errors.ts";
+} from "../../platform/wire/kafka/messages/trash.ts";
+import { isZkError } from "../../platform/wire/zookeeper/errors.ts";
 import type { MetadataKeeper } from "./metadata_keeper.ts";
 import type { Trash } from "./trash.ts";
 import { beginUndelete, completeUndelete } from "./undelete_writes.ts";

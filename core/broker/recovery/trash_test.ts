@@ -7,16 +7,16 @@ import {
   strictEqual,
   throws,
 } from "node:assert/strict";
-import { clusterHealth } from "../../admin/cluster_health.ts";
-import { DAY_MS } from "../../base/units.ts";
+import { clusterHealth } from "../../tools/admin/cluster_health.ts";
+import { DAY_MS } from "../../platform/base/units.ts";
 import { createAdmin } from "../../client/admin.ts";
-import { deleteTreeOperations } from "../../controller/recovery/snapshot.ts";
+import { deleteTreeOperations } from "../../replication/controller/recovery/snapshot.ts";
 import type {
   ZnodeClient,
   ZnodeOperation,
-} from "../../coordination/znode_client.ts";
-import { sleep } from "../../host/host.ts";
-import { statePath } from "../../metadata/znode_layout.ts";
+} from "../../platform/coordination/znode_client.ts";
+import { sleep } from "../../platform/host/host.ts";
+import { statePath } from "../../replication/metadata/znode_layout.ts";
 import {
   batchOf,
   produceOne,
@@ -26,7 +26,7 @@ import {
 import { withBrokers } from "../../testing/fixtures/broker_world.ts";
 import { loadLazyModules } from "../../testing/lazy_modules.ts";
 import { type SimHost, simHost } from "../../testing/sim/host.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 
 await loadLazyModules();
 

@@ -2,18 +2,18 @@
 
 import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
 import { type Admin, createAdmin } from "../../client/admin.ts";
-import type { ZnodeClient } from "../../coordination/znode_client.ts";
-import { type Host, sleep } from "../../host/host.ts";
-import { tombstonePath } from "../../metadata/tombstones.ts";
+import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
+import { type Host, sleep } from "../../platform/host/host.ts";
+import { tombstonePath } from "../../replication/metadata/tombstones.ts";
 import { TestBroker, until } from "../../testing/fixtures/broker_fixture.ts";
 import { withBrokers } from "../../testing/fixtures/broker_world.ts";
 import { loadLazyModules } from "../../testing/lazy_modules.ts";
 import { type SimHost, simHost } from "../../testing/sim/host.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import {
   offsetFetchRequest,
   offsetFetchResponse,
-} from "../../wire/kafka/messages/offset_fetch.ts";
+} from "../../platform/wire/kafka/messages/offset_fetch.ts";
 
 await loadLazyModules();
 

@@ -6,24 +6,30 @@
 //
 // The first one decides the undelete. Any broker can write the rest, also at the same time.
 
-import { inTransactions, missingOf } from "../../controller/fenced_writes.ts";
-import { find } from "../../controller/recovery/history.ts";
+import {
+  inTransactions,
+  missingOf,
+} from "../../replication/controller/fenced_writes.ts";
+import { find } from "../../replication/controller/recovery/history.ts";
 import type {
   ZnodeClient,
   ZnodeOperation,
-} from "../../coordination/znode_client.ts";
-import { type Clock, giveWay } from "../../host/host.ts";
-import { configOperations, readConfig } from "../../metadata/config_writes.ts";
+} from "../../platform/coordination/znode_client.ts";
+import { type Clock, giveWay } from "../../platform/host/host.ts";
+import {
+  configOperations,
+  readConfig,
+} from "../../replication/metadata/config_writes.ts";
 import {
   createTopicOperations,
   type SavedTopic,
-} from "../../metadata/saved_topic.ts";
+} from "../../replication/metadata/saved_topic.ts";
 import {
   parseTopic,
   type PartitionState,
   topicPath,
-} from "../../metadata/znode_layout.ts";
-import { isZkError } from "../../wire/zookeeper/errors.ts";
+} from "../../replication/metadata/znode_layout.ts";
+import { isZkError } from "../../platform/wire/zookeeper/errors.ts";
 
 /** More would hold the coordinator's event loop for over a few milliseconds. */
 const OPERATIONS_MAX = 250;

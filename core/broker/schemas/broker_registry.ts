@@ -1,33 +1,37 @@
 // The schema registry inside a broker: its REST API with the broker's users and ACLs, and the
 // registry that record validation asks.
 
-import type { HttpListener } from "../../config/broker/http_listeners.ts";
-import { HttpUsers } from "../../console/http_users.ts";
-import { wayInOf } from "../../console/way_in.ts";
-import { parseTopicPattern } from "../../groups/consumer/topic_pattern.ts";
-import { HostError } from "../../host/host.ts";
-import type { AskHttp, HttpExchange, HttpServer } from "../../host/http.ts";
-import { joinHostPort } from "../../host/node/connection.ts";
-import type { TlsServer } from "../../host/tls/tls.ts";
-import { NO_BYTES } from "../../base/bytes.ts";
-import { HttpRefusal } from "../../http/http_answer.ts";
-import { httpClient } from "../../http/http_client.ts";
-import type { LinkSecurity } from "../../rpc/client.ts";
-import { SchemaError, shortened } from "../../schemas/errors.ts";
-import { HttpRegistry } from "../../schemas/registry/http_registry.ts";
-import { LogRegistry } from "../../schemas/registry/log_registry.ts";
+import type { HttpListener } from "../../platform/config/broker/http_listeners.ts";
+import { HttpUsers } from "../features/console/http_users.ts";
+import { wayInOf } from "../features/console/way_in.ts";
+import { parseTopicPattern } from "../../coordinators/groups/consumer/topic_pattern.ts";
+import { HostError } from "../../platform/host/host.ts";
+import type {
+  AskHttp,
+  HttpExchange,
+  HttpServer,
+} from "../../platform/host/http.ts";
+import { joinHostPort } from "../../platform/host/node/connection.ts";
+import type { TlsServer } from "../../platform/host/tls/tls.ts";
+import { NO_BYTES } from "../../platform/base/bytes.ts";
+import { HttpRefusal } from "../../platform/http/http_answer.ts";
+import { httpClient } from "../../platform/http/http_client.ts";
+import type { LinkSecurity } from "../../platform/rpc/client.ts";
+import { SchemaError, shortened } from "../../processing/schemas/errors.ts";
+import { HttpRegistry } from "../../processing/schemas/registry/http_registry.ts";
+import { LogRegistry } from "../../processing/schemas/registry/log_registry.ts";
 import {
   type Registry,
   SCHEMAS_TOPIC,
-} from "../../schemas/registry/registry.ts";
-import { RegistryError } from "../../schemas/registry/registry_rules.ts";
+} from "../../processing/schemas/registry/registry.ts";
+import { RegistryError } from "../../processing/schemas/registry/registry_rules.ts";
 import {
   type RegistryUser,
   serveRegistry,
-} from "../../schemas/registry/registry_server.ts";
-import { SubjectValidators } from "../../schemas/registry/subject_validators.ts";
-import type { LinearPattern } from "../../schemas/schema.ts";
-import { tlsClientOf } from "../../security/tls/client_tls.ts";
+} from "../../processing/schemas/registry/registry_server.ts";
+import { SubjectValidators } from "../../processing/schemas/registry/subject_validators.ts";
+import type { LinearPattern } from "../../processing/schemas/schema.ts";
+import { tlsClientOf } from "../../platform/security/tls/client_tls.ts";
 import { Authorizer } from "../auth/authorizer.ts";
 import {
   advertised,

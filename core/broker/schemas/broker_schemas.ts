@@ -1,12 +1,12 @@
 // A broker's schema registry and record validation. Their code is loaded on first use.
 
-import type { BrokerConfig } from "../../config/broker/broker_config.ts";
-import type { BrokerListener } from "../../config/broker/listeners.ts";
-import { registryListeners } from "../../config/broker/registry_listeners.ts";
-import type { Trace } from "../../base/trace.ts";
-import type { HttpServer } from "../../host/http.ts";
-import type { TlsServer } from "../../host/tls/tls.ts";
-import type { LinkSecurity } from "../../rpc/client.ts";
+import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
+import type { BrokerListener } from "../../platform/config/broker/listeners.ts";
+import { registryListeners } from "../../platform/config/broker/registry_listeners.ts";
+import type { Trace } from "../../platform/base/trace.ts";
+import type { HttpServer } from "../../platform/host/http.ts";
+import type { TlsServer } from "../../platform/host/tls/tls.ts";
+import type { LinkSecurity } from "../../platform/rpc/client.ts";
 import type { Served } from "../monitor/guarded_routes.ts";
 import type { BrokerRegistry } from "./broker_registry.ts";
 import type { RecordsToValidate, SchemaService } from "./schema_service.ts";

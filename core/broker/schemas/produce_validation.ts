@@ -1,8 +1,8 @@
 // The part of a Produce request that validates records against their schemas, before the append.
 
-import type { TopicConfig } from "../../config/topic/topic_config.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
-import type { ProduceRequest } from "../../wire/kafka/messages/produce.ts";
+import type { TopicConfig } from "../../platform/config/topic/topic_config.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
+import type { ProduceRequest } from "../../platform/wire/kafka/messages/produce.ts";
 import type { RequestContext } from "../context.ts";
 
 /** The error or `null` for each validated partition, by its records. */

@@ -1,6 +1,6 @@
 // What the rest of a broker sees of its schema registry.
 
-import type { TopicConfig } from "../../config/topic/topic_config.ts";
+import type { TopicConfig } from "../../platform/config/topic/topic_config.ts";
 
 export interface RecordsToValidate {
   readonly topic: string;

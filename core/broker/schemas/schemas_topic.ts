@@ -1,31 +1,43 @@
 // The topic `_schemas` as a broker reads and writes it: in memory if this broker is the leader,
 // otherwise over the inter-broker listener with the broker's own credentials.
 
-import { encodeUtf8 } from "../../base/bytes.ts";
-import { MIB } from "../../base/units.ts";
-import { HostError, sleep } from "../../host/host.ts";
-import { batchIsControl, batchLastOffset } from "../../record/batch_header.ts";
-import { encodeBatch } from "../../record/record_batch.ts";
-import { batchesIn, recordsOfBatch } from "../../record/record_stream.ts";
-import { endpointBetweenBrokers } from "../../replication/peer_brokers.ts";
-import { KafkaConnection, type LinkSecurity } from "../../rpc/client.ts";
-import { type JsonMap, jsonObject } from "../../schemas/exact_json.ts";
-import type { SchemaLog } from "../../schemas/registry/log_registry.ts";
-import { SCHEMAS_TOPIC } from "../../schemas/registry/registry.ts";
-import { RegistryError } from "../../schemas/registry/registry_rules.ts";
-import { ErrorCode, KafkaError } from "../../wire/kafka/errors.ts";
+import { encodeUtf8 } from "../../platform/base/bytes.ts";
+import { MIB } from "../../platform/base/units.ts";
+import { HostError, sleep } from "../../platform/host/host.ts";
+import {
+  batchIsControl,
+  batchLastOffset,
+} from "../../platform/record/batch_header.ts";
+import { encodeBatch } from "../../platform/record/record_batch.ts";
+import {
+  batchesIn,
+  recordsOfBatch,
+} from "../../platform/record/record_stream.ts";
+import { endpointBetweenBrokers } from "../../replication/replicas/peer_brokers.ts";
+import {
+  KafkaConnection,
+  type LinkSecurity,
+} from "../../platform/rpc/client.ts";
+import {
+  type JsonMap,
+  jsonObject,
+} from "../../processing/schemas/exact_json.ts";
+import type { SchemaLog } from "../../processing/schemas/registry/log_registry.ts";
+import { SCHEMAS_TOPIC } from "../../processing/schemas/registry/registry.ts";
+import { RegistryError } from "../../processing/schemas/registry/registry_rules.ts";
+import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   fetchRequest,
   fetchResponse,
-} from "../../wire/kafka/messages/fetch.ts";
+} from "../../platform/wire/kafka/messages/fetch.ts";
 import {
   listOffsetsRequest,
   listOffsetsResponse,
-} from "../../wire/kafka/messages/list_offsets.ts";
+} from "../../platform/wire/kafka/messages/list_offsets.ts";
 import {
   produceRequest,
   produceResponse,
-} from "../../wire/kafka/messages/produce.ts";
+} from "../../platform/wire/kafka/messages/produce.ts";
 import type { Broker } from "../broker.ts";
 import { InternalTopic } from "../internal_topic.ts";
 import { localNet } from "../local_net.ts";

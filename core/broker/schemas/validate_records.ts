@@ -1,19 +1,25 @@
 // Validates the records that a producer sends to one partition against their schemas.
 
-import { type Clock, sleep } from "../../host/host.ts";
-import { batchesIn, recordsOfBatch } from "../../record/record_stream.ts";
+import { type Clock, sleep } from "../../platform/host/host.ts";
+import {
+  batchesIn,
+  recordsOfBatch,
+} from "../../platform/record/record_stream.ts";
 import {
   checkBatchSize,
   RejectedRecordsError,
-} from "../../record/validate_checks.ts";
-import { SchemaError, SchemaMismatchError } from "../../schemas/errors.ts";
-import { schemaIdOf } from "../../schemas/framing.ts";
+} from "../../platform/record/validate_checks.ts";
+import {
+  SchemaError,
+  SchemaMismatchError,
+} from "../../processing/schemas/errors.ts";
+import { schemaIdOf } from "../../processing/schemas/framing.ts";
 import type {
   SubjectOf,
   SubjectValidators,
-} from "../../schemas/registry/subject_validators.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
-import { MIB } from "../../base/units.ts";
+} from "../../processing/schemas/registry/subject_validators.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
+import { MIB } from "../../platform/base/units.ts";
 import type { RecordsToValidate } from "./schema_service.ts";
 
 /** Validation yields to other requests after this time. */

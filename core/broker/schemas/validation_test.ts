@@ -1,17 +1,17 @@
 // Schema validation of produced records, on simulated brokers.
 
 import { deepEqual, equal, match } from "node:assert/strict";
-import { encodeUtf8 } from "../../base/bytes.ts";
-import { sleep } from "../../host/host.ts";
-import { encodeBatch } from "../../record/record_batch.ts";
-import { framed } from "../../schemas/framing.ts";
-import type { LogRegistry } from "../../schemas/registry/log_registry.ts";
+import { encodeUtf8 } from "../../platform/base/bytes.ts";
+import { sleep } from "../../platform/host/host.ts";
+import { encodeBatch } from "../../platform/record/record_batch.ts";
+import { framed } from "../../processing/schemas/framing.ts";
+import type { LogRegistry } from "../../processing/schemas/registry/log_registry.ts";
 import {
   produceOne,
   TestBroker,
 } from "../../testing/fixtures/broker_fixture.ts";
 import { simHost } from "../../testing/sim/host.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import type { BrokerSchemas } from "./broker_schemas.ts";
 
 const AVRO = JSON.stringify({

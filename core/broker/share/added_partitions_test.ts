@@ -7,11 +7,11 @@ import {
   TestShareMember,
   withShareWorld,
 } from "../../testing/fixtures/share_fixture.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   createPartitionsRequest,
   createPartitionsResponse,
-} from "../../wire/kafka/messages/create_partitions.ts";
+} from "../../platform/wire/kafka/messages/create_partitions.ts";
 
 const LATEST = { group: { "share.auto.offset.reset": "latest" } };
 

@@ -5,28 +5,31 @@
 //
 // Source: KIP-1191.
 
-import { type Trace, WARN } from "../../base/trace.ts";
-import type { BrokerConfig } from "../../config/broker/broker_config.ts";
-import type { GroupConfig } from "../../config/group/group_config.ts";
-import type { ClusterMembership } from "../../controller/cluster.ts";
-import type { Clock } from "../../host/host.ts";
-import type { TopicImage } from "../../metadata/cluster_image.ts";
-import type { ShareMetrics } from "../../metrics/share_metrics.ts";
-import { encodeBatch, type RecordInput } from "../../record/record_batch.ts";
-import { reachAllReplicas } from "../../replication/leader/await_replication.ts";
-import type { Partition } from "../../replication/partition.ts";
-import type { Partitions } from "../../replication/partitions.ts";
-import type { PeerBrokers } from "../../replication/peer_brokers.ts";
-import type { Purgatory } from "../../replication/purgatory.ts";
-import { exchange } from "../../rpc/exchange.ts";
-import { deadLettersOf } from "../../share/dead_letter_records.ts";
-import type { InFlightRange } from "../../share/in_flight_ranges.ts";
-import type { RemoteLogManager } from "../../tiered/remote_log_manager.ts";
-import { ErrorCode, KafkaError } from "../../wire/kafka/errors.ts";
+import { type Trace, WARN } from "../../platform/base/trace.ts";
+import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
+import type { GroupConfig } from "../../platform/config/group/group_config.ts";
+import type { ClusterMembership } from "../../replication/controller/cluster.ts";
+import type { Clock } from "../../platform/host/host.ts";
+import type { TopicImage } from "../../replication/metadata/cluster_image.ts";
+import type { ShareMetrics } from "../../platform/metrics/share_metrics.ts";
+import {
+  encodeBatch,
+  type RecordInput,
+} from "../../platform/record/record_batch.ts";
+import { reachAllReplicas } from "../../replication/replicas/leader/await_replication.ts";
+import type { Partition } from "../../replication/replicas/partition.ts";
+import type { Partitions } from "../../replication/replicas/partitions.ts";
+import type { PeerBrokers } from "../../replication/replicas/peer_brokers.ts";
+import type { Purgatory } from "../../replication/replicas/purgatory.ts";
+import { exchange } from "../../platform/rpc/exchange.ts";
+import { deadLettersOf } from "../../coordinators/share/dead_letter_records.ts";
+import type { InFlightRange } from "../../coordinators/share/in_flight_ranges.ts";
+import type { RemoteLogManager } from "../features/tiered/remote_log_manager.ts";
+import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   produceRequest,
   produceResponse,
-} from "../../wire/kafka/messages/produce.ts";
+} from "../../platform/wire/kafka/messages/produce.ts";
 
 const PRODUCE = exchange(produceRequest, produceResponse);
 const OPT_IN = "errors.deadletterqueue.group.enable";

@@ -1,7 +1,10 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
-import { decodeUtf8, encodeUtf8 } from "../../base/bytes.ts";
-import { encodeBatch, type Record } from "../../record/record_batch.ts";
-import { AcknowledgeType } from "../../share/acknowledgements.ts";
+import { decodeUtf8, encodeUtf8 } from "../../platform/base/bytes.ts";
+import {
+  encodeBatch,
+  type Record,
+} from "../../platform/record/record_batch.ts";
+import { AcknowledgeType } from "../../coordinators/share/acknowledgements.ts";
 import { batchOf } from "../../testing/fixtures/broker_fixture.ts";
 import {
   ack,

@@ -1,7 +1,7 @@
 import { deepEqual, equal } from "node:assert/strict";
-import { encodeUtf8 } from "../../base/bytes.ts";
-import { encodeBatch } from "../../record/record_batch.ts";
-import { AcknowledgeType } from "../../share/acknowledgements.ts";
+import { encodeUtf8 } from "../../platform/base/bytes.ts";
+import { encodeBatch } from "../../platform/record/record_batch.ts";
+import { AcknowledgeType } from "../../coordinators/share/acknowledgements.ts";
 import { ack, withShareWorld } from "../../testing/fixtures/share_fixture.ts";
 
 const { ACCEPT, RELEASE } = AcknowledgeType;

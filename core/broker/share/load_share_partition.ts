@@ -1,20 +1,20 @@
 // Reads a share partition's state for its new leader, and fixes the start offset of a
 // partition that the group has never fetched from.
 
-import { type Trace, WARN } from "../../base/trace.ts";
-import type { GroupConfig } from "../../config/group/group_config.ts";
-import { parseOffsetReset } from "../../config/group/offset_reset.ts";
-import type { Clock } from "../../host/host.ts";
+import { type Trace, WARN } from "../../platform/base/trace.ts";
+import type { GroupConfig } from "../../platform/config/group/group_config.ts";
+import { parseOffsetReset } from "../../platform/config/group/offset_reset.ts";
+import type { Clock } from "../../platform/host/host.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
-import type { Partition } from "../../replication/partition.ts";
-import type { ReadState } from "../../share/coordinator/state_decisions.ts";
-import { NO_LEADER_EPOCH } from "../../share/coordinator/state_records.ts";
-import { visibleEndOf } from "../../share/log_cursor.ts";
+import type { Partition } from "../../replication/replicas/partition.ts";
+import type { ReadState } from "../../coordinators/share/coordinator/state_decisions.ts";
+import { NO_LEADER_EPOCH } from "../../coordinators/share/coordinator/state_records.ts";
+import { visibleEndOf } from "../../coordinators/share/log_cursor.ts";
 import {
   NO_START_OFFSET,
   type SharePartitionKey,
-} from "../../share/state_batch.ts";
-import type { RemoteLogManager } from "../../tiered/remote_log_manager.ts";
+} from "../../coordinators/share/state_batch.ts";
+import type { RemoteLogManager } from "../features/tiered/remote_log_manager.ts";
 import type { StatePersister } from "./state_persister.ts";
 
 export interface LoadOptions {

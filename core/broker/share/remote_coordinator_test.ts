@@ -1,8 +1,8 @@
 import { deepEqual, equal } from "node:assert/strict";
-import { OFFSETS_TOPIC } from "../../groups/group_coordinator.ts";
-import { sleep } from "../../host/host.ts";
-import { AcknowledgeType } from "../../share/acknowledgements.ts";
-import { SHARE_STATE_TOPIC } from "../../share/coordinator/share_coordinator.ts";
+import { OFFSETS_TOPIC } from "../../coordinators/groups/group_coordinator.ts";
+import { sleep } from "../../platform/host/host.ts";
+import { AcknowledgeType } from "../../coordinators/share/acknowledgements.ts";
+import { SHARE_STATE_TOPIC } from "../../coordinators/share/coordinator/share_coordinator.ts";
 import { batchOf, produceOne } from "../../testing/fixtures/broker_fixture.ts";
 import {
   type BrokerWorld,
@@ -13,11 +13,11 @@ import {
   FIND_COORDINATOR,
   TestShareMember,
 } from "../../testing/fixtures/share_fixture.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import {
   describeShareGroupOffsetsRequest,
   describeShareGroupOffsetsResponse,
-} from "../../wire/kafka/messages/describe_share_group_offsets.ts";
+} from "../../platform/wire/kafka/messages/describe_share_group_offsets.ts";
 
 const { ACCEPT, RELEASE } = AcknowledgeType;
 

@@ -1,14 +1,14 @@
 // The fetching half of a ShareFetch: acquires records from the partitions of a session,
 // and waits for some if there are none.
 
-import type { WaitList } from "../../replication/purgatory.ts";
-import { Acquisition } from "../../share/acquisition.ts";
+import type { WaitList } from "../../replication/replicas/purgatory.ts";
+import { Acquisition } from "../../coordinators/share/acquisition.ts";
 import type {
   SessionPartition,
   ShareSession,
-} from "../../share/share_sessions.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
-import type { ShareFetchRequest } from "../../wire/kafka/messages/share_fetch.ts";
+} from "../../coordinators/share/share_sessions.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
+import type { ShareFetchRequest } from "../../platform/wire/kafka/messages/share_fetch.ts";
 import { refusalOf } from "../error_response.ts";
 import { quotaUserOf } from "../quotas/client_throttle.ts";
 import type { SharePartitionLeader } from "./share_partition_leader.ts";

@@ -1,5 +1,5 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
-import { AcknowledgeType } from "../../share/acknowledgements.ts";
+import { AcknowledgeType } from "../../coordinators/share/acknowledgements.ts";
 import { batchOf } from "../../testing/fixtures/broker_fixture.ts";
 import {
   ack,
@@ -8,7 +8,7 @@ import {
   TestShareMember,
   withShareWorld,
 } from "../../testing/fixtures/share_fixture.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 
 const { ACCEPT, RELEASE, REJECT, RENEW } = AcknowledgeType;
 const NO_FETCH = { maxWaitMs: 0, minBytes: 0, maxBytes: 0, maxRecords: 0 };

@@ -1,7 +1,7 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
-import { parseName } from "../../monitor/object_name.ts";
-import { AcknowledgeType } from "../../share/acknowledgements.ts";
-import { SHARE_STATE_TOPIC } from "../../share/coordinator/share_coordinator.ts";
+import { parseName } from "../../platform/monitor/object_name.ts";
+import { AcknowledgeType } from "../../coordinators/share/acknowledgements.ts";
+import { SHARE_STATE_TOPIC } from "../../coordinators/share/coordinator/share_coordinator.ts";
 import { batchOf } from "../../testing/fixtures/broker_fixture.ts";
 import {
   ack,
@@ -10,43 +10,43 @@ import {
   TestShareMember,
   withShareWorld,
 } from "../../testing/fixtures/share_fixture.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import {
   alterShareGroupOffsetsRequest,
   alterShareGroupOffsetsResponse,
-} from "../../wire/kafka/messages/alter_share_group_offsets.ts";
+} from "../../platform/wire/kafka/messages/alter_share_group_offsets.ts";
 import {
   alterClientQuotasRequest,
   alterClientQuotasResponse,
-} from "../../wire/kafka/messages/alter_client_quotas.ts";
+} from "../../platform/wire/kafka/messages/alter_client_quotas.ts";
 import {
   deleteGroupsRequest,
   deleteGroupsResponse,
-} from "../../wire/kafka/messages/delete_groups.ts";
+} from "../../platform/wire/kafka/messages/delete_groups.ts";
 import {
   deleteShareGroupOffsetsRequest,
   deleteShareGroupOffsetsResponse,
-} from "../../wire/kafka/messages/delete_share_group_offsets.ts";
+} from "../../platform/wire/kafka/messages/delete_share_group_offsets.ts";
 import {
   describeShareGroupOffsetsRequest,
   describeShareGroupOffsetsResponse,
-} from "../../wire/kafka/messages/describe_share_group_offsets.ts";
+} from "../../platform/wire/kafka/messages/describe_share_group_offsets.ts";
 import {
   joinGroupRequest,
   joinGroupResponse,
-} from "../../wire/kafka/messages/join_group.ts";
+} from "../../platform/wire/kafka/messages/join_group.ts";
 import {
   listGroupsRequest,
   listGroupsResponse,
-} from "../../wire/kafka/messages/list_groups.ts";
+} from "../../platform/wire/kafka/messages/list_groups.ts";
 import {
   offsetCommitRequest,
   offsetCommitResponse,
-} from "../../wire/kafka/messages/offset_commit.ts";
+} from "../../platform/wire/kafka/messages/offset_commit.ts";
 import {
   shareGroupDescribeRequest,
   shareGroupDescribeResponse,
-} from "../../wire/kafka/messages/share_group_describe.ts";
+} from "../../platform/wire/kafka/messages/share_group_describe.ts";
 import { brokerMbeans } from "../monitor/broker_mbeans.ts";
 
 const { ACCEPT, RELEASE } = AcknowledgeType;

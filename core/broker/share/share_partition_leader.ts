@@ -5,30 +5,30 @@
 // before the share coordinator has accepted a later write. If a write fails, the state in
 // memory is dropped, with its locks, and is loaded again.
 
-import { type Backoff, backoffMs } from "../../base/backoff.ts";
-import { ERROR, INFO, WARN } from "../../base/trace.ts";
-import { HostError, sleep } from "../../host/host.ts";
-import { Meter } from "../../metrics/meter.ts";
-import type { ShareMetrics } from "../../metrics/share_metrics.ts";
-import type { Partition } from "../../replication/partition.ts";
-import { TICK_MS, WaitList } from "../../replication/purgatory.ts";
-import type { Acknowledgement } from "../../share/acknowledgements.ts";
+import { type Backoff, backoffMs } from "../../platform/base/backoff.ts";
+import { ERROR, INFO, WARN } from "../../platform/base/trace.ts";
+import { HostError, sleep } from "../../platform/host/host.ts";
+import { Meter } from "../../platform/metrics/meter.ts";
+import type { ShareMetrics } from "../../platform/metrics/share_metrics.ts";
+import type { Partition } from "../../replication/replicas/partition.ts";
+import { TICK_MS, WaitList } from "../../replication/replicas/purgatory.ts";
+import type { Acknowledgement } from "../../coordinators/share/acknowledgements.ts";
 import {
   type AcquiredBatches,
   acquireRecords,
-} from "../../share/acquire_records.ts";
-import type { Acquisition } from "../../share/acquisition.ts";
+} from "../../coordinators/share/acquire_records.ts";
+import type { Acquisition } from "../../coordinators/share/acquisition.ts";
 import {
   type DeliveryRules,
   deliveryRulesOf,
-} from "../../share/delivery_rules.ts";
-import { visibleEndOf } from "../../share/log_cursor.ts";
-import { SharePartition } from "../../share/share_partition.ts";
+} from "../../coordinators/share/delivery_rules.ts";
+import { visibleEndOf } from "../../coordinators/share/log_cursor.ts";
+import { SharePartition } from "../../coordinators/share/share_partition.ts";
 import {
   offsetCount,
   type SharePartitionKey,
-} from "../../share/state_batch.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+} from "../../coordinators/share/state_batch.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { DeadLetterQueue } from "./dead_letter_queue.ts";
 import {
   type LoadOptions,

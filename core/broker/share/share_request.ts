@@ -1,20 +1,20 @@
 // What ShareFetch and ShareAcknowledge have in common: the member, its acknowledgements,
 // and the results by partition.
 
-import { groupBy } from "../../base/older_runtimes.ts";
-import type { Partition } from "../../replication/partition.ts";
+import { groupBy } from "../../platform/base/older_runtimes.ts";
+import type { Partition } from "../../replication/replicas/partition.ts";
 import {
   type AcknowledgementBatch,
   parseAcknowledgements,
-} from "../../share/acknowledgements.ts";
-import type { AcquiredRecords } from "../../share/acquisition.ts";
-import type { DeliveryRules } from "../../share/delivery_rules.ts";
+} from "../../coordinators/share/acknowledgements.ts";
+import type { AcquiredRecords } from "../../coordinators/share/acquisition.ts";
+import type { DeliveryRules } from "../../coordinators/share/delivery_rules.ts";
 import {
   partitionKey,
   type SessionCaller,
-} from "../../share/share_sessions.ts";
-import { ErrorCode, KafkaError } from "../../wire/kafka/errors.ts";
-import type { RecordSource } from "../../wire/writer.ts";
+} from "../../coordinators/share/share_sessions.ts";
+import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
+import type { RecordSource } from "../../platform/wire/writer.ts";
 import type { RequestContext } from "../context.ts";
 import { type Failure, refusalOf } from "../error_response.ts";
 import { CurrentLeaders } from "../fetch/current_leaders.ts";

@@ -1,31 +1,31 @@
 // Everything that a broker runs for share groups, apart from their membership: the share
 // coordinator, the share sessions, and the share partitions that it leads.
 
-import type { Trace } from "../../base/trace.ts";
-import { MINUTE_MS } from "../../base/units.ts";
-import type { BrokerConfig } from "../../config/broker/broker_config.ts";
-import { groupConfigOf } from "../../config/group/group_config.ts";
-import type { ClusterMembership } from "../../controller/cluster.ts";
-import type { Host } from "../../host/host.ts";
-import type { ShareMetrics } from "../../metrics/share_metrics.ts";
-import type { Partition } from "../../replication/partition.ts";
-import type { Partitions } from "../../replication/partitions.ts";
-import type { PeerBrokers } from "../../replication/peer_brokers.ts";
-import type { Purgatory } from "../../replication/purgatory.ts";
+import type { Trace } from "../../platform/base/trace.ts";
+import { MINUTE_MS } from "../../platform/base/units.ts";
+import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
+import { groupConfigOf } from "../../platform/config/group/group_config.ts";
+import type { ClusterMembership } from "../../replication/controller/cluster.ts";
+import type { Host } from "../../platform/host/host.ts";
+import type { ShareMetrics } from "../../platform/metrics/share_metrics.ts";
+import type { Partition } from "../../replication/replicas/partition.ts";
+import type { Partitions } from "../../replication/replicas/partitions.ts";
+import type { PeerBrokers } from "../../replication/replicas/peer_brokers.ts";
+import type { Purgatory } from "../../replication/replicas/purgatory.ts";
 import {
   SHARE_STATE_TOPIC,
   ShareCoordinator,
-} from "../../share/coordinator/share_coordinator.ts";
+} from "../../coordinators/share/coordinator/share_coordinator.ts";
 import {
   type DeliveryRules,
   deliveryRulesOf,
-} from "../../share/delivery_rules.ts";
+} from "../../coordinators/share/delivery_rules.ts";
 import {
   type ShareSession,
   ShareSessions,
-} from "../../share/share_sessions.ts";
-import type { RemoteLogManager } from "../../tiered/remote_log_manager.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+} from "../../coordinators/share/share_sessions.ts";
+import type { RemoteLogManager } from "../features/tiered/remote_log_manager.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { InternalTopic, shareStateTopicPlan } from "../internal_topic.ts";
 import { DeadLetterQueue } from "./dead_letter_queue.ts";
 import {

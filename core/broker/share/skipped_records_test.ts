@@ -1,5 +1,5 @@
 import { deepEqual, equal } from "node:assert/strict";
-import { AcknowledgeType } from "../../share/acknowledgements.ts";
+import { AcknowledgeType } from "../../coordinators/share/acknowledgements.ts";
 import { batchOf } from "../../testing/fixtures/broker_fixture.ts";
 import {
   ack,

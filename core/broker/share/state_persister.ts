@@ -4,49 +4,52 @@
 //
 // Source: KIP-932.
 
-import { type Backoff, backoffMs } from "../../base/backoff.ts";
-import { groupBy } from "../../base/older_runtimes.ts";
-import type { ClusterMembership } from "../../controller/cluster.ts";
-import { type Clock, HostError, sleep } from "../../host/host.ts";
-import { NO_LEADER, partitionOf } from "../../metadata/cluster_image.ts";
-import type { PeerBrokers } from "../../replication/peer_brokers.ts";
-import { type Exchange, exchange } from "../../rpc/exchange.ts";
+import { type Backoff, backoffMs } from "../../platform/base/backoff.ts";
+import { groupBy } from "../../platform/base/older_runtimes.ts";
+import type { ClusterMembership } from "../../replication/controller/cluster.ts";
+import { type Clock, HostError, sleep } from "../../platform/host/host.ts";
+import {
+  NO_LEADER,
+  partitionOf,
+} from "../../replication/metadata/cluster_image.ts";
+import type { PeerBrokers } from "../../replication/replicas/peer_brokers.ts";
+import { type Exchange, exchange } from "../../platform/rpc/exchange.ts";
 import {
   SHARE_STATE_TOPIC,
   type ShareCoordinator,
-} from "../../share/coordinator/share_coordinator.ts";
+} from "../../coordinators/share/coordinator/share_coordinator.ts";
 import type {
   Initialization,
   ReadState,
   StateSummary,
   StateWrite,
-} from "../../share/coordinator/state_decisions.ts";
+} from "../../coordinators/share/coordinator/state_decisions.ts";
 import {
   coordinatorKeyOf,
   type SharePartitionKey,
-} from "../../share/state_batch.ts";
-import { ErrorCode, KafkaError } from "../../wire/kafka/errors.ts";
+} from "../../coordinators/share/state_batch.ts";
+import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   deleteShareGroupStateRequest,
   deleteShareGroupStateResponse,
-} from "../../wire/kafka/messages/delete_share_group_state.ts";
+} from "../../platform/wire/kafka/messages/delete_share_group_state.ts";
 import {
   initializeShareGroupStateRequest,
   initializeShareGroupStateResponse,
-} from "../../wire/kafka/messages/initialize_share_group_state.ts";
+} from "../../platform/wire/kafka/messages/initialize_share_group_state.ts";
 import {
   readShareGroupStateRequest,
   readShareGroupStateResponse,
-} from "../../wire/kafka/messages/read_share_group_state.ts";
+} from "../../platform/wire/kafka/messages/read_share_group_state.ts";
 import {
   readShareGroupStateSummaryRequest,
   readShareGroupStateSummaryResponse,
-} from "../../wire/kafka/messages/read_share_group_state_summary.ts";
+} from "../../platform/wire/kafka/messages/read_share_group_state_summary.ts";
 import {
   writeShareGroupStateRequest,
   type WriteShareGroupStateResponse,
   writeShareGroupStateResponse,
-} from "../../wire/kafka/messages/write_share_group_state.ts";
+} from "../../platform/wire/kafka/messages/write_share_group_state.ts";
 import type { InternalTopic } from "../internal_topic.ts";
 import { RequestBatcher } from "../transactions/request_batcher.ts";
 

@@ -1,8 +1,8 @@
 // Stores the changes of one share partition in order. One write is in flight at a time,
 // and everything that changes meanwhile goes into the next.
 
-import type { SharePartition } from "../../share/share_partition.ts";
-import type { SharePartitionKey } from "../../share/state_batch.ts";
+import type { SharePartition } from "../../coordinators/share/share_partition.ts";
+import type { SharePartitionKey } from "../../coordinators/share/state_batch.ts";
 import type { StatePersister } from "./state_persister.ts";
 
 export interface StateWriterOptions {

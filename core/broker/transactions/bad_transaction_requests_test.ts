@@ -9,31 +9,31 @@ import {
   type TestClient,
 } from "../../testing/fixtures/broker_fixture.ts";
 import { simHost } from "../../testing/sim/host.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import {
   addPartitionsToTxnRequest,
   addPartitionsToTxnResponse,
-} from "../../wire/kafka/messages/add_partitions_to_txn.ts";
+} from "../../platform/wire/kafka/messages/add_partitions_to_txn.ts";
 import {
   describeTransactionsRequest,
   describeTransactionsResponse,
-} from "../../wire/kafka/messages/describe_transactions.ts";
+} from "../../platform/wire/kafka/messages/describe_transactions.ts";
 import {
   endTxnRequest,
   endTxnResponse,
-} from "../../wire/kafka/messages/end_txn.ts";
+} from "../../platform/wire/kafka/messages/end_txn.ts";
 import {
   findCoordinatorRequest,
   findCoordinatorResponse,
-} from "../../wire/kafka/messages/find_coordinator.ts";
+} from "../../platform/wire/kafka/messages/find_coordinator.ts";
 import {
   initProducerIdRequest,
   initProducerIdResponse,
-} from "../../wire/kafka/messages/init_producer_id.ts";
+} from "../../platform/wire/kafka/messages/init_producer_id.ts";
 import {
   listTransactionsRequest,
   listTransactionsResponse,
-} from "../../wire/kafka/messages/list_transactions.ts";
+} from "../../platform/wire/kafka/messages/list_transactions.ts";
 
 const FIND = [findCoordinatorRequest, findCoordinatorResponse] as const;
 const INIT = [initProducerIdRequest, initProducerIdResponse] as const;

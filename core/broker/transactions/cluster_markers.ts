@@ -1,14 +1,14 @@
 // Writes transaction markers on the leader of each partition, local or remote. If all
 // leaders are local, it is as synchronous as a local write.
 
-import type { ClusterMembership } from "../../controller/cluster.ts";
-import { partitionOf } from "../../metadata/cluster_image.ts";
+import type { ClusterMembership } from "../../replication/controller/cluster.ts";
+import { partitionOf } from "../../replication/metadata/cluster_image.ts";
 import type {
   MarkerToWrite,
   MarkerWriter,
   TopicPartition,
-} from "../../transactions/marker_writer.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
+} from "../../coordinators/transactions/marker_writer.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import type { RemoteMarkers } from "./remote_markers.ts";
 
 export interface ClusterMarkersOptions {

@@ -7,7 +7,7 @@
 import {
   pauseCommitsRequest,
   pauseCommitsResponse,
-} from "../../wire/kafka/messages/backup.ts";
+} from "../../platform/wire/kafka/messages/backup.ts";
 import type { Broker } from "../broker.ts";
 import { serve } from "../context.ts";
 

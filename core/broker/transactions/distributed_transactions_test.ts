@@ -1,11 +1,11 @@
 // Transactions whose coordinator, partitions and groups are on different brokers.
 
 import { deepEqual, equal, ok } from "node:assert/strict";
-import { decodeUtf8 } from "../../base/bytes.ts";
+import { decodeUtf8 } from "../../platform/base/bytes.ts";
 import { createConsumer } from "../../client/consumer.ts";
 import { createProducer, type Producer } from "../../client/producer.ts";
-import { OFFSETS_TOPIC } from "../../groups/group_coordinator.ts";
-import { sleep } from "../../host/host.ts";
+import { OFFSETS_TOPIC } from "../../coordinators/groups/group_coordinator.ts";
+import { sleep } from "../../platform/host/host.ts";
 import {
   batchOf,
   PRODUCE,
@@ -15,28 +15,28 @@ import {
   type BrokerWorld,
   withBrokers,
 } from "../../testing/fixtures/broker_world.ts";
-import { TRANSACTIONS_TOPIC } from "../../transactions/transaction_coordinator.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
+import { TRANSACTIONS_TOPIC } from "../../coordinators/transactions/transaction_coordinator.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import {
   addPartitionsToTxnRequest,
   addPartitionsToTxnResponse,
-} from "../../wire/kafka/messages/add_partitions_to_txn.ts";
+} from "../../platform/wire/kafka/messages/add_partitions_to_txn.ts";
 import {
   endTxnRequest,
   endTxnResponse,
-} from "../../wire/kafka/messages/end_txn.ts";
+} from "../../platform/wire/kafka/messages/end_txn.ts";
 import {
   findCoordinatorRequest,
   findCoordinatorResponse,
-} from "../../wire/kafka/messages/find_coordinator.ts";
+} from "../../platform/wire/kafka/messages/find_coordinator.ts";
 import {
   initProducerIdRequest,
   initProducerIdResponse,
-} from "../../wire/kafka/messages/init_producer_id.ts";
+} from "../../platform/wire/kafka/messages/init_producer_id.ts";
 import {
   offsetFetchRequest,
   offsetFetchResponse,
-} from "../../wire/kafka/messages/offset_fetch.ts";
+} from "../../platform/wire/kafka/messages/offset_fetch.ts";
 
 const FIND = [findCoordinatorRequest, findCoordinatorResponse] as const;
 const INIT = [initProducerIdRequest, initProducerIdResponse] as const;

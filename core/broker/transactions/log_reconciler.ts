@@ -7,27 +7,30 @@
 //
 // An undeleted log lacks the markers of the transactions that ended while it was deleted.
 
-import { ERROR, stackOf, type Trace, WARN } from "../../base/trace.ts";
-import { OFFSETS_TOPIC } from "../../groups/group_coordinator.ts";
-import { sleep } from "../../host/host.ts";
+import { ERROR, stackOf, type Trace, WARN } from "../../platform/base/trace.ts";
+import { OFFSETS_TOPIC } from "../../coordinators/groups/group_coordinator.ts";
+import { sleep } from "../../platform/host/host.ts";
 import type { LogDirs } from "../../log/directories/log_dirs.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
 import type { ActiveProducer } from "../../log/producers/producer_state.ts";
-import type { DataLosses, DataLossKind } from "../../metrics/data_loss.ts";
-import type { Partition } from "../../replication/partition.ts";
-import type { PeerBrokers } from "../../replication/peer_brokers.ts";
-import { exchange } from "../../rpc/exchange.ts";
+import type {
+  DataLosses,
+  DataLossKind,
+} from "../../platform/metrics/data_loss.ts";
+import type { Partition } from "../../replication/replicas/partition.ts";
+import type { PeerBrokers } from "../../replication/replicas/peer_brokers.ts";
+import { exchange } from "../../platform/rpc/exchange.ts";
 import {
   NO_MARKER,
   Outcome,
   UNKNOWN_MARKER,
-} from "../../transactions/lost_marker.ts";
-import { TRANSACTIONS_TOPIC } from "../../transactions/transaction_coordinator.ts";
+} from "../../coordinators/transactions/lost_marker.ts";
+import { TRANSACTIONS_TOPIC } from "../../coordinators/transactions/transaction_coordinator.ts";
 import {
   reconcileLogsRequest,
   type ReconcileLogsResponse,
   reconcileLogsResponse,
-} from "../../wire/kafka/messages/reconcile_logs.ts";
+} from "../../platform/wire/kafka/messages/reconcile_logs.ts";
 import {
   type Coordinators,
   searchCoordinators,

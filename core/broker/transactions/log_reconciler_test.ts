@@ -2,7 +2,7 @@
 
 import { deepEqual, equal, notEqual } from "node:assert/strict";
 import { createAdmin } from "../../client/admin.ts";
-import { sleep } from "../../host/host.ts";
+import { sleep } from "../../platform/host/host.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
 import {
   batchOf,

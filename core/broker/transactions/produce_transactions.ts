@@ -5,7 +5,7 @@
 // version.
 
 import type { Authorizer } from "../auth/authorizer.ts";
-import { isInternalTopic } from "../../metadata/topic_name.ts";
+import { isInternalTopic } from "../../replication/metadata/topic_name.ts";
 import type { VerificationGuard } from "../../log/producers/verifications.ts";
 import {
   BATCH_HEADER_BYTES,
@@ -15,9 +15,9 @@ import {
   batchProducerEpoch,
   batchProducerId,
   batchSize,
-} from "../../record/batch_header.ts";
-import { ErrorCode, KafkaError } from "../../wire/kafka/errors.ts";
-import type { ProduceRequest } from "../../wire/kafka/messages/produce.ts";
+} from "../../platform/record/batch_header.ts";
+import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
+import type { ProduceRequest } from "../../platform/wire/kafka/messages/produce.ts";
 import type { RequestContext } from "../context.ts";
 import { type Verdict, verifyTransaction } from "./verify_transaction.ts";
 

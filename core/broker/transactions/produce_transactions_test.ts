@@ -2,7 +2,7 @@
 // records get, and what ends a transaction.
 
 import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
-import { sleep } from "../../host/host.ts";
+import { sleep } from "../../platform/host/host.ts";
 import {
   batchOf,
   PRODUCE,
@@ -17,25 +17,28 @@ import {
   TestProducer,
 } from "../../testing/test_transactions.ts";
 import { valuesOf } from "../../testing/fixtures/log_fixture.ts";
-import { batchIsControl, decodeBatch } from "../../record/record_batch.ts";
-import { batchesIn } from "../../record/record_stream.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
+import {
+  batchIsControl,
+  decodeBatch,
+} from "../../platform/record/record_batch.ts";
+import { batchesIn } from "../../platform/record/record_stream.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import {
   describeProducersRequest,
   describeProducersResponse,
-} from "../../wire/kafka/messages/describe_producers.ts";
+} from "../../platform/wire/kafka/messages/describe_producers.ts";
 import {
   fetchRequest,
   fetchResponse,
-} from "../../wire/kafka/messages/fetch.ts";
+} from "../../platform/wire/kafka/messages/fetch.ts";
 import {
   listOffsetsRequest,
   listOffsetsResponse,
-} from "../../wire/kafka/messages/list_offsets.ts";
+} from "../../platform/wire/kafka/messages/list_offsets.ts";
 import {
   writeTxnMarkersRequest,
   writeTxnMarkersResponse,
-} from "../../wire/kafka/messages/write_txn_markers.ts";
+} from "../../platform/wire/kafka/messages/write_txn_markers.ts";
 
 const FETCH = [fetchRequest, fetchResponse] as const;
 const LIST_OFFSETS = [listOffsetsRequest, listOffsetsResponse] as const;

@@ -5,7 +5,7 @@
 //
 // Source: KIP-588.
 
-import { ErrorCode } from "../../wire/kafka/errors.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 
 /** First versions whose clients know PRODUCER_FENCED. */
 export const FENCED_SINCE = {

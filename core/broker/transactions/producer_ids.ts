@@ -7,8 +7,8 @@
 // id, and no other producer is given the same one. Otherwise the two would be confused,
 // and one's records would be taken for duplicates of the other's.
 
-import { assert } from "../../base/assert.ts";
-import { Serial } from "../../base/serial.ts";
+import { assert } from "../../platform/base/assert.ts";
+import { Serial } from "../../platform/base/serial.ts";
 
 /** Consecutive producer ids that belong to this broker alone. */
 export interface ProducerIdBlock {

@@ -3,20 +3,20 @@
 //
 // Source: KIP-890 (AddPartitionsToTxn from version 4 on is sent by brokers).
 
-import { partitionsByTopic } from "../../base/by_topic.ts";
-import type { ClusterMembership } from "../../controller/cluster.ts";
-import { partitionOf } from "../../metadata/cluster_image.ts";
-import type { Clock } from "../../host/host.ts";
-import { exchange } from "../../rpc/exchange.ts";
-import type { TopicPartition } from "../../transactions/marker_writer.ts";
-import { TRANSACTIONS_TOPIC } from "../../transactions/transaction_coordinator.ts";
-import { ErrorCode, KafkaError } from "../../wire/kafka/errors.ts";
+import { partitionsByTopic } from "../../platform/base/by_topic.ts";
+import type { ClusterMembership } from "../../replication/controller/cluster.ts";
+import { partitionOf } from "../../replication/metadata/cluster_image.ts";
+import type { Clock } from "../../platform/host/host.ts";
+import { exchange } from "../../platform/rpc/exchange.ts";
+import type { TopicPartition } from "../../coordinators/transactions/marker_writer.ts";
+import { TRANSACTIONS_TOPIC } from "../../coordinators/transactions/transaction_coordinator.ts";
+import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   addPartitionsToTxnRequest,
   type AddPartitionsToTxnResponse,
   addPartitionsToTxnResponse,
-} from "../../wire/kafka/messages/add_partitions_to_txn.ts";
-import type { PeerBrokers } from "../../replication/peer_brokers.ts";
+} from "../../platform/wire/kafka/messages/add_partitions_to_txn.ts";
+import type { PeerBrokers } from "../../replication/replicas/peer_brokers.ts";
 import { RequestBatcher } from "./request_batcher.ts";
 
 const ADD_PARTITIONS = exchange(

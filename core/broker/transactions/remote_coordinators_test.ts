@@ -2,10 +2,10 @@
 // response means.
 
 import { deepEqual, equal } from "node:assert/strict";
-import { HostError } from "../../host/host.ts";
+import { HostError } from "../../platform/host/host.ts";
 import { simHost } from "../../testing/sim/host.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
-import type { AddPartitionsToTxnRequest } from "../../wire/kafka/messages/add_partitions_to_txn.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
+import type { AddPartitionsToTxnRequest } from "../../platform/wire/kafka/messages/add_partitions_to_txn.ts";
 import { RemoteCoordinators } from "./remote_coordinators.ts";
 
 type Ask = (request: AddPartitionsToTxnRequest) => Promise<unknown>;

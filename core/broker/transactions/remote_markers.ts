@@ -3,20 +3,20 @@
 // Source: KIP-98; KIP-1228 (the version of the transaction, so that a marker that
 // comes late does not end the next one).
 
-import { partitionsByTopic } from "../../base/by_topic.ts";
-import type { Clock } from "../../host/host.ts";
-import { exchange } from "../../rpc/exchange.ts";
+import { partitionsByTopic } from "../../platform/base/by_topic.ts";
+import type { Clock } from "../../platform/host/host.ts";
+import { exchange } from "../../platform/rpc/exchange.ts";
 import type {
   MarkerToWrite,
   TopicPartition,
-} from "../../transactions/marker_writer.ts";
-import { ErrorCode, KafkaError } from "../../wire/kafka/errors.ts";
+} from "../../coordinators/transactions/marker_writer.ts";
+import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   writeTxnMarkersRequest,
   type WriteTxnMarkersResponse,
   writeTxnMarkersResponse,
-} from "../../wire/kafka/messages/write_txn_markers.ts";
-import type { PeerBrokers } from "../../replication/peer_brokers.ts";
+} from "../../platform/wire/kafka/messages/write_txn_markers.ts";
+import type { PeerBrokers } from "../../replication/replicas/peer_brokers.ts";
 import { RequestBatcher } from "./request_batcher.ts";
 
 const WRITE_TXN_MARKERS = exchange(

@@ -1,16 +1,16 @@
 // Markers for other brokers: what goes into one request, and what its response means.
 
 import { deepEqual, equal } from "node:assert/strict";
-import { HostError } from "../../host/host.ts";
+import { HostError } from "../../platform/host/host.ts";
 import { simHost } from "../../testing/sim/host.ts";
-import type { MarkerToWrite } from "../../transactions/marker_writer.ts";
-import { ErrorCode, KafkaError } from "../../wire/kafka/errors.ts";
+import type { MarkerToWrite } from "../../coordinators/transactions/marker_writer.ts";
+import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type {
   WriteTxnMarkersRequest,
   WriteTxnMarkersResponse,
-} from "../../wire/kafka/messages/write_txn_markers.ts";
+} from "../../platform/wire/kafka/messages/write_txn_markers.ts";
 import { ClusterMarkers } from "./cluster_markers.ts";
-import type { PeerBrokers } from "../../replication/peer_brokers.ts";
+import type { PeerBrokers } from "../../replication/replicas/peer_brokers.ts";
 import { RemoteMarkers } from "./remote_markers.ts";
 
 interface Asked {

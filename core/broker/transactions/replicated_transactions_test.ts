@@ -3,7 +3,7 @@
 import { moveIn } from "../../testing/fixtures/cluster_fixture.ts";
 
 import { deepEqual, equal, ok } from "node:assert/strict";
-import { decodeUtf8 } from "../../base/bytes.ts";
+import { decodeUtf8 } from "../../platform/base/bytes.ts";
 import { createConsumer } from "../../client/consumer.ts";
 import { createGroupConsumer } from "../../client/group_consumer.ts";
 import { createProducer, type Producer } from "../../client/producer.ts";

@@ -1,7 +1,7 @@
 // Batches requests to other brokers: everything queued for a broker during one event
 // loop tick is sent in one request.
 
-import type { Clock } from "../../host/host.ts";
+import type { Clock } from "../../platform/host/host.ts";
 
 export interface PerTurnOptions<T> {
   readonly clock: Clock;

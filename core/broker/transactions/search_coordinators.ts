@@ -1,22 +1,25 @@
 // The coordinators' side of `log_reconciler.ts`: looks up the outcomes of transactions,
 // aborts those that may have lost records, and finds committed offsets beyond a log's end.
 
-import { loadShard } from "../../shards/load_shard.ts";
-import { decideOutcome, Outcome } from "../../transactions/lost_marker.ts";
+import { loadShard } from "../../coordinators/shards/load_shard.ts";
+import {
+  decideOutcome,
+  Outcome,
+} from "../../coordinators/transactions/lost_marker.ts";
 import {
   transactionContent,
   type TransactionShard,
-} from "../../transactions/transaction_content.ts";
-import type { TransactionRecord } from "../../transactions/transaction_record.ts";
+} from "../../coordinators/transactions/transaction_content.ts";
+import type { TransactionRecord } from "../../coordinators/transactions/transaction_record.ts";
 import {
   listPartitions,
   type TransactionState,
-} from "../../transactions/transaction_state.ts";
-import { ErrorCode, KafkaError } from "../../wire/kafka/errors.ts";
+} from "../../coordinators/transactions/transaction_state.ts";
+import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type {
   ReconcileLogsRequest,
   ReconcileLogsResponse,
-} from "../../wire/kafka/messages/reconcile_logs.ts";
+} from "../../platform/wire/kafka/messages/reconcile_logs.ts";
 import type { Broker } from "../broker.ts";
 
 /** The assumed difference between the clocks of two brokers. */

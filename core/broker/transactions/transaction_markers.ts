@@ -1,22 +1,22 @@
 // Writes transaction markers to the partitions that this broker leads, and notifies the
 // groups whose offsets were part of the transaction.
 
-import { AssertionError } from "../../base/assert.ts";
-import { OFFSETS_TOPIC } from "../../groups/group_coordinator.ts";
-import type { Host } from "../../host/host.ts";
+import { AssertionError } from "../../platform/base/assert.ts";
+import { OFFSETS_TOPIC } from "../../coordinators/groups/group_coordinator.ts";
+import type { Host } from "../../platform/host/host.ts";
 import type {
   MarkerToWrite,
   MarkerWriter,
   TopicPartition,
-} from "../../transactions/marker_writer.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
+} from "../../coordinators/transactions/marker_writer.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import { failureOf } from "../error_response.ts";
-import type { Partitions } from "../../replication/partitions.ts";
-import type { Purgatory } from "../../replication/purgatory.ts";
+import type { Partitions } from "../../replication/replicas/partitions.ts";
+import type { Purgatory } from "../../replication/replicas/purgatory.ts";
 import {
   isOnAllReplicas,
   reachAllReplicas,
-} from "../../replication/leader/await_replication.ts";
+} from "../../replication/replicas/leader/await_replication.ts";
 
 export interface LocalMarkersOptions {
   readonly host: Host;

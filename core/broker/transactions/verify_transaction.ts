@@ -10,10 +10,10 @@
 //
 // Source: KIP-890.
 
-import { sleep } from "../../host/host.ts";
+import { sleep } from "../../platform/host/host.ts";
 import type { VerificationGuard } from "../../log/producers/verifications.ts";
-import type { TopicPartition } from "../../transactions/marker_writer.ts";
-import { ErrorCode, KafkaError } from "../../wire/kafka/errors.ts";
+import type { TopicPartition } from "../../coordinators/transactions/marker_writer.ts";
+import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { Broker } from "../broker.ts";
 
 /** What a request is about to append to a partition. */

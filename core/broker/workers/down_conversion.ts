@@ -5,14 +5,14 @@
 // few of them. Clients before Fetch v3 expect no limit on the response and always list
 // their partitions in the same order: their reads start at a random one.
 
-import { assert } from "../../base/assert.ts";
-import { freeBuffer } from "../../base/free_buffer.ts";
-import { KIB, MIB } from "../../base/units.ts";
-import type { JobOutput } from "../../host/worker_jobs.ts";
-import { LONG_WORK_US } from "../../host/worker_pool.ts";
-import type { Partition } from "../../replication/partition.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
-import type { RecordSource } from "../../wire/writer.ts";
+import { assert } from "../../platform/base/assert.ts";
+import { freeBuffer } from "../../platform/base/free_buffer.ts";
+import { KIB, MIB } from "../../platform/base/units.ts";
+import type { JobOutput } from "../../platform/host/worker_jobs.ts";
+import { LONG_WORK_US } from "../../platform/host/worker_pool.ts";
+import type { Partition } from "../../replication/replicas/partition.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
+import type { RecordSource } from "../../platform/wire/writer.ts";
 import type { RequestContext } from "../context.ts";
 import type { WantedPartition } from "../fetch/fetch_sessions.ts";
 import {

@@ -5,18 +5,18 @@
 // A small compressed batch can hide any amount of work, so the main thread decompresses
 // only within a budget, and passes the rest to the threads.
 
-import { KIB } from "../../base/units.ts";
-import type { TopicConfig } from "../../config/topic/topic_config.ts";
-import { LONG_WORK_US } from "../../host/worker_pool.ts";
+import { KIB } from "../../platform/base/units.ts";
+import type { TopicConfig } from "../../platform/config/topic/topic_config.ts";
+import { LONG_WORK_US } from "../../platform/host/worker_pool.ts";
 import {
   type InspectedAppend,
   validateOptions,
 } from "../../log/prepare_append.ts";
-import { batchMagic, batchSize } from "../../record/batch_header.ts";
-import { inspectProduced } from "../../record/validate.ts";
-import type { ValidateOptions } from "../../record/validate_options.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
-import type { ProduceRequest } from "../../wire/kafka/messages/produce.ts";
+import { batchMagic, batchSize } from "../../platform/record/batch_header.ts";
+import { inspectProduced } from "../../platform/record/validate.ts";
+import type { ValidateOptions } from "../../platform/record/validate_options.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
+import type { ProduceRequest } from "../../platform/wire/kafka/messages/produce.ts";
 import type { RequestContext } from "../context.ts";
 import {
   compressionIdOf,

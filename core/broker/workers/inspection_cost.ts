@@ -1,7 +1,10 @@
 // Estimates the CPU time of validating produced records, from their header alone. The
 // figures are rough, for JSON on a current x86-64 core: they only choose the thread.
 
-import { type CompressionName, compressions } from "../../compress/codecs.ts";
+import {
+  type CompressionName,
+  compressions,
+} from "../../platform/compress/codecs.ts";
 import {
   BATCH_HEADER_BYTES,
   batchCompressionId,
@@ -9,9 +12,9 @@ import {
   batchRecordCount,
   COMPRESSION_MASK,
   MAGIC_POSITION,
-} from "../../record/batch_header.ts";
-import { targetCompression } from "../../record/recompress.ts";
-import type { ValidateOptions } from "../../record/validate_options.ts";
+} from "../../platform/record/batch_header.ts";
+import { targetCompression } from "../../platform/record/recompress.ts";
+import type { ValidateOptions } from "../../platform/record/validate_options.ts";
 
 /** Per uncompressed byte. Checksums are left out: they cost as much as the copy for a thread. */
 const COSTS: Readonly<

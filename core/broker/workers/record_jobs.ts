@@ -1,17 +1,26 @@
 // The jobs that a broker gives to its worker threads. A thread loads only this module's
 // imports, so they must stay few.
 
-import { freeBuffer } from "../../base/free_buffer.ts";
-import type { JobOutput } from "../../host/worker_jobs.ts";
-import { downConvert, type DownConvertOptions } from "../../record/convert.ts";
-import type { OldMagic } from "../../record/message_set.ts";
-import { type Inspection, inspectProduced } from "../../record/validate.ts";
+import { freeBuffer } from "../../platform/base/free_buffer.ts";
+import type { JobOutput } from "../../platform/host/worker_jobs.ts";
+import {
+  downConvert,
+  type DownConvertOptions,
+} from "../../platform/record/convert.ts";
+import type { OldMagic } from "../../platform/record/message_set.ts";
+import {
+  type Inspection,
+  inspectProduced,
+} from "../../platform/record/validate.ts";
 import {
   type RecordError,
   RejectedRecordsError,
-} from "../../record/validate_checks.ts";
-import type { ValidateOptions } from "../../record/validate_options.ts";
-import { type ErrorName, KafkaError } from "../../wire/kafka/errors.ts";
+} from "../../platform/record/validate_checks.ts";
+import type { ValidateOptions } from "../../platform/record/validate_options.ts";
+import {
+  type ErrorName,
+  KafkaError,
+} from "../../platform/wire/kafka/errors.ts";
 
 /** A `KafkaError` as plain data. */
 export interface Rejection {

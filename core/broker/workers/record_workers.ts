@@ -1,9 +1,9 @@
 // A broker's pool of worker threads for record batches.
 
-import type { Trace } from "../../base/trace.ts";
-import type { BrokerConfig } from "../../config/broker/broker_config.ts";
-import type { Host } from "../../host/host.ts";
-import { WorkerPool } from "../../host/worker_pool.ts";
+import type { Trace } from "../../platform/base/trace.ts";
+import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
+import type { Host } from "../../platform/host/host.ts";
+import { WorkerPool } from "../../platform/host/worker_pool.ts";
 import { recordJobs } from "./record_jobs.ts";
 
 export type RecordWorkers = WorkerPool<typeof recordJobs>;

@@ -1,12 +1,12 @@
 // The pool on real threads.
 
 import { deepStrictEqual, match, strictEqual } from "node:assert/strict";
-import { startWorker } from "../../host/deno/worker.ts";
-import { systemHost } from "../../host/system_host.ts";
-import type { Threads, WorkerThread } from "../../host/threads.ts";
-import type { JobOutput } from "../../host/worker_jobs.ts";
-import { compressions } from "../../compress/codecs.ts";
-import type { ValidateOptions } from "../../record/validate_options.ts";
+import { startWorker } from "../../platform/host/deno/worker.ts";
+import { systemHost } from "../../platform/host/system_host.ts";
+import type { Threads, WorkerThread } from "../../platform/host/threads.ts";
+import type { JobOutput } from "../../platform/host/worker_jobs.ts";
+import { compressions } from "../../platform/compress/codecs.ts";
+import type { ValidateOptions } from "../../platform/record/validate_options.ts";
 import { batchOf } from "../../testing/fixtures/broker_fixture.ts";
 import { recordJobs } from "./record_jobs.ts";
 import { newRecordWorkers, type RecordWorkers } from "./record_workers.ts";

@@ -1,12 +1,12 @@
 // A broker must give the same results with and without worker threads.
 
 import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
-import { encodeUtf8 } from "../../base/bytes.ts";
-import { MIB } from "../../base/units.ts";
-import type { Host } from "../../host/host.ts";
-import { MAX_TIMESTAMP_POSITION } from "../../record/batch_header.ts";
-import { encodeMessageSet } from "../../record/message_set.ts";
-import { decodeBatch, sealBatch } from "../../record/record_batch.ts";
+import { encodeUtf8 } from "../../platform/base/bytes.ts";
+import { MIB } from "../../platform/base/units.ts";
+import type { Host } from "../../platform/host/host.ts";
+import { MAX_TIMESTAMP_POSITION } from "../../platform/record/batch_header.ts";
+import { encodeMessageSet } from "../../platform/record/message_set.ts";
+import { decodeBatch, sealBatch } from "../../platform/record/record_batch.ts";
 import {
   batchOf,
   beginTerm,
@@ -16,15 +16,15 @@ import {
 } from "../../testing/fixtures/broker_fixture.ts";
 import { simHost } from "../../testing/sim/host.ts";
 import type { SimThreadOptions } from "../../testing/sim/threads.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import {
   fetchRequest,
   fetchResponse,
-} from "../../wire/kafka/messages/fetch.ts";
+} from "../../platform/wire/kafka/messages/fetch.ts";
 import {
   produceRequest,
   produceResponse,
-} from "../../wire/kafka/messages/produce.ts";
+} from "../../platform/wire/kafka/messages/produce.ts";
 
 interface Scene {
   readonly host: Host;

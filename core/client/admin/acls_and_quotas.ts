@@ -3,29 +3,29 @@
 // Source: Kafka protocol guide, "DescribeAcls", "CreateAcls" and "DeleteAcls"
 // (KIP-140, KIP-290), "DescribeClientQuotas" and "AlterClientQuotas" (KIP-546).
 
-import { exchange } from "../../rpc/exchange.ts";
+import { exchange } from "../../platform/rpc/exchange.ts";
 import {
   alterClientQuotasRequest,
   alterClientQuotasResponse,
-} from "../../wire/kafka/messages/alter_client_quotas.ts";
+} from "../../platform/wire/kafka/messages/alter_client_quotas.ts";
 import {
   type CreateAclsRequest,
   createAclsRequest,
   createAclsResponse,
-} from "../../wire/kafka/messages/create_acls.ts";
+} from "../../platform/wire/kafka/messages/create_acls.ts";
 import {
   deleteAclsRequest,
   deleteAclsResponse,
-} from "../../wire/kafka/messages/delete_acls.ts";
+} from "../../platform/wire/kafka/messages/delete_acls.ts";
 import {
   type DescribeAclsRequest,
   describeAclsRequest,
   describeAclsResponse,
-} from "../../wire/kafka/messages/describe_acls.ts";
+} from "../../platform/wire/kafka/messages/describe_acls.ts";
 import {
   describeClientQuotasRequest,
   describeClientQuotasResponse,
-} from "../../wire/kafka/messages/describe_client_quotas.ts";
+} from "../../platform/wire/kafka/messages/describe_client_quotas.ts";
 import { errorOfCode } from "../client_error.ts";
 import type { CallOptions, Cluster } from "../cluster.ts";
 

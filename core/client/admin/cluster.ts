@@ -3,23 +3,23 @@
 // Source: Kafka protocol guide, "DescribeCluster" (KIP-700), "DescribeLogDirs"
 // (KIP-113, KIP-827), "ApiVersions".
 
-import { groupBy } from "../../base/older_runtimes.ts";
-import { byTopic } from "../../base/by_topic.ts";
-import { exchange } from "../../rpc/exchange.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import { groupBy } from "../../platform/base/older_runtimes.ts";
+import { byTopic } from "../../platform/base/by_topic.ts";
+import { exchange } from "../../platform/rpc/exchange.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   alterReplicaLogDirsRequest,
   alterReplicaLogDirsResponse,
-} from "../../wire/kafka/messages/alter_replica_log_dirs.ts";
+} from "../../platform/wire/kafka/messages/alter_replica_log_dirs.ts";
 import {
   describeClusterRequest,
   describeClusterResponse,
-} from "../../wire/kafka/messages/describe_cluster.ts";
+} from "../../platform/wire/kafka/messages/describe_cluster.ts";
 import {
   describeLogDirsRequest,
   describeLogDirsResponse,
-} from "../../wire/kafka/messages/describe_log_dirs.ts";
-import type { Infer } from "../../wire/kafka/schema.ts";
+} from "../../platform/wire/kafka/messages/describe_log_dirs.ts";
+import type { Infer } from "../../platform/wire/kafka/schema.ts";
 import type {
   BrokerApis,
   BrokerLogDirs,

@@ -1,18 +1,18 @@
 // Admin calls for compaction. These are kq's own APIs: only a kq broker serves them,
 // and only for partitions that it leads.
 
-import { byTopic } from "../../base/by_topic.ts";
-import { exchange } from "../../rpc/exchange.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import { byTopic } from "../../platform/base/by_topic.ts";
+import { exchange } from "../../platform/rpc/exchange.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   compactPartitionsRequest,
   compactPartitionsResponse,
-} from "../../wire/kafka/messages/compact_partitions.ts";
+} from "../../platform/wire/kafka/messages/compact_partitions.ts";
 import {
   describeCompactionRequest,
   describeCompactionResponse,
-} from "../../wire/kafka/messages/describe_compaction.ts";
-import type { Infer } from "../../wire/kafka/schema.ts";
+} from "../../platform/wire/kafka/messages/describe_compaction.ts";
+import type { Infer } from "../../platform/wire/kafka/schema.ts";
 import { errorOfCode } from "../client_error.ts";
 import type { Cluster } from "../cluster.ts";
 import { askLeaders, type PartitionResult } from "../leader_calls.ts";

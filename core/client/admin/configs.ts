@@ -6,26 +6,26 @@
 // Source: Kafka protocol guide, "DescribeConfigs", "AlterConfigs",
 // "IncrementalAlterConfigs" (KIP-339).
 
-import { type Exchange, exchange } from "../../rpc/exchange.ts";
-import { type AskedBroker, tooOld } from "../../rpc/too_old.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import { type Exchange, exchange } from "../../platform/rpc/exchange.ts";
+import { type AskedBroker, tooOld } from "../../platform/rpc/too_old.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   alterConfigsRequest,
   alterConfigsResponse,
-} from "../../wire/kafka/messages/alter_configs.ts";
+} from "../../platform/wire/kafka/messages/alter_configs.ts";
 import {
   describeConfigsRequest,
   describeConfigsResponse,
-} from "../../wire/kafka/messages/describe_configs.ts";
+} from "../../platform/wire/kafka/messages/describe_configs.ts";
 import {
   incrementalAlterConfigsRequest,
   incrementalAlterConfigsResponse,
-} from "../../wire/kafka/messages/incremental_alter_configs.ts";
+} from "../../platform/wire/kafka/messages/incremental_alter_configs.ts";
 import {
   listConfigResourcesRequest,
   listConfigResourcesResponse,
-} from "../../wire/kafka/messages/list_config_resources.ts";
-import type { Infer, MessageSchema } from "../../wire/kafka/schema.ts";
+} from "../../platform/wire/kafka/messages/list_config_resources.ts";
+import type { Infer, MessageSchema } from "../../platform/wire/kafka/schema.ts";
 import {
   type ConfigChanges,
   type ConfigDescription,

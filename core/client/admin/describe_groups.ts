@@ -4,26 +4,26 @@
 // Source: Kafka protocol guide, "DescribeGroups", "ConsumerGroupDescribe" (KIP-848),
 // "ShareGroupDescribe" (KIP-932), "StreamsGroupDescribe" (KIP-1071).
 
-import { exchange } from "../../rpc/exchange.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
+import { exchange } from "../../platform/rpc/exchange.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import {
   consumerGroupDescribeRequest,
   consumerGroupDescribeResponse,
-} from "../../wire/kafka/messages/consumer_group_describe.ts";
+} from "../../platform/wire/kafka/messages/consumer_group_describe.ts";
 import {
   describeGroupsRequest,
   describeGroupsResponse,
-} from "../../wire/kafka/messages/describe_groups.ts";
+} from "../../platform/wire/kafka/messages/describe_groups.ts";
 import {
   shareGroupDescribeRequest,
   shareGroupDescribeResponse,
-} from "../../wire/kafka/messages/share_group_describe.ts";
+} from "../../platform/wire/kafka/messages/share_group_describe.ts";
 import {
   streamsGroupDescribeRequest,
   streamsGroupDescribeResponse,
-} from "../../wire/kafka/messages/streams_group_describe.ts";
-import type { Infer } from "../../wire/kafka/schema.ts";
-import { DecodeError } from "../../wire/reader.ts";
+} from "../../platform/wire/kafka/messages/streams_group_describe.ts";
+import type { Infer } from "../../platform/wire/kafka/schema.ts";
+import { DecodeError } from "../../platform/wire/reader.ts";
 import type { GroupDescription, GroupMemberDescription } from "./types.ts";
 import type { Cluster } from "../cluster.ts";
 import {

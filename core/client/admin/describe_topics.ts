@@ -2,14 +2,14 @@
 //
 // Source: Kafka protocol guide, "Metadata", "DescribeTopicPartitions" (KIP-966).
 
-import { exchange } from "../../rpc/exchange.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import { exchange } from "../../platform/rpc/exchange.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   describeTopicPartitionsRequest,
   describeTopicPartitionsResponse,
-} from "../../wire/kafka/messages/describe_topic_partitions.ts";
-import type { metadataResponse } from "../../wire/kafka/messages/metadata.ts";
-import type { Infer } from "../../wire/kafka/schema.ts";
+} from "../../platform/wire/kafka/messages/describe_topic_partitions.ts";
+import type { metadataResponse } from "../../platform/wire/kafka/messages/metadata.ts";
+import type { Infer } from "../../platform/wire/kafka/schema.ts";
 import type {
   DescribedPartition,
   TopicDescription,

@@ -2,17 +2,17 @@
 //
 // Source: Kafka protocol guide, "ElectLeaders" (KIP-183, KIP-460).
 
-import { byTopic } from "../../base/by_topic.ts";
-import { exchange } from "../../rpc/exchange.ts";
-import { tooOld } from "../../rpc/too_old.ts";
+import { byTopic } from "../../platform/base/by_topic.ts";
+import { exchange } from "../../platform/rpc/exchange.ts";
+import { tooOld } from "../../platform/rpc/too_old.ts";
 import {
   electLeadersRequest,
   electLeadersResponse,
-} from "../../wire/kafka/messages/elect_leaders.ts";
+} from "../../platform/wire/kafka/messages/elect_leaders.ts";
 import {
   listOffsetsRequest,
   listOffsetsResponse,
-} from "../../wire/kafka/messages/list_offsets.ts";
+} from "../../platform/wire/kafka/messages/list_offsets.ts";
 import type { ElectionType, PartitionItemResult } from "./types.ts";
 import { errorOfCode } from "../client_error.ts";
 import type { Cluster } from "../cluster.ts";
@@ -21,7 +21,7 @@ import { type TopicPartition } from "../metadata.ts";
 import {
   describeReplicaLogsRequest,
   describeReplicaLogsResponse,
-} from "../../wire/kafka/messages/describe_replica_logs.ts";
+} from "../../platform/wire/kafka/messages/describe_replica_logs.ts";
 
 const DESCRIBE_REPLICA_LOGS = exchange(
   describeReplicaLogsRequest,

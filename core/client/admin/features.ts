@@ -1,8 +1,8 @@
 // The feature levels of a cluster, which brokers report in ApiVersions.
 
-import { API_VERSIONS, SOFTWARE } from "../../rpc/negotiation.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
-import type { ApiVersionsResponse } from "../../wire/kafka/messages/api_versions.ts";
+import { API_VERSIONS, SOFTWARE } from "../../platform/rpc/negotiation.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
+import type { ApiVersionsResponse } from "../../platform/wire/kafka/messages/api_versions.ts";
 import type { Cluster } from "../cluster.ts";
 
 export type Features = Pick<

@@ -3,12 +3,12 @@
 // Source: Kafka protocol guide, "OffsetFetch" (KIP-709), "OffsetCommit",
 // "OffsetDelete" (KIP-496).
 
-import { byTopic } from "../../base/by_topic.ts";
-import { exchange } from "../../rpc/exchange.ts";
+import { byTopic } from "../../platform/base/by_topic.ts";
+import { exchange } from "../../platform/rpc/exchange.ts";
 import {
   offsetDeleteRequest,
   offsetDeleteResponse,
-} from "../../wire/kafka/messages/offset_delete.ts";
+} from "../../platform/wire/kafka/messages/offset_delete.ts";
 import { errorOfCode } from "../client_error.ts";
 import type { Cluster } from "../cluster.ts";
 import {

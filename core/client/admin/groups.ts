@@ -3,20 +3,23 @@
 // Source: Kafka protocol guide, "ListGroups", "DescribeGroups", "DeleteGroups",
 // "LeaveGroup"; KIP-518 and KIP-848 (states and types), KIP-571 (removing members).
 
-import { exchange } from "../../rpc/exchange.ts";
-import { ErrorCode, type KafkaError } from "../../wire/kafka/errors.ts";
+import { exchange } from "../../platform/rpc/exchange.ts";
+import {
+  ErrorCode,
+  type KafkaError,
+} from "../../platform/wire/kafka/errors.ts";
 import {
   deleteGroupsRequest,
   deleteGroupsResponse,
-} from "../../wire/kafka/messages/delete_groups.ts";
+} from "../../platform/wire/kafka/messages/delete_groups.ts";
 import {
   leaveGroupRequest,
   leaveGroupResponse,
-} from "../../wire/kafka/messages/leave_group.ts";
+} from "../../platform/wire/kafka/messages/leave_group.ts";
 import {
   listGroupsRequest,
   listGroupsResponse,
-} from "../../wire/kafka/messages/list_groups.ts";
+} from "../../platform/wire/kafka/messages/list_groups.ts";
 import { describeClassic } from "./describe_groups.ts";
 import type { GroupListing, RemovedMember } from "./types.ts";
 import { asError, errorOfCode } from "../client_error.ts";

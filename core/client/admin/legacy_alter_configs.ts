@@ -6,7 +6,7 @@
 //
 // Source: KIP-133, KIP-339; observed: Kafka's own ConfigCommand of that time.
 
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   type ConfigChange,
   type ConfigEntry,

@@ -3,8 +3,8 @@
 //
 // Source: Kafka protocol guide, "DescribeGroups"; observed: Kafka 0.10.0.1 and 0.10.2.2.
 
-import { ErrorCode } from "../../wire/kafka/errors.ts";
-import { joinGroupRequest } from "../../wire/kafka/messages/join_group.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
+import { joinGroupRequest } from "../../platform/wire/kafka/messages/join_group.ts";
 import type { GroupDescription } from "./types.ts";
 import type { Cluster } from "../cluster.ts";
 import type { CoordinatorAnswer } from "../coordinator_calls.ts";

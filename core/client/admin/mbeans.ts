@@ -1,11 +1,11 @@
 // Reads a kq broker's metrics over the client port.
 
-import { exchange } from "../../rpc/exchange.ts";
-import { ErrorCode, KafkaError } from "../../wire/kafka/errors.ts";
+import { exchange } from "../../platform/rpc/exchange.ts";
+import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   readMbeansRequest,
   readMbeansResponse,
-} from "../../wire/kafka/messages/read_mbeans.ts";
+} from "../../platform/wire/kafka/messages/read_mbeans.ts";
 import type { Cluster } from "../cluster.ts";
 
 const READ_MBEANS = exchange(readMbeansRequest, readMbeansResponse);

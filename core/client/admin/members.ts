@@ -3,12 +3,12 @@
 //
 // Source: Kafka protocol guide, "DescribeGroups".
 
-import { exchange } from "../../rpc/exchange.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
+import { exchange } from "../../platform/rpc/exchange.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import {
   describeGroupsRequest,
   describeGroupsResponse,
-} from "../../wire/kafka/messages/describe_groups.ts";
+} from "../../platform/wire/kafka/messages/describe_groups.ts";
 import { asError } from "../client_error.ts";
 import type { Cluster } from "../cluster.ts";
 import { askCoordinators } from "../coordinator_calls.ts";

@@ -2,12 +2,12 @@
 //
 // Source: Kafka protocol guide, "DeleteRecords" (KIP-107).
 
-import { byTopic } from "../../base/by_topic.ts";
-import { exchange } from "../../rpc/exchange.ts";
+import { byTopic } from "../../platform/base/by_topic.ts";
+import { exchange } from "../../platform/rpc/exchange.ts";
 import {
   deleteRecordsRequest,
   deleteRecordsResponse,
-} from "../../wire/kafka/messages/delete_records.ts";
+} from "../../platform/wire/kafka/messages/delete_records.ts";
 import type { Cluster } from "../cluster.ts";
 import { askLeaders, type PartitionResult } from "../leader_calls.ts";
 import { type TopicPartition } from "../metadata.ts";

@@ -3,21 +3,21 @@
 // Source: Kafka protocol guide, "AlterPartitionReassignments",
 // "ListPartitionReassignments" (KIP-455).
 
-import { byTopic } from "../../base/by_topic.ts";
-import { exchange } from "../../rpc/exchange.ts";
+import { byTopic } from "../../platform/base/by_topic.ts";
+import { exchange } from "../../platform/rpc/exchange.ts";
 import {
   alterPartitionReassignmentsRequest,
   alterPartitionReassignmentsResponse,
-} from "../../wire/kafka/messages/alter_partition_reassignments.ts";
+} from "../../platform/wire/kafka/messages/alter_partition_reassignments.ts";
 import {
   listPartitionReassignmentsRequest,
   listPartitionReassignmentsResponse,
-} from "../../wire/kafka/messages/list_partition_reassignments.ts";
+} from "../../platform/wire/kafka/messages/list_partition_reassignments.ts";
 import {
   movePartitionsRequest,
   movePartitionsResponse,
-} from "../../wire/kafka/messages/move_partitions.ts";
-import type { Infer } from "../../wire/kafka/schema.ts";
+} from "../../platform/wire/kafka/messages/move_partitions.ts";
+import type { Infer } from "../../platform/wire/kafka/schema.ts";
 import type {
   NewReassignment,
   PartitionItemResult,

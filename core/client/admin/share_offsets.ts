@@ -3,20 +3,20 @@
 // Source: KIP-932, "DescribeShareGroupOffsets", "AlterShareGroupOffsets",
 // "DeleteShareGroupOffsets"; KIP-1226 (lag).
 
-import { byTopic } from "../../base/by_topic.ts";
-import { exchange } from "../../rpc/exchange.ts";
+import { byTopic } from "../../platform/base/by_topic.ts";
+import { exchange } from "../../platform/rpc/exchange.ts";
 import {
   alterShareGroupOffsetsRequest,
   alterShareGroupOffsetsResponse,
-} from "../../wire/kafka/messages/alter_share_group_offsets.ts";
+} from "../../platform/wire/kafka/messages/alter_share_group_offsets.ts";
 import {
   deleteShareGroupOffsetsRequest,
   deleteShareGroupOffsetsResponse,
-} from "../../wire/kafka/messages/delete_share_group_offsets.ts";
+} from "../../platform/wire/kafka/messages/delete_share_group_offsets.ts";
 import {
   describeShareGroupOffsetsRequest,
   describeShareGroupOffsetsResponse,
-} from "../../wire/kafka/messages/describe_share_group_offsets.ts";
+} from "../../platform/wire/kafka/messages/describe_share_group_offsets.ts";
 import { errorOfCode } from "../client_error.ts";
 import type { Cluster } from "../cluster.ts";
 import {

@@ -7,10 +7,10 @@
 //
 // Source: KIP-599; observed: Java's admin client waits and asks again.
 
-import { sleep } from "../../host/host.ts";
-import type { Exchange } from "../../rpc/exchange.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
-import type { Infer, MessageSchema } from "../../wire/kafka/schema.ts";
+import { sleep } from "../../platform/host/host.ts";
+import type { Exchange } from "../../platform/rpc/exchange.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
+import type { Infer, MessageSchema } from "../../platform/wire/kafka/schema.ts";
 import type { Cluster, RequestFor } from "../cluster.ts";
 
 /** What a response says of one topic. */

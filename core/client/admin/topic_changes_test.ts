@@ -1,26 +1,26 @@
 import { deepStrictEqual, match, strictEqual } from "node:assert/strict";
-import { sleep } from "../../host/host.ts";
+import { sleep } from "../../platform/host/host.ts";
 import { FakeCluster } from "../../testing/fakes/fake_broker.ts";
 import { limitToRelease } from "../../testing/fakes/old_broker.ts";
 import { type SimHost, simHost } from "../../testing/sim/host.ts";
-import { apiKeys } from "../../wire/kafka/api_keys.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
+import { apiKeys } from "../../platform/wire/kafka/api_keys.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import {
   createPartitionsRequest,
   createPartitionsResponse,
-} from "../../wire/kafka/messages/create_partitions.ts";
+} from "../../platform/wire/kafka/messages/create_partitions.ts";
 import {
   createTopicsRequest,
   createTopicsResponse,
-} from "../../wire/kafka/messages/create_topics.ts";
+} from "../../platform/wire/kafka/messages/create_topics.ts";
 import {
   deleteTopicsRequest,
   deleteTopicsResponse,
-} from "../../wire/kafka/messages/delete_topics.ts";
+} from "../../platform/wire/kafka/messages/delete_topics.ts";
 import {
   describeConfigsRequest,
   describeConfigsResponse,
-} from "../../wire/kafka/messages/describe_configs.ts";
+} from "../../platform/wire/kafka/messages/describe_configs.ts";
 import { type Admin, createAdmin } from "../admin.ts";
 
 /** A cluster of one broker that makes, enlarges and deletes topics; "old" is there. */

@@ -3,22 +3,22 @@
 // Source: Kafka protocol guide, "CreateTopics", "DeleteTopics",
 // "CreatePartitions", "DescribeTopicPartitions", "Metadata".
 
-import { exchange } from "../../rpc/exchange.ts";
-import { type AskedBroker, tooOld } from "../../rpc/too_old.ts";
-import { ErrorCode, KafkaError } from "../../wire/kafka/errors.ts";
+import { exchange } from "../../platform/rpc/exchange.ts";
+import { type AskedBroker, tooOld } from "../../platform/rpc/too_old.ts";
+import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   createPartitionsRequest,
   createPartitionsResponse,
-} from "../../wire/kafka/messages/create_partitions.ts";
+} from "../../platform/wire/kafka/messages/create_partitions.ts";
 import {
   createTopicsRequest,
   createTopicsResponse,
-} from "../../wire/kafka/messages/create_topics.ts";
+} from "../../platform/wire/kafka/messages/create_topics.ts";
 import {
   deleteTopicsRequest,
   deleteTopicsResponse,
-} from "../../wire/kafka/messages/delete_topics.ts";
-import { describeConfigsRequest } from "../../wire/kafka/messages/describe_configs.ts";
+} from "../../platform/wire/kafka/messages/delete_topics.ts";
+import { describeConfigsRequest } from "../../platform/wire/kafka/messages/describe_configs.ts";
 import { describeConfigs } from "./configs.ts";
 import {
   ConfigResourceType,

@@ -4,30 +4,30 @@
 // Source: Kafka protocol guide, "ListTransactions", "DescribeTransactions",
 // "DescribeProducers" and "WriteTxnMarkers" (KIP-664), "InitProducerId" (KIP-588).
 
-import { byTopic } from "../../base/by_topic.ts";
-import { exchange } from "../../rpc/exchange.ts";
-import { tooOld } from "../../rpc/too_old.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import { byTopic } from "../../platform/base/by_topic.ts";
+import { exchange } from "../../platform/rpc/exchange.ts";
+import { tooOld } from "../../platform/rpc/too_old.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   describeProducersRequest,
   describeProducersResponse,
-} from "../../wire/kafka/messages/describe_producers.ts";
+} from "../../platform/wire/kafka/messages/describe_producers.ts";
 import {
   describeTransactionsRequest,
   describeTransactionsResponse,
-} from "../../wire/kafka/messages/describe_transactions.ts";
+} from "../../platform/wire/kafka/messages/describe_transactions.ts";
 import {
   initProducerIdRequest,
   initProducerIdResponse,
-} from "../../wire/kafka/messages/init_producer_id.ts";
+} from "../../platform/wire/kafka/messages/init_producer_id.ts";
 import {
   listTransactionsRequest,
   listTransactionsResponse,
-} from "../../wire/kafka/messages/list_transactions.ts";
+} from "../../platform/wire/kafka/messages/list_transactions.ts";
 import {
   writeTxnMarkersRequest,
   writeTxnMarkersResponse,
-} from "../../wire/kafka/messages/write_txn_markers.ts";
+} from "../../platform/wire/kafka/messages/write_txn_markers.ts";
 import type {
   ProducerDescription,
   ProducerIdAndEpoch,

@@ -1,32 +1,32 @@
 import { deepStrictEqual, rejects, strictEqual } from "node:assert/strict";
 import { FakeCluster } from "../../testing/fakes/fake_broker.ts";
 import { simHost } from "../../testing/sim/host.ts";
-import { apiKeys } from "../../wire/kafka/api_keys.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
+import { apiKeys } from "../../platform/wire/kafka/api_keys.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import {
   describeProducersRequest,
   describeProducersResponse,
-} from "../../wire/kafka/messages/describe_producers.ts";
+} from "../../platform/wire/kafka/messages/describe_producers.ts";
 import {
   describeTransactionsRequest,
   describeTransactionsResponse,
-} from "../../wire/kafka/messages/describe_transactions.ts";
+} from "../../platform/wire/kafka/messages/describe_transactions.ts";
 import {
   findCoordinatorRequest,
   findCoordinatorResponse,
-} from "../../wire/kafka/messages/find_coordinator.ts";
+} from "../../platform/wire/kafka/messages/find_coordinator.ts";
 import {
   initProducerIdRequest,
   initProducerIdResponse,
-} from "../../wire/kafka/messages/init_producer_id.ts";
+} from "../../platform/wire/kafka/messages/init_producer_id.ts";
 import {
   listTransactionsRequest,
   listTransactionsResponse,
-} from "../../wire/kafka/messages/list_transactions.ts";
+} from "../../platform/wire/kafka/messages/list_transactions.ts";
 import {
   writeTxnMarkersRequest,
   writeTxnMarkersResponse,
-} from "../../wire/kafka/messages/write_txn_markers.ts";
+} from "../../platform/wire/kafka/messages/write_txn_markers.ts";
 import { type Admin, createAdmin } from "../admin.ts";
 // Loaded beforehand, since simulated time does not wait for it.
 import "./transactions.ts";

@@ -1,8 +1,8 @@
 // The trash of deleted topics. Requests go to the controller, which knows of a deletion
 // first.
 
-import { exchange } from "../../rpc/exchange.ts";
-import { ErrorCode, KafkaError } from "../../wire/kafka/errors.ts";
+import { exchange } from "../../platform/rpc/exchange.ts";
+import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   listDeletedTopicsRequest,
   listDeletedTopicsResponse,
@@ -10,8 +10,8 @@ import {
   purgeDeletedTopicsResponse,
   undeleteTopicRequest,
   undeleteTopicResponse,
-} from "../../wire/kafka/messages/trash.ts";
-import { ZERO_UUID } from "../../wire/kafka/schema.ts";
+} from "../../platform/wire/kafka/messages/trash.ts";
+import { ZERO_UUID } from "../../platform/wire/kafka/schema.ts";
 import type { Cluster } from "../cluster.ts";
 import type { DeletedTopic, UndeletedTopic, UndeleteOptions } from "./types.ts";
 

@@ -1,8 +1,8 @@
 // The parameter and result types of the admin client. Results are per item: a failed
 // item carries its error and does not affect the others.
 
-import type { Secret } from "../../config/secret.ts";
-import type { KafkaError } from "../../wire/kafka/errors.ts";
+import type { Secret } from "../../platform/config/secret.ts";
+import type { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { ClusterNode, TopicPartition } from "../metadata.ts";
 
 /** A topic to create. Omitted fields use the broker's defaults. */

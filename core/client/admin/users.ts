@@ -3,23 +3,23 @@
 //
 // Source: KIP-554.
 
-import { encodeUtf8 } from "../../base/bytes.ts";
-import { pbkdf2 } from "../../base/hash.ts";
-import type { Secret } from "../../config/secret.ts";
-import { exchange } from "../../rpc/exchange.ts";
+import { encodeUtf8 } from "../../platform/base/bytes.ts";
+import { pbkdf2 } from "../../platform/base/hash.ts";
+import type { Secret } from "../../platform/config/secret.ts";
+import { exchange } from "../../platform/rpc/exchange.ts";
 import {
   SCRAM_MECHANISMS,
   type ScramMechanism,
-} from "../../security/sasl/scram_credential.ts";
+} from "../../platform/security/sasl/scram_credential.ts";
 import {
   type AlterUserScramCredentialsRequest,
   alterUserScramCredentialsRequest,
   alterUserScramCredentialsResponse,
-} from "../../wire/kafka/messages/alter_user_scram_credentials.ts";
+} from "../../platform/wire/kafka/messages/alter_user_scram_credentials.ts";
 import {
   describeUserScramCredentialsRequest,
   describeUserScramCredentialsResponse,
-} from "../../wire/kafka/messages/describe_user_scram_credentials.ts";
+} from "../../platform/wire/kafka/messages/describe_user_scram_credentials.ts";
 import type {
   ItemResult,
   ScramCredentialInfo,

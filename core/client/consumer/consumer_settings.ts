@@ -1,11 +1,11 @@
 // The consumer's settings, under Kafka's setting names.
 
-import type { DecodeBatchOptions } from "../../record/record_batch.ts";
+import type { DecodeBatchOptions } from "../../platform/record/record_batch.ts";
 import {
   type ConsumerConfig,
   consumerConfig,
-} from "../../config/client/client_config.ts";
-import { ConfigError } from "../../config/config_error.ts";
+} from "../../platform/config/client/client_config.ts";
+import { ConfigError } from "../../platform/config/config_error.ts";
 import {
   type ClientSettings,
   clientSettings,

@@ -12,7 +12,7 @@
 import {
   epochAfterResponse,
   INITIAL_EPOCH,
-} from "../../wire/kafka/fetch_session_epoch.ts";
+} from "../../platform/wire/kafka/fetch_session_epoch.ts";
 import { partitionKey, type TopicPartition } from "../metadata.ts";
 
 /** What to fetch of one partition. */

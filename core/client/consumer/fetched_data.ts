@@ -17,17 +17,17 @@ import {
   LOG_OVERHEAD_BYTES,
   readBatchHeader,
   type TimestampType,
-} from "../../record/batch_header.ts";
-import { readControlRecordType } from "../../record/control_record.ts";
-import { readMessage } from "../../record/message_set.ts";
-import type { Record } from "../../record/record.ts";
-import type { DecodeBatchOptions } from "../../record/record_batch.ts";
+} from "../../platform/record/batch_header.ts";
+import { readControlRecordType } from "../../platform/record/control_record.ts";
+import { readMessage } from "../../platform/record/message_set.ts";
+import type { Record } from "../../platform/record/record.ts";
+import type { DecodeBatchOptions } from "../../platform/record/record_batch.ts";
 import {
   batchAt,
   type BatchSpan,
   recordsOfBatch,
-} from "../../record/record_stream.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+} from "../../platform/record/record_stream.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { partitionKey, type TopicPartition } from "../metadata.ts";
 
 /** Records of one partition, and of one batch, in the order of their offsets. */

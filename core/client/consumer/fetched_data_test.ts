@@ -1,9 +1,12 @@
 import { deepStrictEqual, ok, strictEqual, throws } from "node:assert/strict";
 import fc from "fast-check";
-import { concatBytes } from "../../base/bytes.ts";
-import { encodeEndTransactionMarker } from "../../record/control_record.ts";
-import { encodeMessageSet } from "../../record/message_set.ts";
-import { encodeBatch, setBaseOffset } from "../../record/record_batch.ts";
+import { concatBytes } from "../../platform/base/bytes.ts";
+import { encodeEndTransactionMarker } from "../../platform/record/control_record.ts";
+import { encodeMessageSet } from "../../platform/record/message_set.ts";
+import {
+  encodeBatch,
+  setBaseOffset,
+} from "../../platform/record/record_batch.ts";
 import { FetchedData } from "./fetched_data.ts";
 
 const PLACE = { topic: "t", partition: 3 };

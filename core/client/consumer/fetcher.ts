@@ -7,15 +7,15 @@
 //
 // Source: Kafka protocol guide, "Fetch API"; KIP-227, KIP-392, KIP-516.
 
-import { byTopic } from "../../base/by_topic.ts";
-import { backoffMs } from "../../base/backoff.ts";
-import { exchange } from "../../rpc/exchange.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import { byTopic } from "../../platform/base/by_topic.ts";
+import { backoffMs } from "../../platform/base/backoff.ts";
+import { exchange } from "../../platform/rpc/exchange.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   fetchRequest,
   fetchResponse,
-} from "../../wire/kafka/messages/fetch.ts";
-import type { Infer } from "../../wire/kafka/schema.ts";
+} from "../../platform/wire/kafka/messages/fetch.ts";
+import type { Infer } from "../../platform/wire/kafka/schema.ts";
 import { asError, errorOfCode, mayPass } from "../client_error.ts";
 import type { Cluster } from "../cluster.ts";
 import type { ConsumerSettings } from "./consumer_settings.ts";

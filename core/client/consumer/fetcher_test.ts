@@ -2,20 +2,20 @@
 // that hold too little, and of topics that change while it reads.
 
 import { deepStrictEqual, ok, rejects, strictEqual } from "node:assert/strict";
-import { sleep } from "../../host/host.ts";
-import { encodeBatch } from "../../record/record_batch.ts";
+import { sleep } from "../../platform/host/host.ts";
+import { encodeBatch } from "../../platform/record/record_batch.ts";
 import {
   FakeCluster,
   type ScriptedAction,
 } from "../../testing/fakes/fake_broker.ts";
 import type { FakePartition } from "../../testing/fakes/fake_cluster.ts";
 import { type SimHost, simHost } from "../../testing/sim/host.ts";
-import { apiKeys } from "../../wire/kafka/api_keys.ts";
-import { ErrorCode, type ErrorName } from "../../wire/kafka/errors.ts";
+import { apiKeys } from "../../platform/wire/kafka/api_keys.ts";
+import { ErrorCode, type ErrorName } from "../../platform/wire/kafka/errors.ts";
 import {
   fetchRequest,
   fetchResponse,
-} from "../../wire/kafka/messages/fetch.ts";
+} from "../../platform/wire/kafka/messages/fetch.ts";
 import { type Consumer, createConsumer } from "../consumer.ts";
 
 const T0 = { topic: "t", partition: 0 };

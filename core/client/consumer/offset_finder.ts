@@ -3,13 +3,13 @@
 //
 // Source: Kafka protocol guide, "Offset API", "OffsetForLeaderEpoch"; KIP-320.
 
-import { byTopic } from "../../base/by_topic.ts";
-import { exchange } from "../../rpc/exchange.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import { byTopic } from "../../platform/base/by_topic.ts";
+import { exchange } from "../../platform/rpc/exchange.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   offsetForLeaderEpochRequest,
   offsetForLeaderEpochResponse,
-} from "../../wire/kafka/messages/offset_for_leader_epoch.ts";
+} from "../../platform/wire/kafka/messages/offset_for_leader_epoch.ts";
 import { asError, ClusterUnreachableError, mayPass } from "../client_error.ts";
 import type { Cluster } from "../cluster.ts";
 import type { OffsetReset } from "./consumer_settings.ts";

@@ -1,6 +1,6 @@
 import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
 import fc from "fast-check";
-import { decodeHex, encodeHex } from "../../base/bytes.ts";
+import { decodeHex, encodeHex } from "../../platform/base/bytes.ts";
 import {
   type AssignedMember,
   type Assignments,

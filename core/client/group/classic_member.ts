@@ -9,16 +9,16 @@
 // Source: Kafka protocol guide, "Group Membership API"; KIP-62 (heartbeats), KIP-345
 // (fixed names), KIP-394 (member ids first).
 
-import { exchange } from "../../rpc/exchange.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import { exchange } from "../../platform/rpc/exchange.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   heartbeatRequest,
   heartbeatResponse,
-} from "../../wire/kafka/messages/heartbeat.ts";
+} from "../../platform/wire/kafka/messages/heartbeat.ts";
 import {
   leaveGroupRequest,
   leaveGroupResponse,
-} from "../../wire/kafka/messages/leave_group.ts";
+} from "../../platform/wire/kafka/messages/leave_group.ts";
 import { asError, errorOfCode } from "../client_error.ts";
 import type { Cluster } from "../cluster.ts";
 import type { GroupSettings } from "../consumer/consumer_settings.ts";

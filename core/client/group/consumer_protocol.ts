@@ -6,14 +6,14 @@
 // Source: Kafka protocol guide; KIP-429 (owned partitions), KIP-792 (generation),
 // KIP-881 (racks).
 
-import { byTopic } from "../../base/by_topic.ts";
-import { codecFor } from "../../wire/kafka/codec.ts";
+import { byTopic } from "../../platform/base/by_topic.ts";
+import { codecFor } from "../../platform/wire/kafka/codec.ts";
 import {
   consumerProtocolAssignment,
   consumerProtocolSubscription,
-} from "../../wire/kafka/messages/consumer_protocol.ts";
-import { DecodeError, Reader } from "../../wire/reader.ts";
-import { Writer } from "../../wire/writer.ts";
+} from "../../platform/wire/kafka/messages/consumer_protocol.ts";
+import { DecodeError, Reader } from "../../platform/wire/reader.ts";
+import { Writer } from "../../platform/wire/writer.ts";
 import { type TopicPartition } from "../metadata.ts";
 
 /** The protocol type of groups that share partitions. */

@@ -6,8 +6,8 @@
 //             while a leader that had crashed kept the group from taking commits
 
 import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
-import { ClassicGroup } from "../../groups/classic/classic_group.ts";
-import { sleep } from "../../host/host.ts";
+import { ClassicGroup } from "../../coordinators/groups/classic/classic_group.ts";
+import { sleep } from "../../platform/host/host.ts";
 import {
   batchOf,
   produceOne,

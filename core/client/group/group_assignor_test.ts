@@ -1,6 +1,6 @@
 import { deepStrictEqual, strictEqual } from "node:assert/strict";
-import { decodeUtf8, encodeUtf8 } from "../../base/bytes.ts";
-import { sleep } from "../../host/host.ts";
+import { decodeUtf8, encodeUtf8 } from "../../platform/base/bytes.ts";
+import { sleep } from "../../platform/host/host.ts";
 import { FakeCluster } from "../../testing/fakes/fake_broker.ts";
 import { serveGroups } from "../../testing/fakes/fake_group.ts";
 import { RunningConsumer } from "../../testing/running_consumer.ts";

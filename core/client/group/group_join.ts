@@ -7,17 +7,17 @@
 // Source: Kafka protocol guide, "Group Membership API"; KIP-394, KIP-814
 // (assignments that a returning leader leaves alone).
 
-import { exchange } from "../../rpc/exchange.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import { exchange } from "../../platform/rpc/exchange.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   joinGroupRequest,
   type JoinGroupResponse,
   joinGroupResponse,
-} from "../../wire/kafka/messages/join_group.ts";
+} from "../../platform/wire/kafka/messages/join_group.ts";
 import {
   syncGroupRequest,
   syncGroupResponse,
-} from "../../wire/kafka/messages/sync_group.ts";
+} from "../../platform/wire/kafka/messages/sync_group.ts";
 import type {
   AssignmentPlan,
   Assignments,

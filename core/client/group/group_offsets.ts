@@ -6,19 +6,19 @@
 // Source: Kafka protocol guide, "OffsetCommit", "OffsetFetch"; KIP-447 (stable
 // offsets), KIP-709 (several groups at once).
 
-import { byTopic } from "../../base/by_topic.ts";
-import type { Int64 } from "../../base/int64.ts";
-import { exchange } from "../../rpc/exchange.ts";
-import type { KafkaError } from "../../wire/kafka/errors.ts";
+import { byTopic } from "../../platform/base/by_topic.ts";
+import type { Int64 } from "../../platform/base/int64.ts";
+import { exchange } from "../../platform/rpc/exchange.ts";
+import type { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   offsetCommitRequest,
   offsetCommitResponse,
-} from "../../wire/kafka/messages/offset_commit.ts";
+} from "../../platform/wire/kafka/messages/offset_commit.ts";
 import {
   offsetFetchRequest,
   offsetFetchResponse,
-} from "../../wire/kafka/messages/offset_fetch.ts";
-import type { Infer } from "../../wire/kafka/schema.ts";
+} from "../../platform/wire/kafka/messages/offset_fetch.ts";
+import type { Infer } from "../../platform/wire/kafka/schema.ts";
 import type { Lane } from "../broker_pool.ts";
 import { errorOfCode } from "../client_error.ts";
 import type { Cluster } from "../cluster.ts";

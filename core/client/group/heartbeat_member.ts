@@ -8,18 +8,18 @@
 //
 // Source: KIP-848 (the protocol), KIP-1082 (members make up their ids).
 
-import { backoffMs } from "../../base/backoff.ts";
-import { encodeBase64Url } from "../../base/bytes.ts";
-import type { ClientHost } from "../../host/host.ts";
-import { exchange } from "../../rpc/exchange.ts";
-import { TooOldError } from "../../rpc/too_old.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import { backoffMs } from "../../platform/base/backoff.ts";
+import { encodeBase64Url } from "../../platform/base/bytes.ts";
+import type { ClientHost } from "../../platform/host/host.ts";
+import { exchange } from "../../platform/rpc/exchange.ts";
+import { TooOldError } from "../../platform/rpc/too_old.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   consumerGroupHeartbeatRequest,
   type ConsumerGroupHeartbeatResponse,
   consumerGroupHeartbeatResponse,
-} from "../../wire/kafka/messages/consumer_group_heartbeat.ts";
-import type { InferInput } from "../../wire/kafka/schema.ts";
+} from "../../platform/wire/kafka/messages/consumer_group_heartbeat.ts";
+import type { InferInput } from "../../platform/wire/kafka/schema.ts";
 import { asError, errorOfCode } from "../client_error.ts";
 import type { Cluster } from "../cluster.ts";
 import type { GroupSettings } from "../consumer/consumer_settings.ts";

@@ -4,7 +4,7 @@
 //
 // Requests run in the background; assignment changes take effect only during a poll.
 
-import type { KafkaError } from "../../wire/kafka/errors.ts";
+import type { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { Committer } from "./group_offsets.ts";
 import type { TopicPartition } from "../metadata.ts";
 import type { Obstacle } from "../stall_reason.ts";

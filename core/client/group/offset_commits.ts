@@ -2,7 +2,7 @@
 //
 // Source: Kafka documentation, "Consumer API"; KIP-447 (stable offsets).
 
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { asError, ClusterUnreachableError } from "../client_error.ts";
 import type { Cluster } from "../cluster.ts";
 import { isCoordinatorFailure } from "../coordinator_calls.ts";

@@ -11,11 +11,11 @@
 //
 // Source: KIP-54, KIP-341 (generation), KIP-429 (cooperative).
 
-import { byTopic } from "../../base/by_topic.ts";
-import { codecFor } from "../../wire/kafka/codec.ts";
-import { message } from "../../wire/kafka/schema.ts";
-import { DecodeError, Reader } from "../../wire/reader.ts";
-import { Writer } from "../../wire/writer.ts";
+import { byTopic } from "../../platform/base/by_topic.ts";
+import { codecFor } from "../../platform/wire/kafka/codec.ts";
+import { message } from "../../platform/wire/kafka/schema.ts";
+import { DecodeError, Reader } from "../../platform/wire/reader.ts";
+import { Writer } from "../../platform/wire/writer.ts";
 import {
   type AssignedMember,
   type Assignments,

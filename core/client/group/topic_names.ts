@@ -2,11 +2,11 @@
 //
 // Source: KIP-848; KIP-516 (topic ids).
 
-import { exchange } from "../../rpc/exchange.ts";
+import { exchange } from "../../platform/rpc/exchange.ts";
 import {
   metadataRequest,
   metadataResponse,
-} from "../../wire/kafka/messages/metadata.ts";
+} from "../../platform/wire/kafka/messages/metadata.ts";
 import type { Cluster } from "../cluster.ts";
 import type { TopicPartition } from "../metadata.ts";
 

@@ -14,7 +14,7 @@ import {
   type Shape,
   shape,
   wrongType,
-} from "../../base/shapes.ts";
+} from "../../platform/base/shapes.ts";
 import type { Admin } from "../admin.ts";
 import { configMap, type ConfigTexts } from "../client_settings.ts";
 import type { Consumer } from "../consumer.ts";

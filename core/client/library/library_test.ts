@@ -6,8 +6,8 @@ import {
   strictEqual,
   throws,
 } from "node:assert/strict";
-import { decodeUtf8 } from "../../base/bytes.ts";
-import { sleep } from "../../host/host.ts";
+import { decodeUtf8 } from "../../platform/base/bytes.ts";
+import { sleep } from "../../platform/host/host.ts";
 import {
   type BrokerWorld,
   withBrokers,

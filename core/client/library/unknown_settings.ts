@@ -3,9 +3,9 @@
 import {
   isClientKey,
   likelyClientKey,
-} from "../../config/client/client_keys.ts";
-import { streamsConfig } from "../../config/client/streams_config.ts";
-import { didYouMean } from "../../config/did_you_mean.ts";
+} from "../../platform/config/client/client_keys.ts";
+import { streamsConfig } from "../../platform/config/client/streams_config.ts";
+import { didYouMean } from "../../platform/config/did_you_mean.ts";
 import { configMap, type ConfigTexts } from "../client_settings.ts";
 
 /** What a stream application passes on to one of its clients. */

@@ -7,9 +7,9 @@
 //
 // Source: Kafka documentation, "Producer Configs".
 
-import type { Clock } from "../../host/host.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
-import type { RecordInput } from "../../record/record.ts";
+import type { Clock } from "../../platform/host/host.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
+import type { RecordInput } from "../../platform/record/record.ts";
 import { partitionKey, type TopicPartition } from "../metadata.ts";
 import {
   type BatchFormat,

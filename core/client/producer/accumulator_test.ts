@@ -1,12 +1,12 @@
 import { ok, strictEqual } from "node:assert/strict";
 import fc from "fast-check";
-import { decodeBatch } from "../../record/record_batch.ts";
+import { decodeBatch } from "../../platform/record/record_batch.ts";
 import { simHost } from "../../testing/sim/host.ts";
 import { Accumulator } from "./accumulator.ts";
 import { splitBatch } from "./batch_split.ts";
 import { decideOutcome, type RefusedBatch } from "./produce_outcome.ts";
 import { ProducerBatch, sequenceAfter } from "./producer_batch.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 
 const FORMAT = { maxBytes: 200, compression: "none" } as const;
 

@@ -1,6 +1,6 @@
 // Splits a batch that a broker rejected as too large.
 
-import { decodeBatch } from "../../record/record_batch.ts";
+import { decodeBatch } from "../../platform/record/record_batch.ts";
 import {
   type BatchFormat,
   ProducerBatch,

@@ -7,7 +7,7 @@
 //
 // Source: KIP-480, KIP-794; Kafka documentation, "partitioner.class".
 
-import { partitionForKey } from "../../base/murmur2.ts";
+import { partitionForKey } from "../../platform/base/murmur2.ts";
 
 export { partitionForKey };
 

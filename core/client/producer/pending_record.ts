@@ -1,7 +1,7 @@
 // A record between `send` and its append to a batch, and what can prevent that append.
 
-import type { RecordHeader } from "../../record/record.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import type { RecordHeader } from "../../platform/record/record.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { tooLarge } from "./accumulator.ts";
 import { tell } from "./producer_batch.ts";
 import type { DeliveryCallback } from "./producer_record.ts";

@@ -3,17 +3,17 @@
 //
 // Source: Kafka protocol guide, "Produce API".
 
-import { byTopic } from "../../base/by_topic.ts";
-import { downConvert } from "../../record/convert.ts";
-import type { KafkaConnection } from "../../rpc/client.ts";
-import { exchange } from "../../rpc/exchange.ts";
-import { tooOld } from "../../rpc/too_old.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import { byTopic } from "../../platform/base/by_topic.ts";
+import { downConvert } from "../../platform/record/convert.ts";
+import type { KafkaConnection } from "../../platform/rpc/client.ts";
+import { exchange } from "../../platform/rpc/exchange.ts";
+import { tooOld } from "../../platform/rpc/too_old.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   produceRequest,
   produceResponse,
-} from "../../wire/kafka/messages/produce.ts";
-import type { Infer } from "../../wire/kafka/schema.ts";
+} from "../../platform/wire/kafka/messages/produce.ts";
+import type { Infer } from "../../platform/wire/kafka/schema.ts";
 import { NO_TOPIC_ID, partitionKey } from "../metadata.ts";
 import type { ProducerBatch } from "./producer_batch.ts";
 

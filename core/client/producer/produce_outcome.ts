@@ -9,8 +9,8 @@
 //
 // Source: KIP-98, KIP-360; Kafka documentation, "enable.idempotence".
 
-import { backoffMs } from "../../base/backoff.ts";
-import type { KafkaError } from "../../wire/kafka/errors.ts";
+import { backoffMs } from "../../platform/base/backoff.ts";
+import type { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { BUSY_PAUSE_MS } from "../transactions/transaction_calls.ts";
 
 /** About how long brokers differ on who leads; it doubles with each attempt. */

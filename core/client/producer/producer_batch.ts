@@ -7,13 +7,13 @@
 // A batch keeps its position among the batches of its partition, even when it is
 // retried: the queue is ordered by serial number.
 
-import { assert } from "../../base/assert.ts";
-import type { CompressionName } from "../../compress/codecs.ts";
+import { assert } from "../../platform/base/assert.ts";
+import type { CompressionName } from "../../platform/compress/codecs.ts";
 import {
   BatchBuilder,
   type BatchProducer,
-} from "../../record/batch_builder.ts";
-import type { RecordInput } from "../../record/record.ts";
+} from "../../platform/record/batch_builder.ts";
+import type { RecordInput } from "../../platform/record/record.ts";
 import type { TopicPartition } from "../metadata.ts";
 import type { DeliveryCallback, RecordMetadata } from "./producer_record.ts";
 

@@ -11,12 +11,12 @@
 //
 // Source: KIP-98, KIP-360.
 
-import { exchange } from "../../rpc/exchange.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import { exchange } from "../../platform/rpc/exchange.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   initProducerIdRequest,
   initProducerIdResponse,
-} from "../../wire/kafka/messages/init_producer_id.ts";
+} from "../../platform/wire/kafka/messages/init_producer_id.ts";
 import {
   asError,
   errorOfCode,

@@ -1,7 +1,10 @@
 import { deepStrictEqual, ok, strictEqual, throws } from "node:assert/strict";
-import { encodeUtf8 } from "../../base/bytes.ts";
-import { compressions } from "../../compress/codecs.ts";
-import { BatchBuilder, encodeBatch } from "../../record/record_batch.ts";
+import { encodeUtf8 } from "../../platform/base/bytes.ts";
+import { compressions } from "../../platform/compress/codecs.ts";
+import {
+  BatchBuilder,
+  encodeBatch,
+} from "../../platform/record/record_batch.ts";
 import { readProducerSettings } from "./producer_settings.ts";
 
 const records = Array.from({ length: 200 }, (_, i) => ({

@@ -1,8 +1,8 @@
 // The producer's input and result types.
 
-import { encodeUtf8 } from "../../base/bytes.ts";
-import { isObject, wrongType } from "../../base/shapes.ts";
-import type { RecordHeader } from "../../record/record.ts";
+import { encodeUtf8 } from "../../platform/base/bytes.ts";
+import { isObject, wrongType } from "../../platform/base/shapes.ts";
+import type { RecordHeader } from "../../platform/record/record.ts";
 import type { TopicPartition } from "../metadata.ts";
 
 /** A record to be sent. Text is sent as UTF-8. */

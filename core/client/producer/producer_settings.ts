@@ -1,8 +1,8 @@
 // The producer's settings, under Kafka's setting names.
 
-import { ConfigError } from "../../config/config_error.ts";
-import { producerConfig } from "../../config/client/client_config.ts";
-import type { CompressionName } from "../../compress/codecs.ts";
+import { ConfigError } from "../../platform/config/config_error.ts";
+import { producerConfig } from "../../platform/config/client/client_config.ts";
+import type { CompressionName } from "../../platform/compress/codecs.ts";
 import {
   type ClientSettings,
   clientSettings,

@@ -1,7 +1,7 @@
 // Yields to the event loop while an application sends many records, so that requests go
 // out and responses are read. Nothing else runs while records are only being appended.
 
-import type { Clock } from "../../host/host.ts";
+import type { Clock } from "../../platform/host/host.ts";
 
 /** What waits in the accumulator before a sender of many records is slowed down. */
 const PACE_BYTES = 256 * 1024;

@@ -7,9 +7,9 @@
 //
 // Source: Kafka protocol guide, "Produce API"; KIP-98, KIP-360.
 
-import { backoffMs } from "../../base/backoff.ts";
-import type { KafkaConnection } from "../../rpc/client.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import { backoffMs } from "../../platform/base/backoff.ts";
+import type { KafkaConnection } from "../../platform/rpc/client.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { Accumulator } from "./accumulator.ts";
 import { splitBatch } from "./batch_split.ts";
 import { asError, errorOfCode } from "../client_error.ts";

@@ -4,7 +4,7 @@
 // They wait in order. An unknown topic blocks only its own records; a full buffer
 // blocks all. A record fails after `max.block.ms`.
 
-import type { Clock } from "../../host/host.ts";
+import type { Clock } from "../../platform/host/host.ts";
 import { tell } from "./producer_batch.ts";
 import type { Draft } from "./pending_record.ts";
 

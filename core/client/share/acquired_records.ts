@@ -1,9 +1,9 @@
 // Decodes one partition of a ShareFetch response. The broker sends whole batches, and
 // lists which of their offsets this member has acquired.
 
-import type { TimestampType } from "../../record/batch_header.ts";
-import type { Record } from "../../record/record.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import type { TimestampType } from "../../platform/record/batch_header.ts";
+import type { Record } from "../../platform/record/record.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { FetchedData } from "../consumer/fetched_data.ts";
 import { partitionKey, type TopicPartition } from "../metadata.ts";
 

@@ -1,7 +1,7 @@
 // The records that a share consumer has acquired and not acknowledged, and their locks.
 
-import type { Clock } from "../../host/host.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import type { Clock } from "../../platform/host/host.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { partitionKey } from "../metadata.ts";
 import {
   ACKNOWLEDGE_CODES,

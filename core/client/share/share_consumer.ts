@@ -7,8 +7,8 @@
 //
 // Source: KIP-932; Kafka documentation, "Share Consumer API".
 
-import type { ClientHost } from "../../host/host.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import type { ClientHost } from "../../platform/host/host.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { ConfigTexts } from "../client_settings.ts";
 import { Cluster } from "../cluster.ts";
 import type { TopicPartition } from "../metadata.ts";

@@ -1,8 +1,8 @@
 // The share consumer on three simulated brokers.
 
 import { deepEqual, equal, ok, rejects } from "node:assert/strict";
-import { decodeUtf8Lossy } from "../../base/bytes.ts";
-import { sleep } from "../../host/host.ts";
+import { decodeUtf8Lossy } from "../../platform/base/bytes.ts";
+import { sleep } from "../../platform/host/host.ts";
 import {
   type BrokerWorld,
   withBrokers,

@@ -3,14 +3,14 @@
 //
 // Source: KIP-932, "ShareGroupHeartbeat".
 
-import { backoffMs } from "../../base/backoff.ts";
-import { exchange } from "../../rpc/exchange.ts";
-import { tooOld } from "../../rpc/too_old.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import { backoffMs } from "../../platform/base/backoff.ts";
+import { exchange } from "../../platform/rpc/exchange.ts";
+import { tooOld } from "../../platform/rpc/too_old.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   shareGroupHeartbeatRequest,
   shareGroupHeartbeatResponse,
-} from "../../wire/kafka/messages/share_group_heartbeat.ts";
+} from "../../platform/wire/kafka/messages/share_group_heartbeat.ts";
 import { asError, errorOfCode } from "../client_error.ts";
 import type { Cluster } from "../cluster.ts";
 import { isCoordinatorFailure } from "../coordinator_calls.ts";

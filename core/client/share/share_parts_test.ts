@@ -1,5 +1,5 @@
 import { deepEqual, equal, match, throws } from "node:assert/strict";
-import { encodeBatch } from "../../record/record_batch.ts";
+import { encodeBatch } from "../../platform/record/record_batch.ts";
 import { AcknowledgementBatch } from "./acknowledgements.ts";
 import { decodeAcquired } from "./acquired_records.ts";
 import { planFetches } from "./fetch_plan.ts";

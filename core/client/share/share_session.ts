@@ -4,19 +4,19 @@
 //
 // Source: KIP-932, "Share sessions", "ShareFetch", "ShareAcknowledge"; KIP-1206, KIP-1222.
 
-import { backoffMs } from "../../base/backoff.ts";
-import { groupBy } from "../../base/older_runtimes.ts";
-import { exchange } from "../../rpc/exchange.ts";
-import { tooOld } from "../../rpc/too_old.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import { backoffMs } from "../../platform/base/backoff.ts";
+import { groupBy } from "../../platform/base/older_runtimes.ts";
+import { exchange } from "../../platform/rpc/exchange.ts";
+import { tooOld } from "../../platform/rpc/too_old.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   shareAcknowledgeRequest,
   shareAcknowledgeResponse,
-} from "../../wire/kafka/messages/share_acknowledge.ts";
+} from "../../platform/wire/kafka/messages/share_acknowledge.ts";
 import {
   shareFetchRequest,
   shareFetchResponse,
-} from "../../wire/kafka/messages/share_fetch.ts";
+} from "../../platform/wire/kafka/messages/share_fetch.ts";
 import { asError, errorOfCode, mayPass } from "../client_error.ts";
 import type { Cluster } from "../cluster.ts";
 import { partitionKey } from "../metadata.ts";

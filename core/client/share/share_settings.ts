@@ -1,8 +1,8 @@
 // The share consumer's settings, under Kafka's setting names.
 
-import { consumerConfig } from "../../config/client/client_config.ts";
-import { shareConsumerConfig } from "../../config/client/share_consumer_config.ts";
-import { ConfigError } from "../../config/config_error.ts";
+import { consumerConfig } from "../../platform/config/client/client_config.ts";
+import { shareConsumerConfig } from "../../platform/config/client/share_consumer_config.ts";
+import { ConfigError } from "../../platform/config/config_error.ts";
 import {
   type ClientSettings,
   clientSettings,
@@ -10,7 +10,7 @@ import {
   type ConfigTexts,
   readClientConfig,
 } from "../client_settings.ts";
-import { readConfig } from "../../config/table.ts";
+import { readConfig } from "../../platform/config/table.ts";
 
 export interface ShareSettings {
   readonly client: ClientSettings;

@@ -4,7 +4,7 @@
 
 import { deepStrictEqual, ok } from "node:assert/strict";
 import fc from "fast-check";
-import { decodeUtf8 } from "../../base/bytes.ts";
+import { decodeUtf8 } from "../../platform/base/bytes.ts";
 import {
   FakeCluster,
   type ScriptedAction,
@@ -15,7 +15,7 @@ import {
   type TransactionVersion,
 } from "../../testing/fakes/fake_transactions.ts";
 import { type SimHost, simHost } from "../../testing/sim/host.ts";
-import { apiKeys } from "../../wire/kafka/api_keys.ts";
+import { apiKeys } from "../../platform/wire/kafka/api_keys.ts";
 import { FetchedData } from "../consumer/fetched_data.ts";
 import { createProducer, type Producer } from "../producer.ts";
 import { AbortableTransactionError } from "./transaction_errors.ts";

@@ -8,30 +8,30 @@
 // Source: Kafka protocol guide, "InitProducerId API" to "TxnOffsetCommit API";
 // KIP-98, KIP-360, KIP-447, KIP-890.
 
-import { byTopic } from "../../base/by_topic.ts";
-import { sleep } from "../../host/host.ts";
-import { exchange } from "../../rpc/exchange.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import { byTopic } from "../../platform/base/by_topic.ts";
+import { sleep } from "../../platform/host/host.ts";
+import { exchange } from "../../platform/rpc/exchange.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   addOffsetsToTxnRequest,
   addOffsetsToTxnResponse,
-} from "../../wire/kafka/messages/add_offsets_to_txn.ts";
+} from "../../platform/wire/kafka/messages/add_offsets_to_txn.ts";
 import {
   addPartitionsToTxnRequest,
   addPartitionsToTxnResponse,
-} from "../../wire/kafka/messages/add_partitions_to_txn.ts";
+} from "../../platform/wire/kafka/messages/add_partitions_to_txn.ts";
 import {
   endTxnRequest,
   endTxnResponse,
-} from "../../wire/kafka/messages/end_txn.ts";
+} from "../../platform/wire/kafka/messages/end_txn.ts";
 import {
   initProducerIdRequest,
   initProducerIdResponse,
-} from "../../wire/kafka/messages/init_producer_id.ts";
+} from "../../platform/wire/kafka/messages/init_producer_id.ts";
 import {
   txnOffsetCommitRequest,
   txnOffsetCommitResponse,
-} from "../../wire/kafka/messages/txn_offset_commit.ts";
+} from "../../platform/wire/kafka/messages/txn_offset_commit.ts";
 import { asError, errorOfCode } from "../client_error.ts";
 import type { Cluster } from "../cluster.ts";
 import { KeyType } from "../coordinator_calls.ts";

@@ -6,7 +6,7 @@
 //
 // Source: KIP-98, KIP-360, KIP-447, KIP-588, KIP-890, KIP-1050.
 
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { isNetworkFailure } from "../client_error.ts";
 
 /** The transaction cannot be committed; `abortTransaction` makes way for another. */

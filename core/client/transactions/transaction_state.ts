@@ -12,7 +12,7 @@
 //
 // Source: KIP-98, KIP-360, KIP-890.
 
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   AbortableTransactionError,
   FatalTransactionError,

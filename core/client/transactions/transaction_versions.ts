@@ -4,12 +4,12 @@
 //
 // Source: KIP-890.
 
-import type { KafkaConnection } from "../../rpc/client.ts";
-import { type AskedBroker, tooOld } from "../../rpc/too_old.ts";
-import { endTxnRequest } from "../../wire/kafka/messages/end_txn.ts";
-import { produceRequest } from "../../wire/kafka/messages/produce.ts";
-import { txnOffsetCommitRequest } from "../../wire/kafka/messages/txn_offset_commit.ts";
-import type { MessageSchema } from "../../wire/kafka/schema.ts";
+import type { KafkaConnection } from "../../platform/rpc/client.ts";
+import { type AskedBroker, tooOld } from "../../platform/rpc/too_old.ts";
+import { endTxnRequest } from "../../platform/wire/kafka/messages/end_txn.ts";
+import { produceRequest } from "../../platform/wire/kafka/messages/produce.ts";
+import { txnOffsetCommitRequest } from "../../platform/wire/kafka/messages/txn_offset_commit.ts";
+import type { MessageSchema } from "../../platform/wire/kafka/schema.ts";
 
 /** From these versions on, a request is of the newer protocol. */
 const NEWER = { produce: 12, offsetCommit: 5, end: 5 } as const;

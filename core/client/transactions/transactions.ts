@@ -9,7 +9,7 @@
 //
 // Source: KIP-98, KIP-360, KIP-447, KIP-890; Kafka documentation, "Producer API".
 
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { Cluster } from "../cluster.ts";
 import type { OffsetToCommit } from "../group/group_offsets.ts";
 import type { TopicPartition } from "../metadata.ts";

@@ -5,7 +5,7 @@ import {
   strictEqual,
   throws,
 } from "node:assert/strict";
-import { decodeUtf8 } from "../../base/bytes.ts";
+import { decodeUtf8 } from "../../platform/base/bytes.ts";
 import {
   FakeCluster,
   type ScriptedAction,
@@ -16,10 +16,10 @@ import {
   serveTransactions,
   type TransactionVersion,
 } from "../../testing/fakes/fake_transactions.ts";
-import { sleep } from "../../host/host.ts";
+import { sleep } from "../../platform/host/host.ts";
 import { type SimHost, simHost } from "../../testing/sim/host.ts";
-import { apiKeys } from "../../wire/kafka/api_keys.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
+import { apiKeys } from "../../platform/wire/kafka/api_keys.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import { FetchedData } from "../consumer/fetched_data.ts";
 import { createGroupConsumer } from "../group_consumer.ts";
 import { createProducer, type Producer } from "../producer.ts";

@@ -1,16 +1,16 @@
 // A broker's session on the ensemble that its configuration names.
 
-import type { DigestLogin } from "../../security/sasl/digest_md5.ts";
+import type { DigestLogin } from "../../platform/security/sasl/digest_md5.ts";
 import { lastingZnodes } from "./lasting_znodes.ts";
 import { connectZnodes } from "./networked_znodes.ts";
 import { parseConnectString } from "./connect_string.ts";
-import type { BrokerConfig } from "../../config/broker/broker_config.ts";
-import { ConfigError } from "../../config/config_error.ts";
-import type { ZnodeClient } from "../../coordination/znode_client.ts";
-import type { ClientHost } from "../../host/host.ts";
-import { renewedTlsClient } from "../../security/tls/client_tls.ts";
-import { securedClientNet } from "../../security/tls/secured_net.ts";
-import { brokerToEnsemble } from "../../security/tls/zookeeper_ssl.ts";
+import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
+import { ConfigError } from "../../platform/config/config_error.ts";
+import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
+import type { ClientHost } from "../../platform/host/host.ts";
+import { renewedTlsClient } from "../../platform/security/tls/client_tls.ts";
+import { securedClientNet } from "../../platform/security/tls/secured_net.ts";
+import { brokerToEnsemble } from "../../platform/security/tls/zookeeper_ssl.ts";
 import { openAcl, securedAcl } from "./znode_acl.ts";
 
 /**

@@ -1,12 +1,12 @@
 // A pending request: its bytes and the caller that waits for the response.
 
-import { Reader } from "../../wire/reader.ts";
-import { Writer } from "../../wire/writer.ts";
+import { Reader } from "../../platform/wire/reader.ts";
+import { Writer } from "../../platform/wire/writer.ts";
 import {
   ZkError,
   type ZkErrorName,
   zkErrorName,
-} from "../../wire/zookeeper/errors.ts";
+} from "../../platform/wire/zookeeper/errors.ts";
 import { SIZE_BYTES } from "./server_link.ts";
 
 /** What a request is, and how its response is read. */

@@ -4,8 +4,11 @@
 // A request that only newer servers support blocks the queue until it is known whether
 // this server does. If it does not, an older request replaces it.
 
-import { DecodeError, type Reader } from "../../wire/reader.ts";
-import { type ZkErrorName, zkErrors } from "../../wire/zookeeper/errors.ts";
+import { DecodeError, type Reader } from "../../platform/wire/reader.ts";
+import {
+  type ZkErrorName,
+  zkErrors,
+} from "../../platform/wire/zookeeper/errors.ts";
 import type { Call } from "./call.ts";
 import { KnownRequests } from "./known_requests.ts";
 

@@ -5,8 +5,8 @@
 // Source: ZooKeeper documentation, "ZooKeeper Sessions" (connection string,
 // chroot).
 
-import { ConfigError } from "../../config/config_error.ts";
-import type { Address } from "../../host/host.ts";
+import { ConfigError } from "../../platform/config/config_error.ts";
+import type { Address } from "../../platform/host/host.ts";
 
 export interface ConnectString {
   /** At least one, in the order given. */

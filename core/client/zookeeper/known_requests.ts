@@ -10,13 +10,13 @@
 //
 // Source: observed on ZooKeeper 3.4.14, 3.5.10, 3.8.4 and 3.9.4.
 
-import { juteCodec } from "../../wire/zookeeper/jute.ts";
+import { juteCodec } from "../../platform/wire/zookeeper/jute.ts";
 import {
   checkWatchesRequest,
   getEphemeralsRequest,
   OpCode,
-} from "../../wire/zookeeper/records.ts";
-import type { ZkErrorName } from "../../wire/zookeeper/errors.ts";
+} from "../../platform/wire/zookeeper/records.ts";
+import type { ZkErrorName } from "../../platform/wire/zookeeper/errors.ts";
 import { Call, type CallPlan, type Since } from "./call.ts";
 
 /** A path where nothing is ever looked for. */

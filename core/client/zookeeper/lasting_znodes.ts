@@ -14,7 +14,7 @@
 // session without saying why, so during an outage the check is tried on new sessions.
 // A session that has seen a higher zxid than the servers have is given up.
 
-import { ERROR, INFO, type Trace } from "../../base/trace.ts";
+import { ERROR, INFO, type Trace } from "../../platform/base/trace.ts";
 import type {
   CreateMode,
   ReconnectCheck,
@@ -24,10 +24,10 @@ import type {
   ZnodeResult,
   ZnodeStat,
   ZnodeWatcher,
-} from "../../coordination/znode_client.ts";
-import { type Clock, sleep } from "../../host/host.ts";
+} from "../../platform/coordination/znode_client.ts";
+import { type Clock, sleep } from "../../platform/host/host.ts";
 import { RequestTooLargeError } from "./call.ts";
-import { isZkError, ZkError } from "../../wire/zookeeper/errors.ts";
+import { isZkError, ZkError } from "../../platform/wire/zookeeper/errors.ts";
 
 export interface LastingOptions {
   readonly clock: Clock;

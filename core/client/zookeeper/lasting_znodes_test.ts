@@ -1,8 +1,8 @@
 // The coordinator that outlives sessions, on this project's own server.
 
 import { deepEqual, equal, notEqual, rejects } from "node:assert/strict";
-import { OpCode } from "../../wire/zookeeper/records.ts";
-import { type Host, sleep } from "../../host/host.ts";
+import { OpCode } from "../../platform/wire/zookeeper/records.ts";
+import { type Host, sleep } from "../../platform/host/host.ts";
 import { simHost } from "../../testing/sim/host.ts";
 import {
   startZnodeServer,

@@ -8,8 +8,8 @@ import type {
   ZnodeResult,
   ZnodeStat,
   ZnodeWatcher,
-} from "../../coordination/znode_client.ts";
-import { isZkError } from "../../wire/zookeeper/errors.ts";
+} from "../../platform/coordination/znode_client.ts";
+import { isZkError } from "../../platform/wire/zookeeper/errors.ts";
 import type { Step } from "./operations.ts";
 import {
   connectZooKeeper,

@@ -2,14 +2,14 @@
 // asks for something that came later, and with it what is on its way.
 
 import { deepEqual, equal, ok, rejects } from "node:assert/strict";
-import { encodeUtf8 } from "../../base/bytes.ts";
-import type { ZnodeEvent } from "../../coordination/znode_client.ts";
-import { type Connection, type Host, sleep } from "../../host/host.ts";
-import { FrameStream } from "../../rpc/frame_stream.ts";
+import { encodeUtf8 } from "../../platform/base/bytes.ts";
+import type { ZnodeEvent } from "../../platform/coordination/znode_client.ts";
+import { type Connection, type Host, sleep } from "../../platform/host/host.ts";
+import { FrameStream } from "../../platform/rpc/frame_stream.ts";
 import { simHost } from "../../testing/sim/host.ts";
 import { startZnodeServer } from "../../testing/fakes/znode_server.ts";
-import { Writer } from "../../wire/writer.ts";
-import { OpCode } from "../../wire/zookeeper/records.ts";
+import { Writer } from "../../platform/wire/writer.ts";
+import { OpCode } from "../../platform/wire/zookeeper/records.ts";
 import { RequestTooLargeError } from "./call.ts";
 import { lastingZnodes } from "./lasting_znodes.ts";
 import { connectZnodes } from "./networked_znodes.ts";

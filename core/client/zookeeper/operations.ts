@@ -3,15 +3,18 @@
 //
 // Source: ZooKeeper's published jute files (3.8).
 
-import type { ZnodeStat } from "../../coordination/znode_client.ts";
-import type { Reader } from "../../wire/reader.ts";
-import type { Writer } from "../../wire/writer.ts";
+import type { ZnodeStat } from "../../platform/coordination/znode_client.ts";
+import type { Reader } from "../../platform/wire/reader.ts";
+import type { Writer } from "../../platform/wire/writer.ts";
 import {
   ZkError,
   type ZkErrorName,
   zkErrorName,
-} from "../../wire/zookeeper/errors.ts";
-import { juteCodec, type JuteValue } from "../../wire/zookeeper/jute.ts";
+} from "../../platform/wire/zookeeper/errors.ts";
+import {
+  juteCodec,
+  type JuteValue,
+} from "../../platform/wire/zookeeper/jute.ts";
 import {
   type Acl,
   addWatchRequest,
@@ -34,7 +37,7 @@ import {
   type Stat,
   stat as statRecord,
   whoAmIResponse,
-} from "../../wire/zookeeper/records.ts";
+} from "../../platform/wire/zookeeper/records.ts";
 import type { CallPlan } from "./call.ts";
 
 export type ClientCreateMode =

@@ -5,14 +5,14 @@
 // deleted in between may not appear at all. A listener that reads after an event either
 // sees the latest state or gets another event.
 
-import { inTurns } from "../../base/in_turns.ts";
+import { inTurns } from "../../platform/base/in_turns.ts";
 import type {
   ZnodeEvent,
   ZnodeEventType,
   ZnodeStat,
   ZnodeWatcher,
-} from "../../coordination/znode_client.ts";
-import { isZkError } from "../../wire/zookeeper/errors.ts";
+} from "../../platform/coordination/znode_client.ts";
+import { isZkError } from "../../platform/wire/zookeeper/errors.ts";
 
 /** What it takes of a client. */
 interface WatchedZnodes {

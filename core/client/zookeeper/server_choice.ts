@@ -4,8 +4,8 @@
 // round of failures the client backs off, longer each round, so that servers that are
 // starting are not disturbed.
 
-import { backoffMs } from "../../base/backoff.ts";
-import type { Address } from "../../host/host.ts";
+import { backoffMs } from "../../platform/base/backoff.ts";
+import type { Address } from "../../platform/host/host.ts";
 
 const DELAY_MIN_MS = 50;
 const DELAY_MAX_MS = 1000;

@@ -13,26 +13,26 @@ import {
   type ClientHost,
   type Connection,
   HostError,
-} from "../../host/host.ts";
+} from "../../platform/host/host.ts";
 import {
   CLIENT_PLACE,
   DigestClient,
   type DigestLogin,
-} from "../../security/sasl/digest_md5.ts";
-import { SaslError } from "../../security/sasl/mechanism.ts";
-import { ZkError } from "../../wire/zookeeper/errors.ts";
-import { FrameSink } from "../../rpc/frame_sink.ts";
-import { FrameStream } from "../../rpc/frame_stream.ts";
-import { Reader } from "../../wire/reader.ts";
-import { Writer } from "../../wire/writer.ts";
-import { juteCodec } from "../../wire/zookeeper/jute.ts";
+} from "../../platform/security/sasl/digest_md5.ts";
+import { SaslError } from "../../platform/security/sasl/mechanism.ts";
+import { ZkError } from "../../platform/wire/zookeeper/errors.ts";
+import { FrameSink } from "../../platform/rpc/frame_sink.ts";
+import { FrameStream } from "../../platform/rpc/frame_stream.ts";
+import { Reader } from "../../platform/wire/reader.ts";
+import { Writer } from "../../platform/wire/writer.ts";
+import { juteCodec } from "../../platform/wire/zookeeper/jute.ts";
 import {
   connectRequest,
   connectResponse,
   getSaslRequest,
   OpCode,
   setSaslResponse,
-} from "../../wire/zookeeper/records.ts";
+} from "../../platform/wire/zookeeper/records.ts";
 import { serverText } from "./connect_string.ts";
 
 /** Where a response says its error: behind its number and the last change. */

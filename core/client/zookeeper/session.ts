@@ -14,13 +14,20 @@
 //
 // Source: ZooKeeper documentation, "ZooKeeper Sessions".
 
-import type { DigestLogin } from "../../security/sasl/digest_md5.ts";
-import type { SessionState } from "../../coordination/znode_client.ts";
-import { type Address, type ClientHost, HostError } from "../../host/host.ts";
-import { DecodeError, Reader } from "../../wire/reader.ts";
-import { isZkError, type ZkErrorName } from "../../wire/zookeeper/errors.ts";
-import { juteCodec } from "../../wire/zookeeper/jute.ts";
-import { OpCode, watcherEvent } from "../../wire/zookeeper/records.ts";
+import type { DigestLogin } from "../../platform/security/sasl/digest_md5.ts";
+import type { SessionState } from "../../platform/coordination/znode_client.ts";
+import {
+  type Address,
+  type ClientHost,
+  HostError,
+} from "../../platform/host/host.ts";
+import { DecodeError, Reader } from "../../platform/wire/reader.ts";
+import {
+  isZkError,
+  type ZkErrorName,
+} from "../../platform/wire/zookeeper/errors.ts";
+import { juteCodec } from "../../platform/wire/zookeeper/jute.ts";
+import { OpCode, watcherEvent } from "../../platform/wire/zookeeper/records.ts";
 import { Call, type CallPlan } from "./call.ts";
 import { CallQueue } from "./call_queue.ts";
 import { ServerChoice } from "./server_choice.ts";
@@ -33,7 +40,7 @@ import {
   watchesFrame,
 } from "./session_frames.ts";
 import { type WatchEvent, WatchRegistry } from "./watch_registry.ts";
-import { FrameError } from "../../rpc/frame_reader.ts";
+import { FrameError } from "../../platform/rpc/frame_reader.ts";
 
 export interface SessionOptions {
   readonly host: ClientHost;

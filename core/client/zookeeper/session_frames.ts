@@ -5,14 +5,14 @@
 //
 // Source: ZooKeeper's published jute files (3.8).
 
-import { Writer } from "../../wire/writer.ts";
-import { juteCodec } from "../../wire/zookeeper/jute.ts";
+import { Writer } from "../../platform/wire/writer.ts";
+import { juteCodec } from "../../platform/wire/zookeeper/jute.ts";
 import {
   authPacket,
   OpCode,
   setWatches,
   setWatches2,
-} from "../../wire/zookeeper/records.ts";
+} from "../../platform/wire/zookeeper/records.ts";
 import { SIZE_BYTES } from "./server_link.ts";
 import type { BroughtPaths } from "./watch_registry.ts";
 

@@ -10,8 +10,8 @@
 //
 // Source: ZooKeeper documentation, "ZooKeeper Watches".
 
-import type { ZnodeEventType } from "../../coordination/znode_client.ts";
-import { utf8Size } from "../../wire/writer.ts";
+import type { ZnodeEventType } from "../../platform/coordination/znode_client.ts";
+import { utf8Size } from "../../platform/wire/writer.ts";
 
 /** What a server tells of: `path` as the server has it. */
 export interface WatchEvent {

@@ -5,8 +5,8 @@
 // Source: Kafka documentation, "Security: ZooKeeper Authentication"; observed in a
 // ZooKeeper that Apache Kafka 3.9.1 uses.
 
-import type { Acl } from "../../wire/zookeeper/records.ts";
-import { isZkError } from "../../wire/zookeeper/errors.ts";
+import type { Acl } from "../../platform/wire/zookeeper/records.ts";
+import { isZkError } from "../../platform/wire/zookeeper/errors.ts";
 
 /** Which list a new znode gets. */
 export type AclOf = (path: string) => readonly Acl[];

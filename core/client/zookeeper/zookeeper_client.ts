@@ -9,20 +9,20 @@
 // error, CONNECTION_LOSS if the connection broke before the response (the outcome of a
 // write is then unknown), or SESSION_EXPIRED if the session has ended.
 
-import type { DigestLogin } from "../../security/sasl/digest_md5.ts";
+import type { DigestLogin } from "../../platform/security/sasl/digest_md5.ts";
 import type {
   SessionState,
   ZnodeEvent,
   ZnodeStat,
   ZnodeWatcher,
-} from "../../coordination/znode_client.ts";
+} from "../../platform/coordination/znode_client.ts";
 import {
   type ClientHost,
   HostError,
   type HostErrorKind,
-} from "../../host/host.ts";
-import { isZkError, ZkError } from "../../wire/zookeeper/errors.ts";
-import type { Acl } from "../../wire/zookeeper/records.ts";
+} from "../../platform/host/host.ts";
+import { isZkError, ZkError } from "../../platform/wire/zookeeper/errors.ts";
+import type { Acl } from "../../platform/wire/zookeeper/records.ts";
 import type { CallPlan } from "./call.ts";
 import {
   type ConnectString,

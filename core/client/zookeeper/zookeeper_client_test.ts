@@ -1,8 +1,8 @@
 // The client against this project's own server on a simulated machine.
 
 import { deepEqual, equal, ok, rejects } from "node:assert/strict";
-import { decodeUtf8, encodeUtf8 } from "../../base/bytes.ts";
-import { type Connection, type Host, sleep } from "../../host/host.ts";
+import { decodeUtf8, encodeUtf8 } from "../../platform/base/bytes.ts";
+import { type Connection, type Host, sleep } from "../../platform/host/host.ts";
 import { type SimHost, simHost } from "../../testing/sim/host.ts";
 import {
   startZnodeServer,

@@ -2,12 +2,12 @@
 // costs them their connection and this server one line, and nothing else.
 
 import { deepEqual, match, strictEqual } from "node:assert/strict";
-import { type Connection, sleep } from "../../host/host.ts";
+import { type Connection, sleep } from "../../platform/host/host.ts";
 import { simHost } from "../../testing/sim/host.ts";
 import { SimLoop } from "../../testing/sim/loop.ts";
 import { SimNet } from "../../testing/sim/net.ts";
 import { SimRandom } from "../../testing/sim/random.ts";
-import { utf8Size, Writer } from "../../wire/writer.ts";
+import { utf8Size, Writer } from "../../platform/wire/writer.ts";
 import { ZnodeStore } from "../storage/znode_store.ts";
 import { Configurations } from "./configurations.ts";
 import { ElectionLinks } from "./election_links.ts";

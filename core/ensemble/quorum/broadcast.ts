@@ -4,7 +4,7 @@
 //
 // Source: ZooKeeper documentation, "ZooKeeper Internals: Atomic Broadcast".
 
-import { assert } from "../../base/assert.ts";
+import { assert } from "../../platform/base/assert.ts";
 import type { Proposal } from "../proposal.ts";
 import type { QuorumConfig } from "./quorum_config.ts";
 

@@ -3,9 +3,9 @@
 // bytes when it is written again.
 
 import { deepEqual, equal, ok } from "node:assert/strict";
-import { bytesEqual, concatBytes } from "../../base/bytes.ts";
-import { type Connection, HostError } from "../../host/host.ts";
-import { Reader } from "../../wire/reader.ts";
+import { bytesEqual, concatBytes } from "../../platform/base/bytes.ts";
+import { type Connection, HostError } from "../../platform/host/host.ts";
+import { Reader } from "../../platform/wire/reader.ts";
 import { decodeProposal, proposalOf } from "../proposal.ts";
 import { encodeState } from "../storage/snapshot.ts";
 import { decodeTxn } from "../tree/txn.ts";

@@ -17,12 +17,12 @@ import {
   decodeUtf8Lossy,
   encodeLatin1,
   encodeUtf8,
-} from "../../base/bytes.ts";
-import { byteOrderMark, decodeText } from "../../base/decode_text.ts";
-import { type Disk, HostError } from "../../host/host.ts";
+} from "../../platform/base/bytes.ts";
+import { byteOrderMark, decodeText } from "../../platform/base/decode_text.ts";
+import { type Disk, HostError } from "../../platform/host/host.ts";
 import type { ConfigKeeper } from "./configurations.ts";
 import { QuorumConfig, QuorumConfigError } from "./quorum_config.ts";
-import { type Trace, WARN } from "../../base/trace.ts";
+import { type Trace, WARN } from "../../platform/base/trace.ts";
 
 export interface ConfigFilesOptions {
   readonly disk: Disk;

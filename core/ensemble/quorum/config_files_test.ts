@@ -7,8 +7,8 @@ import {
   decodeUtf8,
   encodeLatin1,
   encodeUtf8,
-} from "../../base/bytes.ts";
-import type { Disk } from "../../host/host.ts";
+} from "../../platform/base/bytes.ts";
+import type { Disk } from "../../platform/host/host.ts";
 import { encodeUtf16 } from "../../testing/encode_utf16.ts";
 import { simHost } from "../../testing/sim/host.ts";
 import { ConfigFiles, versionOfName } from "./config_files.ts";

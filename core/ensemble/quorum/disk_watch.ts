@@ -1,7 +1,7 @@
 // Notices a transaction log that hangs. Its server still responds to pings but applies
 // nothing: as a leader it would block the ensemble, and as a follower serve stale data.
 
-import type { Clock } from "../../host/host.ts";
+import type { Clock } from "../../platform/host/host.ts";
 
 /** A slow fsync on a busy disk should not cause an election. */
 const LIMIT_MIN_MS = 5000;

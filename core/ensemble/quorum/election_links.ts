@@ -11,11 +11,15 @@
 //
 // Source: observed between ZooKeeper 3.8 servers; testdata/quorum/.
 
-import type { Address, Connection, Listener } from "../../host/host.ts";
-import { decodeUtf8Lossy } from "../../base/bytes.ts";
-import { Reader } from "../../wire/reader.ts";
-import { Writer } from "../../wire/writer.ts";
-import { utf8Size } from "../../wire/writer.ts";
+import type {
+  Address,
+  Connection,
+  Listener,
+} from "../../platform/host/host.ts";
+import { decodeUtf8Lossy } from "../../platform/base/bytes.ts";
+import { Reader } from "../../platform/wire/reader.ts";
+import { Writer } from "../../platform/wire/writer.ts";
+import { utf8Size } from "../../platform/wire/writer.ts";
 import { readExactly } from "./read_exactly.ts";
 import type { Configurations } from "./configurations.ts";
 import { parseMember } from "./quorum_config.ts";
@@ -26,7 +30,7 @@ import {
   logInAtServer,
   type QuorumLoginOptions,
 } from "./quorum_login.ts";
-import { type Trace, WARN } from "../../base/trace.ts";
+import { type Trace, WARN } from "../../platform/base/trace.ts";
 
 export interface ElectionLinksOptions extends QuorumLoginOptions {
   readonly selfId: number;

@@ -11,8 +11,8 @@
 // Source: ZooKeeper documentation, "ZooKeeper Internals: Leader Election";
 // observed between ZooKeeper 3.8 servers.
 
-import { nextBackoffMs } from "../../base/backoff.ts";
-import type { Clock } from "../../host/host.ts";
+import { nextBackoffMs } from "../../platform/base/backoff.ts";
+import type { Clock } from "../../platform/host/host.ts";
 import type { Configurations } from "./configurations.ts";
 import {
   isBetter,

@@ -8,8 +8,8 @@
 //
 // Source: observed in data directories of ZooKeeper 3.8; testdata/quorum/.
 
-import { type Disk, HostError } from "../../host/host.ts";
-import { decodeUtf8Lossy, encodeUtf8 } from "../../base/bytes.ts";
+import { type Disk, HostError } from "../../platform/host/host.ts";
+import { decodeUtf8Lossy, encodeUtf8 } from "../../platform/base/bytes.ts";
 
 type EpochName = "acceptedEpoch" | "currentEpoch";
 

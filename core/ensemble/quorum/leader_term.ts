@@ -11,9 +11,13 @@
 // Source: ZooKeeper documentation, "ZooKeeper Internals: Atomic Broadcast";
 // observed between ZooKeeper 3.8 servers.
 
-import type { Address, Connection, Listener } from "../../host/host.ts";
-import { decodeUtf8, encodeUtf8 } from "../../base/bytes.ts";
-import { OpCode } from "../../wire/zookeeper/records.ts";
+import type {
+  Address,
+  Connection,
+  Listener,
+} from "../../platform/host/host.ts";
+import { decodeUtf8, encodeUtf8 } from "../../platform/base/bytes.ts";
+import { OpCode } from "../../platform/wire/zookeeper/records.ts";
 import { putConfigZnode } from "../tree/config_znode.ts";
 import type { ReconfigWrite } from "../tree/decide.ts";
 import { goneByThemselves } from "../tree/expiring_znodes.ts";
@@ -60,7 +64,7 @@ import {
   type TermOptions,
 } from "./term.ts";
 import { admitServer } from "./quorum_login.ts";
-import { WARN } from "../../base/trace.ts";
+import { WARN } from "../../platform/base/trace.ts";
 
 /** Leads the ensemble for one epoch. */
 export class LeaderTerm implements Replica {

@@ -1,10 +1,10 @@
 import { deepEqual } from "node:assert/strict";
-import { sleep } from "../../host/host.ts";
+import { sleep } from "../../platform/host/host.ts";
 import { SimLoop } from "../../testing/sim/loop.ts";
 import { SimNet } from "../../testing/sim/net.ts";
 import { SimRandom } from "../../testing/sim/random.ts";
 import { simHost } from "../../testing/sim/host.ts";
-import { OpCode } from "../../wire/zookeeper/records.ts";
+import { OpCode } from "../../platform/wire/zookeeper/records.ts";
 import { ZnodeStore } from "../storage/znode_store.ts";
 import { Configurations } from "./configurations.ts";
 import { Epochs } from "./epochs.ts";

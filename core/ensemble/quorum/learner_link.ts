@@ -2,8 +2,8 @@
 // while a snapshot is being sent on the same connection.
 
 import type { ZnodeTree } from "../tree/znode_tree.ts";
-import type { Clock } from "../../host/host.ts";
-import { concatBytes } from "../../base/bytes.ts";
+import type { Clock } from "../../platform/host/host.ts";
+import { concatBytes } from "../../platform/base/bytes.ts";
 import type { Proposal } from "../proposal.ts";
 import type { ZnodeStore } from "../storage/znode_store.ts";
 import type { Configurations } from "./configurations.ts";

@@ -6,7 +6,7 @@
 // Source: ZooKeeper documentation, "ZooKeeper Dynamic Reconfiguration"; refusals
 // as ZooKeeper 3.8 has them.
 
-import { ZkError } from "../../wire/zookeeper/errors.ts";
+import { ZkError } from "../../platform/wire/zookeeper/errors.ts";
 import type { ReconfigWrite } from "../tree/decide.ts";
 import { CONFIG_PATH } from "../tree/znode_tree.ts";
 import type { Configurations } from "./configurations.ts";

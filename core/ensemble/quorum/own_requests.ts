@@ -1,7 +1,7 @@
 // Tracks the requests of this server's clients that another server orders. Results are
 // matched by session and request number, in the order in which the requests were sent.
 
-import { OpCode } from "../../wire/zookeeper/records.ts";
+import { OpCode } from "../../platform/wire/zookeeper/records.ts";
 import type { ClientRequest, Outcome } from "../server/replica.ts";
 import type { Txn, TxnContext } from "../tree/txn.ts";
 

@@ -2,9 +2,9 @@
 //
 // Source: observed between ZooKeeper 3.8 servers; testdata/quorum/.
 
-import { DecodeError, Reader } from "../../wire/reader.ts";
-import { Writer } from "../../wire/writer.ts";
-import { NO_BYTES } from "../../base/bytes.ts";
+import { DecodeError, Reader } from "../../platform/wire/reader.ts";
+import { Writer } from "../../platform/wire/writer.ts";
+import { NO_BYTES } from "../../platform/base/bytes.ts";
 import type { ClientRequest } from "../server/replica.ts";
 import type { QuorumPacket } from "./packet_stream.ts";
 

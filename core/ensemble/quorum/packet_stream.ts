@@ -7,11 +7,14 @@
 //
 // Source: ZooKeeper's published jute files (3.8), `QuorumPacket`.
 
-import { type Connection, HostError } from "../../host/host.ts";
-import { DecodeError, Reader } from "../../wire/reader.ts";
-import { Writer } from "../../wire/writer.ts";
-import { juteCodec } from "../../wire/zookeeper/jute.ts";
-import { quorumPacket, type RecordOf } from "../../wire/zookeeper/records.ts";
+import { type Connection, HostError } from "../../platform/host/host.ts";
+import { DecodeError, Reader } from "../../platform/wire/reader.ts";
+import { Writer } from "../../platform/wire/writer.ts";
+import { juteCodec } from "../../platform/wire/zookeeper/jute.ts";
+import {
+  quorumPacket,
+  type RecordOf,
+} from "../../platform/wire/zookeeper/records.ts";
 
 export type QuorumPacket = RecordOf<typeof quorumPacket>;
 

@@ -8,7 +8,7 @@
 //
 // Source: ZooKeeper documentation, "ZooKeeper Internals".
 
-import { type Address, sleep } from "../../host/host.ts";
+import { type Address, sleep } from "../../platform/host/host.ts";
 import { ReadOnlyReplica } from "../server/read_only_replica.ts";
 import type { ClientService } from "../server/client_service.ts";
 import {
@@ -34,7 +34,7 @@ import {
   type Notification,
   type PeerState,
 } from "./vote.ts";
-import { WARN } from "../../base/trace.ts";
+import { WARN } from "../../platform/base/trace.ts";
 
 export interface PeerOptions
   extends Omit<TermOptions, "events" | "serving" | "configs" | "isMute"> {

@@ -8,8 +8,8 @@
 //
 // Source: ZooKeeper documentation, "ZooKeeper Dynamic Reconfiguration".
 
-import { decodeUtf8Lossy } from "../../base/bytes.ts";
-import type { Address } from "../../host/host.ts";
+import { decodeUtf8Lossy } from "../../platform/base/bytes.ts";
+import type { Address } from "../../platform/host/host.ts";
 
 export type MemberType = "participant" | "observer";
 

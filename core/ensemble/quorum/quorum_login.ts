@@ -8,18 +8,22 @@
 //
 // Source: observed beside ZooKeeper 3.8.4.
 
-import { NO_BYTES } from "../../base/bytes.ts";
-import type { Secret } from "../../config/secret.ts";
-import { type Connection, type Host, HostError } from "../../host/host.ts";
+import { NO_BYTES } from "../../platform/base/bytes.ts";
+import type { Secret } from "../../platform/config/secret.ts";
+import {
+  type Connection,
+  type Host,
+  HostError,
+} from "../../platform/host/host.ts";
 import {
   DigestClient,
   type DigestLogin,
   DigestServer,
   QUORUM_PLACE,
-} from "../../security/sasl/digest_md5.ts";
-import { SaslError } from "../../security/sasl/mechanism.ts";
-import { Reader } from "../../wire/reader.ts";
-import { Writer } from "../../wire/writer.ts";
+} from "../../platform/security/sasl/digest_md5.ts";
+import { SaslError } from "../../platform/security/sasl/mechanism.ts";
+import { Reader } from "../../platform/wire/reader.ts";
+import { Writer } from "../../platform/wire/writer.ts";
 import { readExactly } from "./read_exactly.ts";
 
 /** How the servers of an ensemble know each other. */

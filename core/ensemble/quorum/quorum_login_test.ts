@@ -1,13 +1,13 @@
 // Servers that log in at each other, or should.
 
 import { deepEqual, equal, match } from "node:assert/strict";
-import { Secret } from "../../config/secret.ts";
-import { sleep } from "../../host/host.ts";
+import { Secret } from "../../platform/config/secret.ts";
+import { sleep } from "../../platform/host/host.ts";
 import { simHost } from "../../testing/sim/host.ts";
 import { SimLoop } from "../../testing/sim/loop.ts";
 import { SimNet } from "../../testing/sim/net.ts";
 import { SimRandom } from "../../testing/sim/random.ts";
-import { loadCoordinatorConfig } from "../../config/coordinator/coordinator_config_load.ts";
+import { loadCoordinatorConfig } from "../../platform/config/coordinator/coordinator_config_load.ts";
 import { startCoordinator } from "../coordinator_server.ts";
 import { QuorumConfig } from "./quorum_config.ts";
 import type { QuorumLogins } from "./quorum_login.ts";

@@ -1,6 +1,6 @@
 // Connects to the leader, which may not be listening yet because it was just elected.
 
-import { type Connection, HostError, sleep } from "../../host/host.ts";
+import { type Connection, HostError, sleep } from "../../platform/host/host.ts";
 import type { Member } from "./quorum_config.ts";
 import { TermEnd } from "./term.ts";
 import {

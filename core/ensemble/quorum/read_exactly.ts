@@ -1,6 +1,6 @@
 // Reads an exact number of bytes from a connection.
 
-import { type Connection, HostError } from "../../host/host.ts";
+import { type Connection, HostError } from "../../platform/host/host.ts";
 
 /** Bytes that are waited for at once, however many are declared. */
 const STEP_BYTES = 64 * 1024;

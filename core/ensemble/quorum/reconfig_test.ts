@@ -6,14 +6,14 @@ import {
   connectZooKeeper,
   type ZooKeeperClient,
 } from "../../client/zookeeper/zookeeper_client.ts";
-import { coordinatorConfig } from "../../config/coordinator/coordinator_config.ts";
-import { readConfig } from "../../config/table.ts";
-import { sleep } from "../../host/host.ts";
+import { coordinatorConfig } from "../../platform/config/coordinator/coordinator_config.ts";
+import { readConfig } from "../../platform/config/table.ts";
+import { sleep } from "../../platform/host/host.ts";
 import { SimLoop } from "../../testing/sim/loop.ts";
 import { SimNet } from "../../testing/sim/net.ts";
 import { SimRandom } from "../../testing/sim/random.ts";
 import { type SimHost, simHost } from "../../testing/sim/host.ts";
-import { isZkError } from "../../wire/zookeeper/errors.ts";
+import { isZkError } from "../../platform/wire/zookeeper/errors.ts";
 import {
   type RunningCoordinator,
   startCoordinator,

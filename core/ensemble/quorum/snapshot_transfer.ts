@@ -3,10 +3,10 @@
 //
 // Source: observed between ZooKeeper 3.8 servers; testdata/quorum/.
 
-import { DecodeError, Reader } from "../../wire/reader.ts";
-import type { Clock } from "../../host/host.ts";
-import { JobTurn } from "../../host/job_turns.ts";
-import { Writer } from "../../wire/writer.ts";
+import { DecodeError, Reader } from "../../platform/wire/reader.ts";
+import type { Clock } from "../../platform/host/host.ts";
+import { JobTurn } from "../../platform/host/job_turns.ts";
+import { Writer } from "../../platform/wire/writer.ts";
 import {
   decodeAcl,
   decodeNode,

@@ -1,13 +1,13 @@
 // A term is the period during which a server leads, or follows one leader.
 
-import type { Clock } from "../../host/host.ts";
+import type { Clock } from "../../platform/host/host.ts";
 import type { Rules } from "../tree/rules.ts";
 import type { Replica, ReplicaEvents } from "../server/replica.ts";
 import type { ZnodeStore } from "../storage/znode_store.ts";
 import type { Epochs } from "./epochs.ts";
 import type { Configurations } from "./configurations.ts";
 import type { QuorumLoginOptions } from "./quorum_login.ts";
-import { type Trace } from "../../base/trace.ts";
+import { type Trace } from "../../platform/base/trace.ts";
 
 /** How long servers wait for each other. */
 export interface QuorumTiming {

@@ -9,9 +9,9 @@
 //
 // Source: observed between ZooKeeper 3.8 servers; testdata/quorum/.
 
-import { DecodeError, Reader } from "../../wire/reader.ts";
-import { Writer } from "../../wire/writer.ts";
-import { decodeUtf8, encodeUtf8 } from "../../base/bytes.ts";
+import { DecodeError, Reader } from "../../platform/wire/reader.ts";
+import { Writer } from "../../platform/wire/writer.ts";
+import { decodeUtf8, encodeUtf8 } from "../../platform/base/bytes.ts";
 
 export type PeerState = "looking" | "following" | "leading" | "observing";
 

@@ -2,9 +2,9 @@
 //
 // Source: ZooKeeper documentation, "The AdminServer"; observed on ZooKeeper 3.8.
 
-import { formatValue } from "../../config/value.ts";
-import { coordinatorConfig } from "../../config/coordinator/coordinator_config.ts";
-import type { Address } from "../../host/host.ts";
+import { formatValue } from "../../platform/config/value.ts";
+import { coordinatorConfig } from "../../platform/config/coordinator/coordinator_config.ts";
+import type { Address } from "../../platform/host/host.ts";
 import type { Member } from "../quorum/quorum_config.ts";
 import { snapshotFiles } from "../storage/data_files.ts";
 import { type AdminValue, JavaDouble } from "./admin_json.ts";

@@ -3,15 +3,18 @@
 //
 // Source: ZooKeeper documentation, "The AdminServer".
 
-import { type Trace, WARN } from "../../base/trace.ts";
-import type { Address } from "../../host/host.ts";
-import { type HttpAnswer, plainAnswer } from "../../http/http_answer.ts";
-import { expectMethod } from "../../http/http_request.ts";
+import { type Trace, WARN } from "../../platform/base/trace.ts";
+import type { Address } from "../../platform/host/host.ts";
+import {
+  type HttpAnswer,
+  plainAnswer,
+} from "../../platform/http/http_answer.ts";
+import { expectMethod } from "../../platform/http/http_request.ts";
 import {
   type HttpRoute,
   type HttpServer,
   startHttpServer,
-} from "../../http/http_server.ts";
+} from "../../platform/http/http_server.ts";
 import { httpHostNames, type ServerView } from "./server_view.ts";
 
 const MONITOR_PATHS = /^\/(metrics|livez|readyz|jolokia(\/.*)?)$/;

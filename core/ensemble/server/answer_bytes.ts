@@ -3,10 +3,10 @@
 //
 // Source: ZooKeeper's published jute files (3.8).
 
-import { utf8Size, type Writer } from "../../wire/writer.ts";
-import type { ZnodeStat } from "../../coordination/znode_client.ts";
-import { zkErrors } from "../../wire/zookeeper/errors.ts";
-import { OpCode } from "../../wire/zookeeper/records.ts";
+import { utf8Size, type Writer } from "../../platform/wire/writer.ts";
+import type { ZnodeStat } from "../../platform/coordination/znode_client.ts";
+import { zkErrors } from "../../platform/wire/zookeeper/errors.ts";
+import { OpCode } from "../../platform/wire/zookeeper/records.ts";
 import { shownOwner, type Znode } from "../tree/znode.ts";
 import type { StepResult } from "../tree/znode_tree.ts";
 import type { Outcome } from "./replica.ts";

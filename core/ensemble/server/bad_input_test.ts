@@ -2,8 +2,8 @@
 // and nobody else is the worse for it.
 
 import { deepEqual, equal, match, ok } from "node:assert/strict";
-import { encodeUtf8 } from "../../base/bytes.ts";
-import type { Connection } from "../../host/host.ts";
+import { encodeUtf8 } from "../../platform/base/bytes.ts";
+import type { Connection } from "../../platform/host/host.ts";
 import { type SimHost, simHost } from "../../testing/sim/host.ts";
 import {
   startZnodeServer,

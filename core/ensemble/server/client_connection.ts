@@ -14,20 +14,27 @@
 // Source: ZooKeeper documentation, "ZooKeeper Programmer's Guide"; ZooKeeper's
 // published jute files (3.8).
 
-import { type Connection, HostError } from "../../host/host.ts";
-import type { Turn } from "../../host/turns.ts";
-import type { BufferPool } from "../../rpc/buffer_pool.ts";
-import { type Frame, FrameError, FrameReader } from "../../rpc/frame_reader.ts";
-import { DecodeError, Reader } from "../../wire/reader.ts";
-import { Writer } from "../../wire/writer.ts";
-import { refusalCode, zkErrors } from "../../wire/zookeeper/errors.ts";
+import { type Connection, HostError } from "../../platform/host/host.ts";
+import type { Turn } from "../../platform/host/turns.ts";
+import type { BufferPool } from "../../platform/rpc/buffer_pool.ts";
+import {
+  type Frame,
+  FrameError,
+  FrameReader,
+} from "../../platform/rpc/frame_reader.ts";
+import { DecodeError, Reader } from "../../platform/wire/reader.ts";
+import { Writer } from "../../platform/wire/writer.ts";
+import { refusalCode, zkErrors } from "../../platform/wire/zookeeper/errors.ts";
 import {
   SaslError,
   type SaslLogin,
   type SaslServer,
-} from "../../security/sasl/mechanism.ts";
-import { juteCodec } from "../../wire/zookeeper/jute.ts";
-import { getSaslRequest, OpCode } from "../../wire/zookeeper/records.ts";
+} from "../../platform/security/sasl/mechanism.ts";
+import { juteCodec } from "../../platform/wire/zookeeper/jute.ts";
+import {
+  getSaslRequest,
+  OpCode,
+} from "../../platform/wire/zookeeper/records.ts";
 import { addressIdentity, type Identity } from "../tree/acl.ts";
 import { Durations } from "../durations.ts";
 import { isClientWrite } from "../tree/write_request.ts";

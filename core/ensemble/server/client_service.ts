@@ -5,16 +5,22 @@
 //
 // Source: ZooKeeper documentation, "ZooKeeper Sessions".
 
-import { bytesEqual } from "../../base/bytes.ts";
-import { type Trace, WARN } from "../../base/trace.ts";
-import type { Address, Connection, Host } from "../../host/host.ts";
-import { Turn } from "../../host/turns.ts";
-import type { TlsListening } from "../../host/tls/tls.ts";
-import { BufferPool } from "../../rpc/buffer_pool.ts";
-import type { Secret } from "../../config/secret.ts";
-import { CLIENT_PLACE, DigestServer } from "../../security/sasl/digest_md5.ts";
-import type { SaslLogin, SaslServer } from "../../security/sasl/mechanism.ts";
-import { OpCode } from "../../wire/zookeeper/records.ts";
+import { bytesEqual } from "../../platform/base/bytes.ts";
+import { type Trace, WARN } from "../../platform/base/trace.ts";
+import type { Address, Connection, Host } from "../../platform/host/host.ts";
+import { Turn } from "../../platform/host/turns.ts";
+import type { TlsListening } from "../../platform/host/tls/tls.ts";
+import { BufferPool } from "../../platform/rpc/buffer_pool.ts";
+import type { Secret } from "../../platform/config/secret.ts";
+import {
+  CLIENT_PLACE,
+  DigestServer,
+} from "../../platform/security/sasl/digest_md5.ts";
+import type {
+  SaslLogin,
+  SaslServer,
+} from "../../platform/security/sasl/mechanism.ts";
+import { OpCode } from "../../platform/wire/zookeeper/records.ts";
 import {
   authenticate,
   certifiedIdentities,

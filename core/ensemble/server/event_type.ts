@@ -2,7 +2,7 @@
 //
 // Source: ZooKeeper's Java API, `Watcher.Event.EventType` and `KeeperState`.
 
-import type { ZnodeEventType } from "../../coordination/znode_client.ts";
+import type { ZnodeEventType } from "../../platform/coordination/znode_client.ts";
 
 export const EventType: Readonly<Record<ZnodeEventType, number>> = {
   created: 1,

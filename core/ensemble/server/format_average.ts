@@ -1,6 +1,6 @@
 // Averages in the output of the four-letter words.
 
-import { formatJavaDouble } from "../../base/java_double.ts";
+import { formatJavaDouble } from "../../platform/base/java_double.ts";
 
 /** Rounds to four decimals, as ZooKeeper does. */
 export function formatAverage(value: number): string {

@@ -6,9 +6,9 @@
 //
 // Source: ZooKeeper's published jute files (3.8), `ConnectRequest`.
 
-import { Reader } from "../../wire/reader.ts";
-import { juteCodec } from "../../wire/zookeeper/jute.ts";
-import { connectRequest } from "../../wire/zookeeper/records.ts";
+import { Reader } from "../../platform/wire/reader.ts";
+import { juteCodec } from "../../platform/wire/zookeeper/jute.ts";
+import { connectRequest } from "../../platform/wire/zookeeper/records.ts";
 
 export interface ConnectRequest {
   readonly lastZxidSeen: bigint;

@@ -1,9 +1,9 @@
 // A coordinator's monitoring ports other than the admin server: JMX, and the port of
 // ZooKeeper's Prometheus provider. Each is loaded only if enabled.
 
-import { type Trace, WARN } from "../../base/trace.ts";
-import { HostError, type Listener } from "../../host/host.ts";
-import type { JmxOptions } from "../../monitor/jmx/jmx_server.ts";
+import { type Trace, WARN } from "../../platform/base/trace.ts";
+import { HostError, type Listener } from "../../platform/host/host.ts";
+import type { JmxOptions } from "../../platform/monitor/jmx/jmx_server.ts";
 import { httpHostNames, type ServerView } from "./server_view.ts";
 
 /** @throws {ConfigError} */
@@ -13,7 +13,9 @@ export async function startJmx(
 ): Promise<Listener | null> {
   const { host, config } = view;
   if ((config["jmx.port"] ?? options.inheritedPort) === undefined) return null;
-  const { startJmxServer } = await import("../../monitor/jmx/jmx_server.ts");
+  const { startJmxServer } = await import(
+    "../../platform/monitor/jmx/jmx_server.ts"
+  );
   const { serverMbeans } = await import("./server_mbeans.ts");
   const table = serverMbeans(view);
   return await startJmxServer({ ...options, host, config, table: () => table });
@@ -28,7 +30,9 @@ export async function startMetricsProvider(
   if (!/prometheus/i.test(config["metricsProvider.className"] ?? "")) {
     return null;
   }
-  const { startHttpServer } = await import("../../http/http_server.ts");
+  const { startHttpServer } = await import(
+    "../../platform/http/http_server.ts"
+  );
   const { monitorRoutes } = await import("./monitor_routes.ts");
   const address = {
     host: config["metricsProvider.httpHost"],

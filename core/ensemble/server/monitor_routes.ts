@@ -5,13 +5,13 @@
 //
 // Source: ZooKeeper documentation, "ZooKeeper Monitor Guide".
 
-import { plainAnswer } from "../../http/http_answer.ts";
-import { expectMethod } from "../../http/http_request.ts";
-import type { HttpRoute } from "../../http/http_server.ts";
-import { jolokiaRoute } from "../../monitor/jolokia.ts";
-import { only } from "../../monitor/mbean.ts";
-import { Pace } from "../../monitor/pace.ts";
-import { processSeries } from "../../monitor/process_mbeans.ts";
+import { plainAnswer } from "../../platform/http/http_answer.ts";
+import { expectMethod } from "../../platform/http/http_request.ts";
+import type { HttpRoute } from "../../platform/http/http_server.ts";
+import { jolokiaRoute } from "../../platform/monitor/jolokia.ts";
+import { only } from "../../platform/monitor/mbean.ts";
+import { Pace } from "../../platform/monitor/pace.ts";
+import { processSeries } from "../../platform/monitor/process_mbeans.ts";
 import {
   mbeanSeries,
   metricsAnswer,
@@ -19,7 +19,7 @@ import {
   type Naming,
   type Series,
   type SeriesName,
-} from "../../monitor/prometheus.ts";
+} from "../../platform/monitor/prometheus.ts";
 import { monitorFacts } from "./monitor_facts.ts";
 import { DOMAIN, serverMbeans, TREE } from "./server_mbeans.ts";
 import { roleOf, type ServerView } from "./server_view.ts";

@@ -7,9 +7,9 @@
 //
 // Source: ZooKeeper documentation, "Experimental Options: readonlymode.enabled".
 
-import type { Clock } from "../../host/host.ts";
-import { zkErrors } from "../../wire/zookeeper/errors.ts";
-import { OpCode } from "../../wire/zookeeper/records.ts";
+import type { Clock } from "../../platform/host/host.ts";
+import { zkErrors } from "../../platform/wire/zookeeper/errors.ts";
+import { OpCode } from "../../platform/wire/zookeeper/records.ts";
 import { SessionTracker } from "../session_tracker.ts";
 import type { ZnodeTree } from "../tree/znode_tree.ts";
 import type { ClientRequest, Outcome, Replica } from "./replica.ts";

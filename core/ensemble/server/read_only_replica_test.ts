@@ -1,5 +1,5 @@
 import { equal, match, rejects } from "node:assert/strict";
-import { sleep } from "../../host/host.ts";
+import { sleep } from "../../platform/host/host.ts";
 import { simHost } from "../../testing/sim/host.ts";
 import { startZnodeServer } from "../../testing/fakes/znode_server.ts";
 import { Dialogue } from "../../testing/zookeeper/dialogue.ts";

@@ -5,9 +5,9 @@
 //
 // Source: ZooKeeper's published jute files (3.8); observed on ZooKeeper 3.8.
 
-import { type Reader } from "../../wire/reader.ts";
-import { ZkError } from "../../wire/zookeeper/errors.ts";
-import { juteCodec } from "../../wire/zookeeper/jute.ts";
+import { type Reader } from "../../platform/wire/reader.ts";
+import { ZkError } from "../../platform/wire/zookeeper/errors.ts";
+import { juteCodec } from "../../platform/wire/zookeeper/jute.ts";
 import {
   type Acl,
   checkWatchesRequest,
@@ -16,12 +16,12 @@ import {
   OpCode,
   setWatches,
   setWatches2,
-} from "../../wire/zookeeper/records.ts";
-import type { Writer } from "../../wire/writer.ts";
+} from "../../platform/wire/zookeeper/records.ts";
+import type { Writer } from "../../platform/wire/writer.ts";
 import { isPermitted, maskDigests } from "../tree/acl.ts";
 import { Permission } from "../tree/acl_cache.ts";
 import { statOf, type Znode } from "../tree/znode.ts";
-import { childPath, ROOT } from "../../wire/zookeeper/znode_path.ts";
+import { childPath, ROOT } from "../../platform/wire/zookeeper/znode_path.ts";
 import type { ZnodeTree } from "../tree/znode_tree.ts";
 import {
   writeBuffer,

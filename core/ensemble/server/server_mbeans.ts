@@ -5,16 +5,16 @@
 //
 // Source: ZooKeeper documentation, "ZooKeeper JMX".
 
-import { sessionTimeouts } from "../../config/coordinator/coordinator_config_load.ts";
+import { sessionTimeouts } from "../../platform/config/coordinator/coordinator_config_load.ts";
 import {
   type MbeanRow,
   only,
   Rows,
   subjects,
   type TypedReads,
-} from "../../monitor/mbean.ts";
-import { MbeanTable } from "../../monitor/mbean_table.ts";
-import { processRows } from "../../monitor/process_mbeans.ts";
+} from "../../platform/monitor/mbean.ts";
+import { MbeanTable } from "../../platform/monitor/mbean_table.ts";
+import { processRows } from "../../platform/monitor/process_mbeans.ts";
 import {
   directorySizes,
   hex,

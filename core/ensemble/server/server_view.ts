@@ -1,14 +1,14 @@
 // The state of a server that is exposed to operators. The four-letter commands and the
 // admin server print it in their own formats.
 
-import type { CoordinatorConfig } from "../../config/coordinator/coordinator_config.ts";
-import { sessionTimeouts } from "../../config/coordinator/coordinator_config_load.ts";
-import type { Address, Host } from "../../host/host.ts";
-import type { Program } from "../../monitor/process_mbeans.ts";
+import type { CoordinatorConfig } from "../../platform/config/coordinator/coordinator_config.ts";
+import { sessionTimeouts } from "../../platform/config/coordinator/coordinator_config_load.ts";
+import type { Address, Host } from "../../platform/host/host.ts";
+import type { Program } from "../../platform/monitor/process_mbeans.ts";
 import type { LeaderTerm } from "../quorum/leader_term.ts";
 import type { Peer } from "../quorum/peer.ts";
 import type { QuorumConfig } from "../quorum/quorum_config.ts";
-import { ROOT } from "../../wire/zookeeper/znode_path.ts";
+import { ROOT } from "../../platform/wire/zookeeper/znode_path.ts";
 import type { ZnodeStore } from "../storage/znode_store.ts";
 import type { ClientConnection } from "./client_connection.ts";
 import type { ClientService } from "./client_service.ts";

@@ -1,5 +1,5 @@
 import { strictEqual } from "node:assert/strict";
-import { encodeHex } from "../../base/bytes.ts";
+import { encodeHex } from "../../platform/base/bytes.ts";
 import { sessionPassword } from "./session_password.ts";
 
 Deno.test("a session's password is the one that ZooKeeper gave it", () => {

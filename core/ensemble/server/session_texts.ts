@@ -2,8 +2,8 @@
 //
 // Source: observed on ZooKeeper 3.8 (`cons`, `stat`, `dump`).
 
-import type { Host } from "../../host/host.ts";
-import { OpCode } from "../../wire/zookeeper/records.ts";
+import type { Host } from "../../platform/host/host.ts";
+import { OpCode } from "../../platform/wire/zookeeper/records.ts";
 import type { ClientConnection } from "./client_connection.ts";
 import { hex, roleOf, type ServerView } from "./server_view.ts";
 

@@ -4,9 +4,9 @@
 // It also deletes expired znodes: containers whose last child is gone, and znodes whose
 // TTL has passed.
 
-import { assert } from "../../base/assert.ts";
-import type { Clock } from "../../host/host.ts";
-import { OpCode } from "../../wire/zookeeper/records.ts";
+import { assert } from "../../platform/base/assert.ts";
+import type { Clock } from "../../platform/host/host.ts";
+import { OpCode } from "../../platform/wire/zookeeper/records.ts";
 import { goneByThemselves } from "../tree/expiring_znodes.ts";
 import type { Proposal } from "../proposal.ts";
 import { RequestOrder } from "../request_order.ts";

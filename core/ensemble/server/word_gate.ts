@@ -4,7 +4,7 @@
 //
 // The code of the commands is loaded on first use.
 
-import type { CoordinatorConfig } from "../../config/coordinator/coordinator_config.ts";
+import type { CoordinatorConfig } from "../../platform/config/coordinator/coordinator_config.ts";
 import type { ServerView } from "./server_view.ts";
 
 const WORDS: ReadonlySet<string> = new Set([

@@ -1,7 +1,7 @@
 // Output buffers that connections share: one holds a buffer only while it has
 // something to send, and thousands of them are silent at any time.
 
-import { Writer } from "../../wire/writer.ts";
+import { Writer } from "../../platform/wire/writer.ts";
 
 /** How many are kept for later. */
 const KEPT_COUNT = 64;

@@ -10,8 +10,8 @@
 // then the logs gives a consistent state. The copy is replayed as a check before
 // `backup.json` marks it as a backup.
 
-import { encodeUtf8 } from "../../base/bytes.ts";
-import { type Disk, type Host, HostError } from "../../host/host.ts";
+import { encodeUtf8 } from "../../platform/base/bytes.ts";
+import { type Disk, type Host, HostError } from "../../platform/host/host.ts";
 import { type DataFile, logFiles, snapshotFiles } from "./data_files.ts";
 import { readFile, UnknownFormError } from "./read_file.ts";
 import { type Folders, readState } from "./recovery.ts";

@@ -1,7 +1,7 @@
 // Copies of a coordinator's files: taken while it runs, verified, put back.
 
 import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
-import { type Disk, HostError } from "../../host/host.ts";
+import { type Disk, HostError } from "../../platform/host/host.ts";
 import { simHost } from "../../testing/sim/host.ts";
 import { backUp, readBackup, restore } from "./backup_files.ts";
 import { openEmbeddedCoordinator } from "../embedded.ts";

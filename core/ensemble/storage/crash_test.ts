@@ -2,12 +2,12 @@
 // afterwards, and the state is one that there was, to the last znode.
 
 import { equal, ok } from "node:assert/strict";
-import type { ZnodeClient } from "../../coordination/znode_client.ts";
-import { HostError } from "../../host/host.ts";
+import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
+import { HostError } from "../../platform/host/host.ts";
 import { type SimHost, simHost } from "../../testing/sim/host.ts";
 import { SimCrash } from "../../testing/sim/process.ts";
 import { StuckError } from "../../testing/sim/loop.ts";
-import { ZkError } from "../../wire/zookeeper/errors.ts";
+import { ZkError } from "../../platform/wire/zookeeper/errors.ts";
 import { type EmbeddedOptions, openEmbeddedCoordinator } from "../embedded.ts";
 import { recover } from "./recovery.ts";
 import { readLog } from "./txn_log.ts";

@@ -1,7 +1,7 @@
 // Removes what no recovery will read: old snapshots, and logs before the oldest
 // one that is kept.
 
-import type { Disk } from "../../host/host.ts";
+import type { Disk } from "../../platform/host/host.ts";
 import { logFiles, snapshotFiles } from "./data_files.ts";
 import type { Folders } from "./recovery.ts";
 

@@ -1,7 +1,7 @@
 // Reads whole files from a data directory, and detects entries that are named like such
 // files but are something else.
 
-import { type Disk, type File, HostError } from "../../host/host.ts";
+import { type Disk, type File, HostError } from "../../platform/host/host.ts";
 
 /** A whole file. */
 export function readFile(disk: Disk, path: string): Uint8Array {

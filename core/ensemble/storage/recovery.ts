@@ -7,8 +7,8 @@
 //
 // Source: ZOOKEEPER-2325, -2332 and -1621, which are about starting without one.
 
-import { type Disk, HostError } from "../../host/host.ts";
-import { DecodeError } from "../../wire/reader.ts";
+import { type Disk, HostError } from "../../platform/host/host.ts";
+import { DecodeError } from "../../platform/wire/reader.ts";
 import {
   type DataFile,
   isOwnName,

@@ -4,10 +4,10 @@
 import { deepEqual, equal, rejects, throws } from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { gunzipSync, zstdCompressSync } from "node:zlib";
-import { concatBytes, decodeUtf8 } from "../../base/bytes.ts";
+import { concatBytes, decodeUtf8 } from "../../platform/base/bytes.ts";
 import { simHost } from "../../testing/sim/host.ts";
 import { readTar } from "../../testing/tar.ts";
-import { Writer } from "../../wire/writer.ts";
+import { Writer } from "../../platform/wire/writer.ts";
 import { backUp, readBackup } from "./backup_files.ts";
 import { purgeFiles } from "./purge.ts";
 import { recover } from "./recovery.ts";

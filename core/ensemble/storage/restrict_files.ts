@@ -1,7 +1,7 @@
 // Snapshots and logs hold credentials. Apache ZooKeeper and earlier releases of kq left
 // them readable for all users.
 
-import { type Disk, HostError } from "../../host/host.ts";
+import { type Disk, HostError } from "../../platform/host/host.ts";
 import { logFiles, snapshotFiles } from "./data_files.ts";
 
 /** Makes a coordinator's existing files readable only by their owner. */

@@ -1,5 +1,5 @@
 import { deepEqual } from "node:assert/strict";
-import { denoHost } from "../../host/deno_host.ts";
+import { denoHost } from "../../platform/host/deno_host.ts";
 import { ZnodeStore } from "./znode_store.ts";
 
 Deno.test("a coordinator takes the read permission of others from existing files", async () => {

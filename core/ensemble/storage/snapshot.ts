@@ -15,18 +15,22 @@
 //
 // Source: ZooKeeper 3.4 to 3.9; checked against testdata/quorum/.
 
-import { adler32 } from "../../base/adler32.ts";
-import { DecodeError, Reader } from "../../wire/reader.ts";
-import { utf8Size, Writer } from "../../wire/writer.ts";
-import { juteCodec, record } from "../../wire/zookeeper/jute.ts";
+import { adler32 } from "../../platform/base/adler32.ts";
+import { DecodeError, Reader } from "../../platform/wire/reader.ts";
+import { utf8Size, Writer } from "../../platform/wire/writer.ts";
+import { juteCodec, record } from "../../platform/wire/zookeeper/jute.ts";
 import {
   acl,
   fileHeader,
   statPersisted,
-} from "../../wire/zookeeper/records.ts";
+} from "../../platform/wire/zookeeper/records.ts";
 import { OPEN_ACL_NUMBER } from "../tree/acl_cache.ts";
 import { DIGEST_VERSION, emptyZnode, type Znode } from "../tree/znode.ts";
-import { childPath, parentOf, ROOT } from "../../wire/zookeeper/znode_path.ts";
+import {
+  childPath,
+  parentOf,
+  ROOT,
+} from "../../platform/wire/zookeeper/znode_path.ts";
 import { ZnodeTree } from "../tree/znode_tree.ts";
 
 const MAGIC = 0x5a4b534e;

@@ -7,13 +7,19 @@
 // Source: ZooKeeper documentation, "snapshot.compression.method"; checked against
 // testdata/quorum/.
 
-import { concatBytes } from "../../base/bytes.ts";
-import { KIB, MIB } from "../../base/units.ts";
-import { CompressError } from "../../compress/compress_error.ts";
-import { compressSnappy, decompressSnappy } from "../../compress/snappy.ts";
-import { compressGzip, decompressGzip } from "../../compress/zlib_codecs.ts";
-import { type Clock, type Disk, sleep } from "../../host/host.ts";
-import { DecodeError } from "../../wire/reader.ts";
+import { concatBytes } from "../../platform/base/bytes.ts";
+import { KIB, MIB } from "../../platform/base/units.ts";
+import { CompressError } from "../../platform/compress/compress_error.ts";
+import {
+  compressSnappy,
+  decompressSnappy,
+} from "../../platform/compress/snappy.ts";
+import {
+  compressGzip,
+  decompressGzip,
+} from "../../platform/compress/zlib_codecs.ts";
+import { type Clock, type Disk, sleep } from "../../platform/host/host.ts";
+import { DecodeError } from "../../platform/wire/reader.ts";
 import {
   type DataFile,
   nameOfZxid,

@@ -1,7 +1,7 @@
 import { deepEqual, equal, throws } from "node:assert/strict";
 import fc from "fast-check";
-import { concatBytes } from "../../base/bytes.ts";
-import type { Acl } from "../../wire/zookeeper/records.ts";
+import { concatBytes } from "../../platform/base/bytes.ts";
+import type { Acl } from "../../platform/wire/zookeeper/records.ts";
 import { OPEN_ACL } from "../tree/acl_cache.ts";
 import { Decider, type WriteRequest } from "../tree/decide.ts";
 import { decodeSnapshot, encodeSnapshot } from "./snapshot.ts";

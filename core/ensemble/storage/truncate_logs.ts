@@ -4,7 +4,7 @@
 // The newest are removed first, so that a crash in between leaves a shorter history,
 // never one with a hole.
 
-import type { Disk } from "../../host/host.ts";
+import type { Disk } from "../../platform/host/host.ts";
 import { logFiles, snapshotFiles } from "./data_files.ts";
 import type { Folders } from "./recovery.ts";
 import { logEndAfter } from "./txn_log.ts";

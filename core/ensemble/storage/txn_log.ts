@@ -9,11 +9,11 @@
 //
 // Source: ZooKeeper 3.8; checked against testdata/quorum/.
 
-import { adler32 } from "../../base/adler32.ts";
-import { KIB, MIB } from "../../base/units.ts";
-import type { Disk, File } from "../../host/host.ts";
-import { DecodeError } from "../../wire/reader.ts";
-import { Writer } from "../../wire/writer.ts";
+import { adler32 } from "../../platform/base/adler32.ts";
+import { KIB, MIB } from "../../platform/base/units.ts";
+import type { Disk, File } from "../../platform/host/host.ts";
+import { DecodeError } from "../../platform/wire/reader.ts";
+import { Writer } from "../../platform/wire/writer.ts";
 import { nameOfZxid } from "./data_files.ts";
 import { readFile, refuseUnknownForm, UnknownFormError } from "./read_file.ts";
 import { decodeTxn, encodeTxn, type LoggedTxn } from "../tree/txn.ts";

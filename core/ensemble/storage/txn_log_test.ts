@@ -1,5 +1,5 @@
 import { deepEqual, equal, throws } from "node:assert/strict";
-import { Writer } from "../../wire/writer.ts";
+import { Writer } from "../../platform/wire/writer.ts";
 import { OPEN_ACL } from "../tree/acl_cache.ts";
 import { decodeTxn, encodeTxn, type SingleTxn, type Txn } from "../tree/txn.ts";
 import { encodeEntry, encodePayload, readLog } from "./txn_log.ts";

@@ -5,8 +5,8 @@
 // The logs are replayed from the oldest intact snapshot on, so that each newer one is
 // compared with the result of replaying the log over the previous one.
 
-import { type Disk, HostError } from "../../host/host.ts";
-import { DecodeError } from "../../wire/reader.ts";
+import { type Disk, HostError } from "../../platform/host/host.ts";
+import { DecodeError } from "../../platform/wire/reader.ts";
 import { Epochs } from "../quorum/epochs.ts";
 import {
   type DataFile,

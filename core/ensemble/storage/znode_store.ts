@@ -9,8 +9,8 @@
 //
 // Source: ZooKeeper documentation, "Data File Management".
 
-import { MIB } from "../../base/units.ts";
-import { type Disk, type Host, HostError } from "../../host/host.ts";
+import { MIB } from "../../platform/base/units.ts";
+import { type Disk, type Host, HostError } from "../../platform/host/host.ts";
 import { CommitQueue } from "../commit_queue.ts";
 import { cutLogs, reachesBackTo, removeAllBut } from "./truncate_logs.ts";
 import { Durations } from "../durations.ts";

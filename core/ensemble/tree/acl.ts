@@ -13,14 +13,22 @@
 //
 // Source: ZooKeeper documentation, "ZooKeeper access control using ACLs".
 
-import { encodeBase64 } from "../../base/bytes.ts";
-import { hash } from "../../base/hash.ts";
-import { ZkError } from "../../wire/zookeeper/errors.ts";
-import type { Acl, aclId, RecordOf } from "../../wire/zookeeper/records.ts";
+import { encodeBase64 } from "../../platform/base/bytes.ts";
+import { hash } from "../../platform/base/hash.ts";
+import { ZkError } from "../../platform/wire/zookeeper/errors.ts";
+import type {
+  Acl,
+  aclId,
+  RecordOf,
+} from "../../platform/wire/zookeeper/records.ts";
 import { DEFAULT_RULES, type Rules } from "./rules.ts";
-import { subjectOf } from "../../security/tls/subject.ts";
+import { subjectOf } from "../../platform/security/tls/subject.ts";
 import { Permission } from "./acl_cache.ts";
-import { addressBits, inNetwork, parseNetwork } from "../../base/ip_network.ts";
+import {
+  addressBits,
+  inNetwork,
+  parseNetwork,
+} from "../../platform/base/ip_network.ts";
 
 /** Whom a client has proven to be. */
 export type Identity = RecordOf<typeof aclId>;

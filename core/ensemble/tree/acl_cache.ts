@@ -2,7 +2,7 @@
 //
 // -1 stands for the open list (all permissions for everyone), which is not stored.
 
-import type { Acl } from "../../wire/zookeeper/records.ts";
+import type { Acl } from "../../platform/wire/zookeeper/records.ts";
 
 /** What an `Acl` may permit, added up. */
 export const Permission = {

@@ -3,7 +3,7 @@
 // A reconfiguration writes it as a transaction. A static configuration is written by
 // each server itself when it starts serving. No digest covers it.
 
-import { bytesEqual, encodeUtf8 } from "../../base/bytes.ts";
+import { bytesEqual, encodeUtf8 } from "../../platform/base/bytes.ts";
 import { READ_ONLY_ACL } from "./acl_cache.ts";
 import type { QuorumConfig } from "../quorum/quorum_config.ts";
 import { emptyZnode } from "./znode.ts";

@@ -7,10 +7,10 @@
 // Source: ZooKeeper documentation, "ZooKeeper Internals: Atomic Broadcast";
 // refusals and counters as ZooKeeper 3.8 has them.
 
-import { encodeUtf8 } from "../../base/bytes.ts";
-import type { CreateMode } from "../../coordination/znode_client.ts";
-import { ZkError, zkErrors } from "../../wire/zookeeper/errors.ts";
-import type { Acl } from "../../wire/zookeeper/records.ts";
+import { encodeUtf8 } from "../../platform/base/bytes.ts";
+import type { CreateMode } from "../../platform/coordination/znode_client.ts";
+import { ZkError, zkErrors } from "../../platform/wire/zookeeper/errors.ts";
+import type { Acl } from "../../platform/wire/zookeeper/records.ts";
 import { type Identity, isPermitted, resolveAcl } from "./acl.ts";
 import { Permission } from "./acl_cache.ts";
 import {
@@ -23,7 +23,7 @@ import { brokenLimit, limitsPath, statsPath } from "./quota.ts";
 import { DEFAULT_RULES, type Rules } from "./rules.ts";
 import type { SingleTxn, Txn } from "./txn.ts";
 import { CONTAINER_OWNER, isSession, ttlOwner } from "./znode.ts";
-import { parentOf, ROOT } from "../../wire/zookeeper/znode_path.ts";
+import { parentOf, ROOT } from "../../platform/wire/zookeeper/znode_path.ts";
 import {
   checkParented,
   checkPath,

@@ -6,7 +6,7 @@
 //
 // Source: ZooKeeper documentation, "Container Nodes", "TTL Nodes".
 
-import type { Clock } from "../../host/host.ts";
+import type { Clock } from "../../platform/host/host.ts";
 import { CONTAINER_OWNER, ttlOf, type Znode } from "./znode.ts";
 import type { ZnodeTree } from "./znode_tree.ts";
 

@@ -1,5 +1,5 @@
 import { deepEqual } from "node:assert/strict";
-import { sleep } from "../../host/host.ts";
+import { sleep } from "../../platform/host/host.ts";
 import { simHost } from "../../testing/sim/host.ts";
 import { goneByThemselves, passedZnodes } from "./expiring_znodes.ts";
 import type { Txn } from "./txn.ts";

@@ -1,7 +1,7 @@
 // A znode as it will be once all transactions decided so far have been applied:
 // as much of it as decisions need.
 
-import { ZkError } from "../../wire/zookeeper/errors.ts";
+import { ZkError } from "../../platform/wire/zookeeper/errors.ts";
 import { OPEN_ACL_NUMBER } from "./acl_cache.ts";
 import type { Znode } from "./znode.ts";
 

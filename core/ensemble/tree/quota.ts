@@ -9,9 +9,9 @@
 //
 // Source: ZooKeeper documentation, "Quotas"; observed on ZooKeeper 3.8.
 
-import { encodeUtf8 } from "../../base/bytes.ts";
+import { encodeUtf8 } from "../../platform/base/bytes.ts";
 import { SYSTEM_PATH } from "./znode.ts";
-import { parentOf, ROOT } from "../../wire/zookeeper/znode_path.ts";
+import { parentOf, ROOT } from "../../platform/wire/zookeeper/znode_path.ts";
 
 export const QUOTA_PATH = `${SYSTEM_PATH}/quota`;
 const LIMITS_NAME = "zookeeper_limits";

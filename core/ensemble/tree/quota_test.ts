@@ -1,5 +1,5 @@
 import { equal } from "node:assert/strict";
-import { decodeUtf8, encodeUtf8 } from "../../base/bytes.ts";
+import { decodeUtf8, encodeUtf8 } from "../../platform/base/bytes.ts";
 import {
   addedTo,
   brokenLimit,

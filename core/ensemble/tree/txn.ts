@@ -7,9 +7,12 @@
 //
 // Source: observed in ZooKeeper 3.8; checked against testdata/quorum/.
 
-import { DecodeError, Reader } from "../../wire/reader.ts";
-import { Writer } from "../../wire/writer.ts";
-import { juteCodec, type JuteRecord } from "../../wire/zookeeper/jute.ts";
+import { DecodeError, Reader } from "../../platform/wire/reader.ts";
+import { Writer } from "../../platform/wire/writer.ts";
+import {
+  juteCodec,
+  type JuteRecord,
+} from "../../platform/wire/zookeeper/jute.ts";
 import {
   checkVersionTxn,
   closeSessionTxn,
@@ -27,7 +30,7 @@ import {
   type TxnDigest,
   txnDigest,
   txnHeader,
-} from "../../wire/zookeeper/records.ts";
+} from "../../platform/wire/zookeeper/records.ts";
 import { DIGEST_VERSION } from "./znode.ts";
 
 /** Each kind of transaction but `multi`: its type on disk and its record. */

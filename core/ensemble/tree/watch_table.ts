@@ -9,8 +9,8 @@
 //
 // Source: ZooKeeper documentation, "ZooKeeper Watches"; ZOOKEEPER-1416.
 
-import type { ZnodeEvent } from "../../coordination/znode_client.ts";
-import { parentOf, ROOT } from "../../wire/zookeeper/znode_path.ts";
+import type { ZnodeEvent } from "../../platform/coordination/znode_client.ts";
+import { parentOf, ROOT } from "../../platform/wire/zookeeper/znode_path.ts";
 
 /** How long a watch stays, and how far it sees. */
 export type WatchMode = "standard" | "persistent" | "recursive";

@@ -2,11 +2,11 @@
 //
 // Source: observed on ZooKeeper 3.8.
 
-import { ZkError } from "../../wire/zookeeper/errors.ts";
+import { ZkError } from "../../platform/wire/zookeeper/errors.ts";
 import { QUOTA_PATH } from "./quota.ts";
 import type { SingleTxn, Txn } from "./txn.ts";
 import { SYSTEM_PATH, TTL_MAX_MS } from "./znode.ts";
-import { pathProblem, ROOT } from "../../wire/zookeeper/znode_path.ts";
+import { pathProblem, ROOT } from "../../platform/wire/zookeeper/znode_path.ts";
 import { CONFIG_PATH } from "./znode_tree.ts";
 
 /** Znodes that the server itself needs. */

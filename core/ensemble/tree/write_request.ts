@@ -6,9 +6,9 @@
 // Source: ZooKeeper's published jute files (3.8); ZooKeeper documentation,
 // "Transactions".
 
-import { DecodeError, Reader } from "../../wire/reader.ts";
-import { ZkError } from "../../wire/zookeeper/errors.ts";
-import { juteCodec } from "../../wire/zookeeper/jute.ts";
+import { DecodeError, Reader } from "../../platform/wire/reader.ts";
+import { ZkError } from "../../platform/wire/zookeeper/errors.ts";
+import { juteCodec } from "../../platform/wire/zookeeper/jute.ts";
 import {
   checkVersionRequest,
   createRequest,
@@ -19,7 +19,7 @@ import {
   reconfigRequest,
   setAclRequest,
   setDataRequest,
-} from "../../wire/zookeeper/records.ts";
+} from "../../platform/wire/zookeeper/records.ts";
 import type { ChangeRequest, WriteRequest, ZnodeMode } from "./decide.ts";
 
 /** Modes by the number that clients send. */

@@ -1,6 +1,6 @@
 import { deepEqual, equal, throws } from "node:assert/strict";
-import { Writer } from "../../wire/writer.ts";
-import { OpCode } from "../../wire/zookeeper/records.ts";
+import { Writer } from "../../platform/wire/writer.ts";
+import { OpCode } from "../../platform/wire/zookeeper/records.ts";
 import {
   type Asked,
   encodeAsked,

@@ -6,10 +6,10 @@
 // Source: ZooKeeper's DigestCalculator, version 2; checked against the digests
 // in testdata/quorum/.
 
-import { crc32, crc32OfText } from "../../base/crc32.ts";
-import { NO_BYTES } from "../../base/bytes.ts";
-import type { ZnodeStat } from "../../coordination/znode_client.ts";
-import { ROOT } from "../../wire/zookeeper/znode_path.ts";
+import { crc32, crc32OfText } from "../../platform/base/crc32.ts";
+import { NO_BYTES } from "../../platform/base/bytes.ts";
+import type { ZnodeStat } from "../../platform/coordination/znode_client.ts";
+import { ROOT } from "../../platform/wire/zookeeper/znode_path.ts";
 
 /** Which way of computing digests this is. */
 export const DIGEST_VERSION = 2;

@@ -8,10 +8,16 @@
 // Invariant: every znode except the root is in its parent's `children`; an ephemeral is
 // in its session's set; `digest` is the sum over all znodes.
 
-import { assert } from "../../base/assert.ts";
-import type { ZnodeEvent, ZnodeStat } from "../../coordination/znode_client.ts";
-import { type ZkErrorName, zkErrorName } from "../../wire/zookeeper/errors.ts";
-import type { Acl } from "../../wire/zookeeper/records.ts";
+import { assert } from "../../platform/base/assert.ts";
+import type {
+  ZnodeEvent,
+  ZnodeStat,
+} from "../../platform/coordination/znode_client.ts";
+import {
+  type ZkErrorName,
+  zkErrorName,
+} from "../../platform/wire/zookeeper/errors.ts";
+import type { Acl } from "../../platform/wire/zookeeper/records.ts";
 import { AclCache, READ_ONLY_ACL } from "./acl_cache.ts";
 import type { SingleTxn, Txn, TxnContext } from "./txn.ts";
 import {
@@ -39,7 +45,7 @@ import {
   nameOf,
   parentOf,
   ROOT,
-} from "../../wire/zookeeper/znode_path.ts";
+} from "../../platform/wire/zookeeper/znode_path.ts";
 
 /** What one step came to. */
 export interface StepResult {

@@ -1,8 +1,8 @@
 // Reads the batches of a segment one by one, whole, through one reused buffer, because
 // a cleaner run reads gigabytes.
 
-import { MIB } from "../../base/units.ts";
-import { batchSize } from "../../record/batch_header.ts";
+import { MIB } from "../../platform/base/units.ts";
+import { batchSize } from "../../platform/record/batch_header.ts";
 import { BATCH_PREFIX_BYTES, prefixFault } from "../segment/batch_summary.ts";
 import { CorruptFileError } from "../corrupt_file_error.ts";
 import type { Segment } from "../segment/segment.ts";

@@ -1,7 +1,7 @@
 // Compacts a group of adjacent segments into one. The retained records go into
 // `.cleaned` files, which are synced and then replace the group.
 
-import type { TopicConfig } from "../../config/topic/topic_config.ts";
+import type { TopicConfig } from "../../platform/config/topic/topic_config.ts";
 import { abortedIn } from "../log_read.ts";
 import type { LastRecord } from "../producers/producer_state.ts";
 import type { Segment } from "../segment/segment.ts";

@@ -1,7 +1,7 @@
 // What else happens to a log while it is cleaned, and around it.
 
 import { deepEqual, match, ok, rejects, strictEqual } from "node:assert/strict";
-import { sleep } from "../../host/host.ts";
+import { sleep } from "../../platform/host/host.ts";
 import {
   allRecords,
   cleanNow,

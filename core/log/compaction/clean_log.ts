@@ -13,8 +13,8 @@
 //
 // Source: Kafka documentation, "Log Compaction".
 
-import { MIB } from "../../base/units.ts";
-import type { Clock } from "../../host/host.ts";
+import { MIB } from "../../platform/base/units.ts";
+import type { Clock } from "../../platform/host/host.ts";
 import { abortedIn } from "../log_read.ts";
 import type { LogDirectoryState } from "../directories/log_directory_state.ts";
 import type { Segment } from "../segment/segment.ts";

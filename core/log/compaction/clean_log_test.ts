@@ -1,6 +1,6 @@
 import { deepEqual, ok } from "node:assert/strict";
 import fc from "fast-check";
-import { sleep } from "../../host/host.ts";
+import { sleep } from "../../platform/host/host.ts";
 import { CompactionModel } from "../../testing/sweeps/compaction_model.ts";
 import {
   openTestLogs,

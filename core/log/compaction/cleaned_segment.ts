@@ -1,8 +1,8 @@
 // The segment that a cleaner run writes. Batches collect in one reused buffer and are
 // written to `.log.cleaned` together.
 
-import { writeBatchHeader } from "../../record/batch_header.ts";
-import type { BatchHeaderFields } from "../../record/batch_header.ts";
+import { writeBatchHeader } from "../../platform/record/batch_header.ts";
+import type { BatchHeaderFields } from "../../platform/record/batch_header.ts";
 import { type BatchSummary, summarize } from "../segment/batch_summary.ts";
 import { RELATIVE_OFFSET_MAX } from "../index/offset_index.ts";
 import type { Segment, SegmentConfig } from "../segment/segment.ts";

@@ -7,7 +7,7 @@
 //
 // Source: KIP-98; Kafka documentation, "Log Compaction".
 
-import type { ControlRecordType } from "../../record/control_record.ts";
+import type { ControlRecordType } from "../../platform/record/control_record.ts";
 import type { AbortedTransaction } from "../index/transaction_index.ts";
 
 /** What must be known of a batch of records. */

@@ -2,7 +2,7 @@
 // arrive, its time slices are short and followed by equally long pauses. An otherwise
 // idle broker gives it most of its time.
 
-import { type Clock, giveWay, sleep } from "../../host/host.ts";
+import { type Clock, giveWay, sleep } from "../../platform/host/host.ts";
 
 /** The turns of one run. */
 export class CleanerPace {

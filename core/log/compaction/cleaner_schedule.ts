@@ -5,8 +5,8 @@
 // dirtiest among all of them, so that a log that is overdue and not very dirty
 // may wait for as long as others get dirty again.
 
-import { type Clock, sleep } from "../../host/host.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import { type Clock, sleep } from "../../platform/host/host.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { PartitionLog } from "../partition_log.ts";
 import type { DirtyRange } from "./dirty_range.ts";
 

@@ -1,7 +1,7 @@
 import { deepStrictEqual, ok } from "node:assert/strict";
-import { encodeUtf8 } from "../../base/bytes.ts";
-import { type Disk, sleep } from "../../host/host.ts";
-import { encodeBatch } from "../../record/record_batch.ts";
+import { encodeUtf8 } from "../../platform/base/bytes.ts";
+import { type Disk, sleep } from "../../platform/host/host.ts";
+import { encodeBatch } from "../../platform/record/record_batch.ts";
 import {
   createTestLog,
   readAll,

@@ -9,7 +9,7 @@
 //
 // Source: Kafka documentation, "Log Compaction"; KIP-58, KIP-354.
 
-import type { TopicConfig } from "../../config/topic/topic_config.ts";
+import type { TopicConfig } from "../../platform/config/topic/topic_config.ts";
 import type { Segment } from "../segment/segment.ts";
 import type { SegmentList } from "../segment/segment_list.ts";
 

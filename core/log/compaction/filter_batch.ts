@@ -17,8 +17,8 @@
 //
 // Source: Kafka documentation, "Log Compaction"; KIP-534.
 
-import { addInt64, subtractInt64 } from "../../base/int64.ts";
-import { compressions } from "../../compress/codecs.ts";
+import { addInt64, subtractInt64 } from "../../platform/base/int64.ts";
+import { compressions } from "../../platform/compress/codecs.ts";
 import {
   BATCH_HEADER_BYTES,
   type BatchHeader,
@@ -29,18 +29,18 @@ import {
   NO_TIMESTAMP,
   readBatchHeader,
   type WideTimes,
-} from "../../record/batch_header.ts";
+} from "../../platform/record/batch_header.ts";
 import {
   DECOMPRESSED_BYTES_MAX,
   decompressRecords,
-} from "../../record/decompress.ts";
+} from "../../platform/record/decompress.ts";
 import {
   encodeMessageSet,
   type Message,
   readMessage,
   recordsOfMessage,
-} from "../../record/message_set.ts";
-import { type Record, timeOf } from "../../record/record.ts";
+} from "../../platform/record/message_set.ts";
+import { type Record, timeOf } from "../../platform/record/record.ts";
 import { checksumIsValid, summarize } from "../segment/batch_summary.ts";
 import type { LastRecord } from "../producers/producer_state.ts";
 import type { BatchReader } from "./batch_reader.ts";

@@ -4,8 +4,8 @@
 
 import { ok, strictEqual } from "node:assert/strict";
 import { gunzipSync } from "node:zlib";
-import { decodeBase64 } from "../../base/bytes.ts";
-import { sleep } from "../../host/host.ts";
+import { decodeBase64 } from "../../platform/base/bytes.ts";
+import { sleep } from "../../platform/host/host.ts";
 import {
   type CompactionFacts,
   compactionFacts,

@@ -1,13 +1,13 @@
 // Finds the records to retain in a magic 2 batch without decoding them: keys are looked
 // up in place, and the result is a list of byte ranges.
 
-import type { Int64 } from "../../base/int64.ts";
+import type { Int64 } from "../../platform/base/int64.ts";
 import {
   VarintCursor,
   varlongSize,
   writeVarint,
   writeVarlong,
-} from "../../base/varint.ts";
+} from "../../platform/base/varint.ts";
 import type { OffsetMap } from "./offset_map.ts";
 
 /** What a walk depends on. */

@@ -12,11 +12,11 @@
 //
 // Source: Kafka documentation, "Log Compaction"; KIP-226, KIP-346.
 
-import { assert } from "../../base/assert.ts";
-import { ERROR, type Trace } from "../../base/trace.ts";
-import type { BrokerConfig } from "../../config/broker/broker_config.ts";
-import type { Host } from "../../host/host.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import { assert } from "../../platform/base/assert.ts";
+import { ERROR, type Trace } from "../../platform/base/trace.ts";
+import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
+import type { Host } from "../../platform/host/host.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { PartitionLog } from "../partition_log.ts";
 import type { CleanOptions, CleanResult } from "./clean_log.ts";
 import { CleanerPace } from "./cleaner_pace.ts";

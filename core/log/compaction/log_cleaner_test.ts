@@ -1,9 +1,9 @@
 import { deepEqual, equal, match, ok } from "node:assert/strict";
-import { encodeUtf8 } from "../../base/bytes.ts";
-import { brokerConfig } from "../../config/broker/broker_config.ts";
-import { readConfig } from "../../config/table.ts";
-import { sleep } from "../../host/host.ts";
-import { encodeBatch } from "../../record/record_batch.ts";
+import { encodeUtf8 } from "../../platform/base/bytes.ts";
+import { brokerConfig } from "../../platform/config/broker/broker_config.ts";
+import { readConfig } from "../../platform/config/table.ts";
+import { sleep } from "../../platform/host/host.ts";
+import { encodeBatch } from "../../platform/record/record_batch.ts";
 import {
   openTestLogs,
   readAll,

@@ -4,19 +4,22 @@
 // The checksum of each batch is verified here, before its keys cause any record to be
 // dropped.
 
-import { VarintCursor } from "../../base/varint.ts";
+import { VarintCursor } from "../../platform/base/varint.ts";
 import {
   BATCH_HEADER_BYTES,
   batchAttributes,
   batchRecordCount,
-} from "../../record/batch_header.ts";
-import { readControlRecordType } from "../../record/control_record.ts";
+} from "../../platform/record/batch_header.ts";
+import { readControlRecordType } from "../../platform/record/control_record.ts";
 import {
   DECOMPRESSED_BYTES_MAX,
   decompressRecords,
-} from "../../record/decompress.ts";
-import { readMessage, recordsOfMessage } from "../../record/message_set.ts";
-import { decodeBatch } from "../../record/record_batch.ts";
+} from "../../platform/record/decompress.ts";
+import {
+  readMessage,
+  recordsOfMessage,
+} from "../../platform/record/message_set.ts";
+import { decodeBatch } from "../../platform/record/record_batch.ts";
 import {
   type BatchSummary,
   checksumIsValid,

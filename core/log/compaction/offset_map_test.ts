@@ -1,6 +1,6 @@
 import { deepEqual, ok, strictEqual } from "node:assert/strict";
 import fc from "fast-check";
-import { encodeUtf8 } from "../../base/bytes.ts";
+import { encodeUtf8 } from "../../platform/base/bytes.ts";
 import { KeyHash } from "./key_hash.ts";
 import { OffsetMap } from "./offset_map.ts";
 

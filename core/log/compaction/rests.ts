@@ -1,6 +1,6 @@
 // Sleeps that can be interrupted by new work or by shutdown.
 
-import type { Clock } from "../../host/host.ts";
+import type { Clock } from "../../platform/host/host.ts";
 
 /** All who wait. */
 export class Rests {

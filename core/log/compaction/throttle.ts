@@ -3,7 +3,7 @@
 //
 // Source: Kafka documentation, `log.cleaner.io.max.bytes.per.second`.
 
-import type { Clock } from "../../host/host.ts";
+import type { Clock } from "../../platform/host/host.ts";
 
 /** A rate that all cleaners share. */
 export class Throttle {

@@ -2,10 +2,10 @@
 // records that stay, and where it gets a date for its tombstones.
 
 import { deepStrictEqual, ok } from "node:assert/strict";
-import { encodeUtf8 } from "../../base/bytes.ts";
-import type { Int64 } from "../../base/int64.ts";
-import { timeOf, withTime } from "../../record/record.ts";
-import { encodeBatch } from "../../record/record_batch.ts";
+import { encodeUtf8 } from "../../platform/base/bytes.ts";
+import type { Int64 } from "../../platform/base/int64.ts";
+import { timeOf, withTime } from "../../platform/record/record.ts";
+import { encodeBatch } from "../../platform/record/record_batch.ts";
 import { cleanNow } from "../../testing/sweeps/compaction_model.ts";
 import {
   createTestLog,

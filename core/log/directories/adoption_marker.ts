@@ -6,9 +6,9 @@
 // topics that it does not know. The file's name prevents that start: Kafka takes it for
 // a snapshot and exits with `For input string: "run_kq_kraft_export_"`.
 
-import { decodeUtf8Lossy, encodeUtf8 } from "../../base/bytes.ts";
-import { ConfigError } from "../../config/config_error.ts";
-import type { Disk } from "../../host/host.ts";
+import { decodeUtf8Lossy, encodeUtf8 } from "../../platform/base/bytes.ts";
+import { ConfigError } from "../../platform/config/config_error.ts";
+import type { Disk } from "../../platform/host/host.ts";
 import { ADOPTION_MARKER, metadataFolder } from "./kraft_directory.ts";
 import {
   makeDirectoryDurably,

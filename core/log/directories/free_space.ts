@@ -6,10 +6,10 @@
 // The file system is queried once a second, and also whenever half of the space above
 // the limit has been appended. An append itself only increments a counter.
 
-import { ERROR, INFO, type Trace } from "../../base/trace.ts";
-import { MIB } from "../../base/units.ts";
-import { type Host, HostError } from "../../host/host.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import { ERROR, INFO, type Trace } from "../../platform/base/trace.ts";
+import { MIB } from "../../platform/base/units.ts";
+import { type Host, HostError } from "../../platform/host/host.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 
 /** The limit where none is set: enough for the broker's own work, and for small file systems a share of them. */
 const DEFAULT_MIN_FREE_BYTES = 256 * MIB;

@@ -1,8 +1,8 @@
 // A directory that is nearly full: when records are refused and taken again.
 
 import { match, ok, strictEqual, throws } from "node:assert/strict";
-import { MIB } from "../../base/units.ts";
-import type { Disk } from "../../host/host.ts";
+import { MIB } from "../../platform/base/units.ts";
+import type { Disk } from "../../platform/host/host.ts";
 import { simHost } from "../../testing/sim/host.ts";
 import { FreeSpace } from "./free_space.ts";
 

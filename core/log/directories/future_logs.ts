@@ -1,8 +1,8 @@
 // The future logs of one directory, that is, logs being moved into it: their folders,
 // and those left by a previous run. `log_moves.ts` decides what happens to them.
 
-import type { TopicConfig } from "../../config/topic/topic_config.ts";
-import type { Host } from "../../host/host.ts";
+import type { TopicConfig } from "../../platform/config/topic/topic_config.ts";
+import type { Host } from "../../platform/host/host.ts";
 import type { OffsetCheckpoint } from "../checkpoint_file.ts";
 import { createLog, loadLog } from "../recovery/load_log.ts";
 import type { LogEnvironment } from "../log_parts.ts";

@@ -1,8 +1,8 @@
 // Recognizes the data directories of Apache Kafka in KRaft mode. Their topics are defined
 // in the KRaft metadata log, so a broker must not serve from them before that log has been
-// adopted (see core/adoption): it would find no topic, and set the logs aside.
+// adopted (see core/broker/adoption): it would find no topic, and set the logs aside.
 
-import { type Disk, HostError } from "../../host/host.ts";
+import { type Disk, HostError } from "../../platform/host/host.ts";
 import { parsePartitionName } from "../partition_files.ts";
 import { readMetaProperties } from "./meta_properties.ts";
 

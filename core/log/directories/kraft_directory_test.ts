@@ -1,5 +1,5 @@
 import { deepStrictEqual, ok, rejects } from "node:assert/strict";
-import { encodeUtf8 } from "../../base/bytes.ts";
+import { encodeUtf8 } from "../../platform/base/bytes.ts";
 import { TestBroker } from "../../testing/fixtures/broker_fixture.ts";
 import { simHost } from "../../testing/sim/host.ts";
 import { writeFileUnsynced } from "../replace_file.ts";

@@ -5,12 +5,12 @@
 //   replication-offset-checkpoint      cleaner-offset-checkpoint
 //   <topic>-<partition>/ …
 
-import { bytesEqual } from "../../base/bytes.ts";
-import { Serial } from "../../base/serial.ts";
-import type { TopicConfig } from "../../config/topic/topic_config.ts";
-import { noteFileChange } from "../../host/file_changes.ts";
-import { type Host, HostError, sleep } from "../../host/host.ts";
-import { JobTurn } from "../../host/job_turns.ts";
+import { bytesEqual } from "../../platform/base/bytes.ts";
+import { Serial } from "../../platform/base/serial.ts";
+import type { TopicConfig } from "../../platform/config/topic/topic_config.ts";
+import { noteFileChange } from "../../platform/host/file_changes.ts";
+import { type Host, HostError, sleep } from "../../platform/host/host.ts";
+import { JobTurn } from "../../platform/host/job_turns.ts";
 import {
   formatOffsetCheckpoint,
   type OffsetCheckpoint,
@@ -75,7 +75,7 @@ import {
 } from "./retired_logs.ts";
 import { SharedSync } from "../shared_sync.ts";
 import { TimeSlices } from "../time_slices.ts";
-import type { Trace } from "../../base/trace.ts";
+import type { Trace } from "../../platform/base/trace.ts";
 import type { DirectoryWriter } from "../writer/directory_writer.ts";
 import { writerOf } from "../writer/queued_disk.ts";
 

@@ -2,8 +2,8 @@
 // takes it offline, with all its logs, until the next start: after a failed write or
 // fsync, the page cache proves nothing about the disk.
 
-import { HostError } from "../../host/host.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import { HostError } from "../../platform/host/host.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 
 /** Called when a directory fails. */
 export type FailureListener = (path: string, error: Error) => void;

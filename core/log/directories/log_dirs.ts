@@ -1,12 +1,12 @@
 // All log directories of a broker, and the logs in them: looked up by topic and
 // partition, created, deleted, checkpointed in the background, and closed.
 
-import { ConfigError } from "../../config/config_error.ts";
-import { dataDirectories } from "../../config/broker/broker_checks.ts";
-import type { BrokerConfig } from "../../config/broker/broker_config.ts";
-import type { TopicConfig } from "../../config/topic/topic_config.ts";
-import { type Host, HostError } from "../../host/host.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import { ConfigError } from "../../platform/config/config_error.ts";
+import { dataDirectories } from "../../platform/config/broker/broker_checks.ts";
+import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
+import type { TopicConfig } from "../../platform/config/topic/topic_config.ts";
+import { type Host, HostError } from "../../platform/host/host.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { LogCleaner } from "../compaction/log_cleaner.ts";
 import { FilePool } from "../segment/file_pool.ts";
 import {

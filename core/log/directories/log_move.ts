@@ -12,8 +12,8 @@
 //
 // Source: KIP-113.
 
-import { assert } from "../../base/assert.ts";
-import { type Host, sleep } from "../../host/host.ts";
+import { assert } from "../../platform/base/assert.ts";
+import { type Host, sleep } from "../../platform/host/host.ts";
 import type { Throttle } from "../compaction/throttle.ts";
 import type { LogDirectory } from "./log_directory.ts";
 import type { PartitionLog } from "../partition_log.ts";

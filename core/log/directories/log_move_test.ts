@@ -2,7 +2,7 @@
 // sweeps try each step of a move as the last one.)
 
 import { deepEqual, match, ok, strictEqual, throws } from "node:assert/strict";
-import { type Host, sleep } from "../../host/host.ts";
+import { type Host, sleep } from "../../platform/host/host.ts";
 import {
   appendTest,
   openTestLogs,

@@ -9,9 +9,9 @@
 //                                  unless the log was cut and has other records now
 //   no                yes          the old folder was deleted: the move is ended
 
-import { Serial } from "../../base/serial.ts";
-import { type Host, HostError } from "../../host/host.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import { Serial } from "../../platform/base/serial.ts";
+import { type Host, HostError } from "../../platform/host/host.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { Throttle } from "../compaction/throttle.ts";
 import type { LeftFuture } from "./future_logs.ts";
 import type { LogDirectory } from "./log_directory.ts";

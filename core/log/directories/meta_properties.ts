@@ -7,14 +7,14 @@
 //
 // Source: observed in testdata/log/kafka-data.tar.gz; Kafka's kafka-cluster layout.
 
-import { decodeUtf8Lossy, encodeUtf8 } from "../../base/bytes.ts";
+import { decodeUtf8Lossy, encodeUtf8 } from "../../platform/base/bytes.ts";
 import {
   decodeText,
   EncodingError,
   isUnmarkedUtf16,
-} from "../../base/decode_text.ts";
-import { ConfigError } from "../../config/config_error.ts";
-import type { Disk } from "../../host/host.ts";
+} from "../../platform/base/decode_text.ts";
+import { ConfigError } from "../../platform/config/config_error.ts";
+import type { Disk } from "../../platform/host/host.ts";
 import { readWhole } from "../replace_file.ts";
 
 /** The file's name. */

@@ -8,7 +8,7 @@
 // A start that finds the file ignores the checkpoints and resumes at the third step. No
 // data in such a log is reported as durable before the fourth.
 
-import type { Disk } from "../../host/host.ts";
+import type { Disk } from "../../platform/host/host.ts";
 import { finalSync } from "../final_sync.ts";
 
 /** The file's name; Apache Kafka passes over it. */

@@ -2,8 +2,8 @@
 // second, which must not delay clients, so large files are unlinked off the event loop,
 // before the rest of the folder.
 
-import { MIB } from "../../base/units.ts";
-import type { Disk } from "../../host/host.ts";
+import { MIB } from "../../platform/base/units.ts";
+import type { Disk } from "../../platform/host/host.ts";
 
 /** Removes the folder of a log; one that is missing is fine. @throws {HostError} */
 export async function removeFolder(disk: Disk, folder: string): Promise<void> {

@@ -1,5 +1,5 @@
 import { deepEqual, equal } from "node:assert/strict";
-import { MIB } from "../../base/units.ts";
+import { MIB } from "../../platform/base/units.ts";
 import { simHost } from "../../testing/sim/host.ts";
 import { removeFolder } from "./remove_folder.ts";
 

@@ -5,8 +5,8 @@
 // The file `kq-retired` in the folder holds what the checkpoints knew about the log, so
 // that it can be loaded again. A `-delete` folder without it is removed at the next start.
 
-import { decodeUtf8Lossy, encodeUtf8 } from "../../base/bytes.ts";
-import { type Disk, HostError } from "../../host/host.ts";
+import { decodeUtf8Lossy, encodeUtf8 } from "../../platform/base/bytes.ts";
+import { type Disk, HostError } from "../../platform/host/host.ts";
 import { DELETE_SUFFIX, type TopicPartition } from "../partition_files.ts";
 import type { PartitionLog } from "../partition_log.ts";
 import { readWhole, writeFileUnsynced } from "../replace_file.ts";

@@ -9,7 +9,7 @@
 // Source: Kafka documentation, "Implementation: Log"; checked against the
 // segments that Kafka wrote in testdata/log/.
 
-import { fail } from "../../base/assert.ts";
+import { fail } from "../../platform/base/assert.ts";
 import { CorruptFileError } from "../corrupt_file_error.ts";
 import type { PooledFile } from "../segment/file_pool.ts";
 import { SparseIndex } from "./sparse_index.ts";

@@ -8,8 +8,8 @@
 // zeroes); it is truncated to its entries when the segment is closed. An index left by
 // a crash is recognized by its size and rebuilt from the log.
 
-import type { Int64 } from "../../base/int64.ts";
-import { fail } from "../../base/assert.ts";
+import type { Int64 } from "../../platform/base/int64.ts";
+import { fail } from "../../platform/base/assert.ts";
 import { CorruptFileError } from "../corrupt_file_error.ts";
 import type { PooledFile } from "../segment/file_pool.ts";
 import {

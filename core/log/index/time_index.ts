@@ -9,7 +9,7 @@
 //
 // Source: KIP-33; checked against the segments that Kafka wrote in testdata/log/.
 
-import type { Int64 } from "../../base/int64.ts";
+import type { Int64 } from "../../platform/base/int64.ts";
 import { CorruptFileError } from "../corrupt_file_error.ts";
 import type { PooledFile } from "../segment/file_pool.ts";
 import { SparseIndex } from "./sparse_index.ts";

@@ -10,7 +10,7 @@
 //
 // Source: KIP-98; observed in testdata/log/kafka-data.tar.gz, tx-0.
 
-import { concatBytes } from "../../base/bytes.ts";
+import { concatBytes } from "../../platform/base/bytes.ts";
 import { CorruptFileError } from "../corrupt_file_error.ts";
 import type { PooledFile } from "../segment/file_pool.ts";
 

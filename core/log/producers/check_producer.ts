@@ -5,7 +5,7 @@
 // next one is out of order, however old its number is: it may be a new record of a
 // producer whose broker has lost its disk, and clients take a duplicate for stored.
 
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { type ProducerEntry, sequenceAfter } from "./producer_entry.ts";
 import type { ProducerBatch, TransactionMarker } from "./producer_batch.ts";
 

@@ -1,8 +1,8 @@
 // The control batch that ends a transaction, as a leader appends it.
 
-import type { TopicConfig } from "../../config/topic/topic_config.ts";
-import { setLogAppendTime } from "../../record/batch_header.ts";
-import { encodeEndTransactionMarker } from "../../record/control_record.ts";
+import type { TopicConfig } from "../../platform/config/topic/topic_config.ts";
+import { setLogAppendTime } from "../../platform/record/batch_header.ts";
+import { encodeEndTransactionMarker } from "../../platform/record/control_record.ts";
 import type { TransactionEnd } from "./check_producer.ts";
 
 /** Encodes it, with offset 0, for a topic with this configuration. */

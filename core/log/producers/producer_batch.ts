@@ -1,7 +1,7 @@
 // A batch of an idempotent or transactional producer, as the state of producers
 // sees it.
 
-import type { Int64 } from "../../base/int64.ts";
+import type { Int64 } from "../../platform/base/int64.ts";
 
 /** The end of a transaction, as the coordinator writes it into the log. */
 export interface TransactionMarker {

@@ -4,7 +4,7 @@
 // Sequence numbers count a producer's records per partition, from 0 to 2^31 - 1 and
 // then wrap around. Source: KIP-98, KIP-360.
 
-import type { Int64 } from "../../base/int64.ts";
+import type { Int64 } from "../../platform/base/int64.ts";
 import type { ProducerSnapshotEntry } from "./producer_snapshot.ts";
 
 /** How many batches of a producer a retry may repeat and still be known. */

@@ -13,8 +13,8 @@
 // Only the last batch of a producer is kept here (a running log knows five).
 // Big endian. Source: observed in testdata/log/kafka-data.tar.gz, tx-0.
 
-import { type Int64, toInt64 } from "../../base/int64.ts";
-import { crc32c } from "../../base/crc32c.ts";
+import { type Int64, toInt64 } from "../../platform/base/int64.ts";
+import { crc32c } from "../../platform/base/crc32c.ts";
 import { CorruptFileError } from "../corrupt_file_error.ts";
 
 const VERSION = 1;

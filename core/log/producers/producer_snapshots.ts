@@ -5,7 +5,7 @@
 // snapshot torn by a crash before that fails its checksum; the previous one is then
 // loaded, and the log is replayed from there.
 
-import type { Disk } from "../../host/host.ts";
+import type { Disk } from "../../platform/host/host.ts";
 import { CorruptFileError } from "../corrupt_file_error.ts";
 import { finalSync } from "../final_sync.ts";
 import type { Place } from "../segment/file_pool.ts";

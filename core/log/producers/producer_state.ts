@@ -8,8 +8,8 @@
 //
 // Source: KIP-98, KIP-360, KIP-890.
 
-import type { Int64 } from "../../base/int64.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import type { Int64 } from "../../platform/base/int64.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   checkCoordinatorEpoch,
   checkEpoch,

@@ -1,5 +1,5 @@
 import { deepEqual, ok, strictEqual, throws } from "node:assert/strict";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { sequenceAfter } from "./producer_entry.ts";
 import { ProducerState } from "./producer_state.ts";
 import { type ProducerBatch } from "./producer_batch.ts";

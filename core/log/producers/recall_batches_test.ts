@@ -2,7 +2,7 @@
 // snapshot has one of them.
 
 import { deepStrictEqual, strictEqual, throws } from "node:assert/strict";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   appendTest,
   openTestLogs,

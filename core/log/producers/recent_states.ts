@@ -5,7 +5,7 @@
 // Logs are almost always truncated at or above the high watermark, so the older copy is
 // replaced only by one that the high watermark has reached.
 
-import { KIB, MIB } from "../../base/units.ts";
+import { KIB, MIB } from "../../platform/base/units.ts";
 import type { ProducerEntry } from "./producer_entry.ts";
 import type { ProducerState } from "./producer_state.ts";
 

@@ -1,5 +1,5 @@
 import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
-import { KIB, MIB } from "../../base/units.ts";
+import { KIB, MIB } from "../../platform/base/units.ts";
 import { batchOf } from "../../testing/fixtures/broker_fixture.ts";
 import {
   createTestLog,

@@ -15,7 +15,7 @@ import {
   TransactionModel,
   type Writer,
 } from "../../testing/sweeps/transaction_model.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { LogDirs } from "../directories/log_dirs.ts";
 import type { PartitionLog } from "../partition_log.ts";
 import { verifyPartition } from "../verify/verify.ts";

@@ -9,7 +9,7 @@
 //
 // Source: KIP-890.
 
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 
 /** What an append shows to have been verified. */
 export interface VerificationGuard {

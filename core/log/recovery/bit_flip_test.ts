@@ -6,9 +6,12 @@
 // checksum covers a batch's offset and leader epoch either. All as in Apache Kafka.)
 
 import { deepEqual, ok } from "node:assert/strict";
-import { ConfigError } from "../../config/config_error.ts";
-import { encodeEndTransactionMarker } from "../../record/control_record.ts";
-import { batchSize, setBaseOffset } from "../../record/record_batch.ts";
+import { ConfigError } from "../../platform/config/config_error.ts";
+import { encodeEndTransactionMarker } from "../../platform/record/control_record.ts";
+import {
+  batchSize,
+  setBaseOffset,
+} from "../../platform/record/record_batch.ts";
 import {
   appendTest,
   openTestLogs,
@@ -18,7 +21,7 @@ import {
 } from "../../testing/fixtures/log_fixture.ts";
 import { type SimHost, simHost } from "../../testing/sim/host.ts";
 import { SimRandom } from "../../testing/sim/random.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { PartitionLog } from "../partition_log.ts";
 import { verifyDirectory } from "../verify/verify_directory.ts";
 

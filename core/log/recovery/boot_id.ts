@@ -28,8 +28,8 @@
 // case is not detected: a file system that was unmounted without being flushed (by
 // force, or after it became read-only) and mounted again in the same boot.
 
-import { bytesEqual, encodeUtf8 } from "../../base/bytes.ts";
-import { type Disk, HostError } from "../../host/host.ts";
+import { bytesEqual, encodeUtf8 } from "../../platform/base/bytes.ts";
+import { type Disk, HostError } from "../../platform/host/host.ts";
 import { mayPass } from "../directories/log_directory_state.ts";
 import { readWhole, writeFileUnsynced } from "../replace_file.ts";
 

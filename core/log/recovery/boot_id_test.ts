@@ -1,5 +1,5 @@
 import { deepEqual, ok, strictEqual } from "node:assert/strict";
-import { encodeUtf8 } from "../../base/bytes.ts";
+import { encodeUtf8 } from "../../platform/base/bytes.ts";
 import {
   appendTest,
   openTestLogs,

@@ -5,8 +5,8 @@
 //
 // Source: KIP-966; observed in testdata/log/kafka-data.tar.gz.
 
-import { decodeUtf8Lossy, encodeUtf8 } from "../../base/bytes.ts";
-import type { Disk } from "../../host/host.ts";
+import { decodeUtf8Lossy, encodeUtf8 } from "../../platform/base/bytes.ts";
+import type { Disk } from "../../platform/host/host.ts";
 import { readWhole, replaceFile } from "../replace_file.ts";
 
 /** The file's name. */

@@ -6,8 +6,8 @@
 //
 // The folder has no `partition.metadata`, so no broker takes it for a replica.
 
-import { encodeUtf8 } from "../../base/bytes.ts";
-import { type Host, HostError, sleep } from "../../host/host.ts";
+import { encodeUtf8 } from "../../platform/base/bytes.ts";
+import { type Host, HostError, sleep } from "../../platform/host/host.ts";
 import { CorruptFileError } from "../corrupt_file_error.ts";
 import { strayName } from "../partition_files.ts";
 import type { PartitionLog } from "../partition_log.ts";

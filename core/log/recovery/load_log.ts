@@ -7,9 +7,9 @@
 // killed, only the headers are read, and the log is read in full if they are
 // inconsistent.
 
-import { HostError } from "../../host/host.ts";
+import { HostError } from "../../platform/host/host.ts";
 import type { ScanFault } from "../segment/batch_scan.ts";
-import { ZERO_UUID } from "../../wire/kafka/schema.ts";
+import { ZERO_UUID } from "../../platform/wire/kafka/schema.ts";
 import { readCheckpointBytes } from "../checkpoint_file.ts";
 import { CorruptFileError } from "../corrupt_file_error.ts";
 import { type LeaderEpoch, LeaderEpochs } from "../leader_epochs.ts";

@@ -6,8 +6,8 @@
 // it is reported and skipped, never truncated and never served. From the recovery point
 // on it is a torn tail, and the log ends before it.
 
-import { ERROR, type Trace } from "../../base/trace.ts";
-import { batchMagic, batchSize } from "../../record/batch_header.ts";
+import { ERROR, type Trace } from "../../platform/base/trace.ts";
+import { batchMagic, batchSize } from "../../platform/record/batch_header.ts";
 import {
   type BatchScan,
   type CorruptRange,

@@ -9,8 +9,8 @@ import {
   valuesOf,
 } from "../../testing/fixtures/log_fixture.ts";
 import { type SimHost, simHost } from "../../testing/sim/host.ts";
-import { encodeEndTransactionMarker } from "../../record/control_record.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import { encodeEndTransactionMarker } from "../../platform/record/control_record.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { LogDirs } from "../directories/log_dirs.ts";
 import type { PartitionLog } from "../partition_log.ts";
 import { verifyPartition } from "../verify/verify.ts";

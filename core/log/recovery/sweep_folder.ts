@@ -10,7 +10,7 @@
 //
 // Source: Kafka documentation, "Log Compaction"; reliability: rules 26 and 27.
 
-import type { Disk } from "../../host/host.ts";
+import type { Disk } from "../../platform/host/host.ts";
 import { BatchScan, HEADER_CHUNK_BYTES } from "../segment/batch_scan.ts";
 import { parseFileOffset } from "../partition_files.ts";
 import { TEMPORARY_SUFFIX } from "../replace_file.ts";

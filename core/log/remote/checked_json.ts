@@ -1,8 +1,8 @@
 // A JSON document with a version and a checksum: one line of JSON, then one line with the
 // CRC-32C of the first as 8 hex digits.
 
-import { decodeUtf8Lossy, encodeUtf8 } from "../../base/bytes.ts";
-import { crc32c } from "../../base/crc32c.ts";
+import { decodeUtf8Lossy, encodeUtf8 } from "../../platform/base/bytes.ts";
+import { crc32c } from "../../platform/base/crc32c.ts";
 import { CorruptFileError } from "../corrupt_file_error.ts";
 
 const VERSION = 1;

@@ -2,7 +2,7 @@
 // the object store. Writing it is the commit point of a local deletion: a start completes
 // whatever the file describes.
 
-import type { Disk } from "../../host/host.ts";
+import type { Disk } from "../../platform/host/host.ts";
 import { CorruptFileError } from "../corrupt_file_error.ts";
 import { type LeaderEpoch, LeaderEpochs } from "../leader_epochs.ts";
 import { readWhole } from "../replace_file.ts";

@@ -1,12 +1,12 @@
 // The part of a log that is only in the object store, as far as the log knows it: where it
-// starts, and its leader epochs. This file never contacts the store; `core/tiered` does.
+// starts, and its leader epochs. This file never contacts the store; `core/broker/features/tiered` does.
 //
 //   earliestOffset ≤ logStartOffset ≤ logEndOffset
 //   │ object store only │ local segments │
 
-import { assert } from "../../base/assert.ts";
-import { Serial } from "../../base/serial.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import { assert } from "../../platform/base/assert.ts";
+import { Serial } from "../../platform/base/serial.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { finalSync } from "../final_sync.ts";
 import type { LogEnvironment } from "../log_parts.ts";
 import type { LogStorage } from "../log_storage.ts";

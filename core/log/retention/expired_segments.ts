@@ -1,7 +1,7 @@
 // Deletes the expired segments of one log in one step, after which consumers no longer
 // see them. Their files are removed later (`core/log/segment/segment_removals.ts`).
 
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { LogStorage } from "../log_storage.ts";
 import {
   countDeletable,
@@ -48,7 +48,7 @@ export function deleteOldSegments(
   nowMs: number,
   moveStart: MoveStart,
 ): DeletedSegments[] {
-  // The oldest records are in the object store, and expire first (`core/tiered`).
+  // The oldest records are in the object store, and expire first (`core/broker/features/tiered`).
   if (log.earliestOffset < log.logStartOffset) return [];
   const { maintenance } = storage;
   const run = maintenance.start();

@@ -11,8 +11,8 @@
 //
 // Source: Kafka documentation, "Broker Configs".
 
-import { type Clock, sleep } from "../../host/host.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import { type Clock, sleep } from "../../platform/host/host.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { DeletedSegments } from "./expired_segments.ts";
 import type { PartitionLog } from "../partition_log.ts";
 

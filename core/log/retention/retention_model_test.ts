@@ -3,7 +3,7 @@
 
 import { deepEqual, ok, strictEqual } from "node:assert/strict";
 import fc from "fast-check";
-import { sleep } from "../../host/host.ts";
+import { sleep } from "../../platform/host/host.ts";
 import {
   openTestLogs,
   readAll,

@@ -12,7 +12,7 @@
 // Source: Kafka documentation, "Configuration: Topic Configs" (cleanup.policy,
 // retention.bytes, retention.ms); KIP-107.
 
-import type { TopicConfig } from "../../config/topic/topic_config.ts";
+import type { TopicConfig } from "../../platform/config/topic/topic_config.ts";
 import type { Segment } from "../segment/segment.ts";
 import type { SegmentList } from "../segment/segment_list.ts";
 

@@ -1,8 +1,8 @@
 // Retention by each of its rules, on a simulated clock where hours pass at once.
 
 import { deepEqual, ok, strictEqual, throws } from "node:assert/strict";
-import { encodeUtf8 } from "../../base/bytes.ts";
-import { encodeBatch } from "../../record/record_batch.ts";
+import { encodeUtf8 } from "../../platform/base/bytes.ts";
+import { encodeBatch } from "../../platform/record/record_batch.ts";
 import {
   appendTest,
   bytesOf,
@@ -14,7 +14,7 @@ import {
   valuesOf,
 } from "../../testing/fixtures/log_fixture.ts";
 import { type SimHost, simHost } from "../../testing/sim/host.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { LogDirs } from "../directories/log_dirs.ts";
 import type { PartitionLog } from "../partition_log.ts";
 import { Retention } from "./retention.ts";

@@ -1,6 +1,6 @@
 // Walks the batches of a `.log` file, by their headers or by their whole bytes.
 
-import { batchMagic } from "../../record/batch_header.ts";
+import { batchMagic } from "../../platform/record/batch_header.ts";
 import {
   BATCH_PREFIX_BYTES,
   type BatchSummary,

@@ -2,7 +2,7 @@
 // each byte once.
 
 import { deepStrictEqual, strictEqual } from "node:assert/strict";
-import { concatBytes } from "../../base/bytes.ts";
+import { concatBytes } from "../../platform/base/bytes.ts";
 import { testBatch } from "../../testing/fixtures/log_fixture.ts";
 import { BatchScan } from "./batch_scan.ts";
 

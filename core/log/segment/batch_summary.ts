@@ -5,8 +5,12 @@
 // message, and the first one's is not known without decompressing; both are taken to be
 // the last here.
 
-import { readInt64, readUint32, readWideInt64 } from "../../base/big_endian.ts";
-import { crc32 } from "../../base/crc32.ts";
+import {
+  readInt64,
+  readUint32,
+  readWideInt64,
+} from "../../platform/base/big_endian.ts";
+import { crc32 } from "../../platform/base/crc32.ts";
 import {
   BATCH_HEADER_BYTES,
   batchBaseOffset,
@@ -26,9 +30,12 @@ import {
   NO_PRODUCER_ID,
   NO_SEQUENCE,
   NO_TIMESTAMP,
-} from "../../record/batch_header.ts";
-import { readEndTransactionMarker } from "../../record/control_record.ts";
-import { decodeBatch, type Record } from "../../record/record_batch.ts";
+} from "../../platform/record/batch_header.ts";
+import { readEndTransactionMarker } from "../../platform/record/control_record.ts";
+import {
+  decodeBatch,
+  type Record,
+} from "../../platform/record/record_batch.ts";
 import type {
   ProducerBatch,
   TransactionMarker,

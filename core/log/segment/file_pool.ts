@@ -6,13 +6,13 @@
 // location changes when its folder is renamed; since no path is kept, a reader in
 // progress continues to read the same file.
 
-import { noteFileChange } from "../../host/file_changes.ts";
-import { type Disk, type File, HostError } from "../../host/host.ts";
+import { noteFileChange } from "../../platform/host/file_changes.ts";
+import { type Disk, type File, HostError } from "../../platform/host/host.ts";
 import { finalSync } from "../final_sync.ts";
 import { IndexBlocks } from "../index/index_blocks.ts";
 import type { QueuedCall } from "../writer/queued_call.ts";
 import { QueuedFile } from "../writer/queued_file.ts";
-import type { FileRange } from "../../base/file_range.ts";
+import type { FileRange } from "../../platform/base/file_range.ts";
 
 /** A folder that may be renamed while files in it are in use. */
 export interface Place {

@@ -2,8 +2,8 @@
 // written and the runtime itself exits. So connections and segment files together leave
 // a reserve for everything else, and neither takes what the other needs.
 
-import { decodeUtf8Lossy } from "../../base/bytes.ts";
-import { type Disk, HostError } from "../../host/host.ts";
+import { decodeUtf8Lossy } from "../../platform/base/bytes.ts";
+import { type Disk, HostError } from "../../platform/host/host.ts";
 import { FilePool } from "./file_pool.ts";
 
 /** Linux says there what the process may do; other systems have no such file. */

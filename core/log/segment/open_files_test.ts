@@ -1,5 +1,5 @@
 import { ok, strictEqual } from "node:assert/strict";
-import { encodeUtf8 } from "../../base/bytes.ts";
+import { encodeUtf8 } from "../../platform/base/bytes.ts";
 import { simHost } from "../../testing/sim/host.ts";
 import { connectionsMax, logFilesMax, openFilesLimit } from "./open_files.ts";
 

@@ -5,9 +5,9 @@
 // missing or corrupt index is rebuilt from it. Everything but the size of the log is
 // read when it is first needed, so that startup is cheap.
 
-import type { Int64 } from "../../base/int64.ts";
-import { assert } from "../../base/assert.ts";
-import { BATCH_HEADER_BYTES } from "../../record/batch_header.ts";
+import type { Int64 } from "../../platform/base/int64.ts";
+import { assert } from "../../platform/base/assert.ts";
+import { BATCH_HEADER_BYTES } from "../../platform/record/batch_header.ts";
 import {
   BatchScan,
   type CorruptRange,

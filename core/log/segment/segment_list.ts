@@ -1,6 +1,6 @@
 // The segments of a log, in order of their base offsets.
 
-import { assert } from "../../base/assert.ts";
+import { assert } from "../../platform/base/assert.ts";
 import type { Segment } from "./segment.ts";
 
 /** Segments in ascending order; the last one is active. */

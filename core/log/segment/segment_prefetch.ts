@@ -1,7 +1,7 @@
 // Loads the parts of a segment's files that a read needs into the page cache, so that
 // the read does not block the event loop.
 
-import type { Int64 } from "../../base/int64.ts";
+import type { Int64 } from "../../platform/base/int64.ts";
 import { HEADER_CHUNK_BYTES } from "./batch_scan.ts";
 import type { Segment } from "./segment.ts";
 

@@ -13,8 +13,8 @@
 // write the checkpoint, the segments are renamed one by one, each durably before the
 // next. A crash then leaves a contiguous suffix of the log, which needs no checkpoint.
 
-import { Serial } from "../../base/serial.ts";
-import type { Clock } from "../../host/host.ts";
+import { Serial } from "../../platform/base/serial.ts";
+import type { Clock } from "../../platform/host/host.ts";
 import { finalSync } from "../final_sync.ts";
 import type { LogDirectoryState } from "../directories/log_directory_state.ts";
 import type { Segment } from "./segment.ts";

@@ -1,9 +1,9 @@
 // Appends batches to the active segment, and rolls a new one if that is full, too old,
 // or cannot represent the offsets. A write is all or nothing.
 
-import { type Int64, maxInt64 } from "../../base/int64.ts";
-import type { TopicConfig } from "../../config/topic/topic_config.ts";
-import type { Host } from "../../host/host.ts";
+import { type Int64, maxInt64 } from "../../platform/base/int64.ts";
+import type { TopicConfig } from "../../platform/config/topic/topic_config.ts";
+import type { Host } from "../../platform/host/host.ts";
 import type { BatchSummary } from "./batch_summary.ts";
 import type { FilePool, Place } from "./file_pool.ts";
 import type { LogEnvironment } from "../log_parts.ts";

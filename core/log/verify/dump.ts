@@ -1,20 +1,30 @@
 // Dumps the files of a log, whether kq or Kafka wrote them. Files are opened read-only,
 // so a log in use can be inspected.
 
-import { readInt32, readUint32, readWideInt64 } from "../../base/big_endian.ts";
+import {
+  readInt32,
+  readUint32,
+  readWideInt64,
+} from "../../platform/base/big_endian.ts";
 import {
   compressionById,
   type CompressionName,
-} from "../../compress/codecs.ts";
-import { CompressError } from "../../compress/compress_error.ts";
-import type { Disk, File } from "../../host/host.ts";
+} from "../../platform/compress/codecs.ts";
+import { CompressError } from "../../platform/compress/compress_error.ts";
+import type { Disk, File } from "../../platform/host/host.ts";
 import {
   batchCompressionId,
   readBatchHeader,
-} from "../../record/batch_header.ts";
-import { readMessage, recordsOfMessage } from "../../record/message_set.ts";
-import { decodeBatch, type Record } from "../../record/record_batch.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+} from "../../platform/record/batch_header.ts";
+import {
+  readMessage,
+  recordsOfMessage,
+} from "../../platform/record/message_set.ts";
+import {
+  decodeBatch,
+  type Record,
+} from "../../platform/record/record_batch.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { BatchScan, WHOLE_CHUNK_BYTES } from "../segment/batch_scan.ts";
 import {
   type BatchSummary,

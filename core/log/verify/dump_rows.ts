@@ -1,9 +1,9 @@
 // The content of a log file as rows, one per entry. The caller prints them.
 
-import type { Int64 } from "../../base/int64.ts";
-import type { CompressionName } from "../../compress/codecs.ts";
-import type { TimestampType } from "../../record/batch_header.ts";
-import type { Record } from "../../record/record_batch.ts";
+import type { Int64 } from "../../platform/base/int64.ts";
+import type { CompressionName } from "../../platform/compress/codecs.ts";
+import type { TimestampType } from "../../platform/record/batch_header.ts";
+import type { Record } from "../../platform/record/record_batch.ts";
 import type { TransactionMarker } from "../producers/producer_batch.ts";
 import type { ProducerSnapshotEntry } from "../producers/producer_snapshot.ts";
 import type { AbortedTransaction } from "../index/transaction_index.ts";

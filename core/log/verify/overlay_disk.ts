@@ -8,7 +8,7 @@ import {
   type FileInfo,
   HostError,
   type OpenMode,
-} from "../../host/host.ts";
+} from "../../platform/host/host.ts";
 import { folderOf } from "../replace_file.ts";
 
 /** A file as it would be. */

@@ -2,8 +2,8 @@
 // nothing, and returns the auxiliary files that recovery would build and where the log
 // would end.
 
-import type { TopicConfig } from "../../config/topic/topic_config.ts";
-import type { Disk } from "../../host/host.ts";
+import type { TopicConfig } from "../../platform/config/topic/topic_config.ts";
+import type { Disk } from "../../platform/host/host.ts";
 import { FilePool } from "../segment/file_pool.ts";
 import { LeaderEpochs } from "../leader_epochs.ts";
 import { OverlayDisk } from "./overlay_disk.ts";

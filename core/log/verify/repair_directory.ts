@@ -6,7 +6,7 @@
 // A `.log` is truncated only on request, and only where crash recovery would truncate
 // it: at or above the recovery point. The directory must be locked meanwhile.
 
-import type { Disk } from "../../host/host.ts";
+import type { Disk } from "../../platform/host/host.ts";
 import {
   formatOffsetCheckpoint,
   readOffsetCheckpoint,

@@ -2,9 +2,9 @@
 // makes it again, and a broker then starts without reading the logs.
 
 import { deepEqual, match, ok, strictEqual } from "node:assert/strict";
-import { encodeUtf8 } from "../../base/bytes.ts";
-import { encodeEndTransactionMarker } from "../../record/control_record.ts";
-import { setBaseOffset } from "../../record/record_batch.ts";
+import { encodeUtf8 } from "../../platform/base/bytes.ts";
+import { encodeEndTransactionMarker } from "../../platform/record/control_record.ts";
+import { setBaseOffset } from "../../platform/record/record_batch.ts";
 import {
   appendTest,
   openTestLogs,

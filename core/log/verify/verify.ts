@@ -1,12 +1,15 @@
 // Verifies a partition's folder, whether kq or Kafka wrote it: every batch, and whether
 // the auxiliary files agree with the log.
 
-import { type Int64, maxInt64 } from "../../base/int64.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
-import { CompressError } from "../../compress/compress_error.ts";
-import type { Disk } from "../../host/host.ts";
-import { readMessage, recordsOfMessage } from "../../record/message_set.ts";
-import { decodeBatch } from "../../record/record_batch.ts";
+import { type Int64, maxInt64 } from "../../platform/base/int64.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
+import { CompressError } from "../../platform/compress/compress_error.ts";
+import type { Disk } from "../../platform/host/host.ts";
+import {
+  readMessage,
+  recordsOfMessage,
+} from "../../platform/record/message_set.ts";
+import { decodeBatch } from "../../platform/record/record_batch.ts";
 import { BatchScan, WHOLE_CHUNK_BYTES } from "../segment/batch_scan.ts";
 import {
   type BatchSummary,

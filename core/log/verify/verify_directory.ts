@@ -2,8 +2,8 @@
 // the partitions' folders, the checkpoints that refer to them, and the leftovers of
 // interrupted operations. It only reads.
 
-import type { Disk } from "../../host/host.ts";
-import { ConfigError } from "../../config/config_error.ts";
+import type { Disk } from "../../platform/host/host.ts";
+import { ConfigError } from "../../platform/config/config_error.ts";
 import { readOffsetCheckpoint } from "../checkpoint_file.ts";
 import {
   CLEAN_SHUTDOWN,

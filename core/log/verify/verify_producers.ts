@@ -1,8 +1,8 @@
 // Verifies a log's producer files against the log itself: the producers' last batches
 // in `.snapshot`, and their aborted transactions in `.txnindex`.
 
-import type { Int64 } from "../../base/int64.ts";
-import { readBatchHeader } from "../../record/batch_header.ts";
+import type { Int64 } from "../../platform/base/int64.ts";
+import { readBatchHeader } from "../../platform/record/batch_header.ts";
 import type { BatchSummary } from "../segment/batch_summary.ts";
 import { sequenceAfter } from "../producers/producer_entry.ts";
 import type { ProducerSnapshotEntry } from "../producers/producer_snapshot.ts";

@@ -5,7 +5,7 @@
 // partition anyway: on a broker with one log directory. Such a broker is then paused, and
 // the others replace it. After one slow write, the thread takes over again.
 
-import type { Clock } from "../../host/host.ts";
+import type { Clock } from "../../platform/host/host.ts";
 
 const SMALL_BYTES = 32 * 1024;
 /** A high rate is 2,000 small appends per second. */

@@ -1,5 +1,5 @@
 import { deepStrictEqual } from "node:assert/strict";
-import { systemHost } from "../../host/system_host.ts";
+import { systemHost } from "../../platform/host/system_host.ts";
 import { DirectWrites } from "./direct_writes.ts";
 
 Deno.test("small appends are direct only at a high rate, and not after a slow write", () => {

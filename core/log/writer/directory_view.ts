@@ -10,7 +10,7 @@ import {
   type File,
   type FileInfo,
   HostError,
-} from "../../host/host.ts";
+} from "../../platform/host/host.ts";
 import type { DirectoryWriter } from "./directory_writer.ts";
 import type { FileNode } from "./file_nodes.ts";
 

@@ -15,14 +15,14 @@
 // Until the thread is started and ready, and on hosts without threads, callers use the
 // disk directly.
 
-import { ERROR, INFO, type Trace, WARN } from "../../base/trace.ts";
-import { MIB } from "../../base/units.ts";
+import { ERROR, INFO, type Trace, WARN } from "../../platform/base/trace.ts";
+import { MIB } from "../../platform/base/units.ts";
 import {
   type Clock,
   type Disk,
   type DiskThread,
   HostError,
-} from "../../host/host.ts";
+} from "../../platform/host/host.ts";
 import { mayPass } from "../directories/log_directory_state.ts";
 import type { DirectWrites } from "./direct_writes.ts";
 import type { QueuedCall } from "./queued_call.ts";

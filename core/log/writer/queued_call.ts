@@ -1,8 +1,8 @@
 // A disk call in a log directory's queue, from when it is queued until it is done.
 
-import { NO_BYTES } from "../../base/bytes.ts";
-import type { DiskCall } from "../../host/disk_calls.ts";
-import type { HostError } from "../../host/host.ts";
+import { NO_BYTES } from "../../platform/base/bytes.ts";
+import type { DiskCall } from "../../platform/host/disk_calls.ts";
+import type { HostError } from "../../platform/host/host.ts";
 
 /** A file that calls are queued for; see `file_nodes.ts`. */
 export interface CallTarget {

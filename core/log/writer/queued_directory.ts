@@ -1,8 +1,8 @@
 // The disk calls on the paths of one log directory: changes go through its writer, and
 // reads through its view. Without a writer thread, both go straight to the disk.
 
-import type { FileRange } from "../../base/file_range.ts";
-import type { DiskCall } from "../../host/disk_calls.ts";
+import type { FileRange } from "../../platform/base/file_range.ts";
+import type { DiskCall } from "../../platform/host/disk_calls.ts";
 import {
   type Clock,
   type Disk,
@@ -10,7 +10,7 @@ import {
   type FileInfo,
   HostError,
   type OpenMode,
-} from "../../host/host.ts";
+} from "../../platform/host/host.ts";
 import { folderOf } from "../replace_file.ts";
 import {
   changesBefore,

@@ -2,8 +2,14 @@
 // thread, so that a disk that hangs delays only those who need it. Other paths go
 // straight to the host's disk.
 
-import type { FileRange } from "../../base/file_range.ts";
-import type { Disk, File, FileInfo, Host, OpenMode } from "../../host/host.ts";
+import type { FileRange } from "../../platform/base/file_range.ts";
+import type {
+  Disk,
+  File,
+  FileInfo,
+  Host,
+  OpenMode,
+} from "../../platform/host/host.ts";
 import { isWithin } from "./directory_view.ts";
 import type { DirectoryWriter } from "./directory_writer.ts";
 import { QueuedDirectory } from "./queued_directory.ts";

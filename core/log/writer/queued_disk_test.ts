@@ -7,16 +7,16 @@ import {
   strictEqual,
   throws,
 } from "node:assert/strict";
-import { encodeUtf8 } from "../../base/bytes.ts";
-import { MIB } from "../../base/units.ts";
-import { denoHost } from "../../host/deno_host.ts";
+import { encodeUtf8 } from "../../platform/base/bytes.ts";
+import { MIB } from "../../platform/base/units.ts";
+import { denoHost } from "../../platform/host/deno_host.ts";
 import {
   type Disk,
   type File,
   type Host,
   HostError,
   sleep,
-} from "../../host/host.ts";
+} from "../../platform/host/host.ts";
 import { diskSuite } from "../../testing/disk_suite.ts";
 import { queuedHost } from "../../testing/fixtures/queued_disk_fixture.ts";
 import { simHost } from "../../testing/sim/host.ts";

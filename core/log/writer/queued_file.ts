@@ -1,13 +1,16 @@
 // An open file in a log directory. The main thread reads and syncs it through its own
 // descriptor; the writer thread changes it through another.
 
-import { type DiskCall, WRITE_MAX_BYTES } from "../../host/disk_calls.ts";
+import {
+  type DiskCall,
+  WRITE_MAX_BYTES,
+} from "../../platform/host/disk_calls.ts";
 import {
   type Disk,
   type DiskThread,
   type File,
   HostError,
-} from "../../host/host.ts";
+} from "../../platform/host/host.ts";
 import {
   type DirectoryView,
   notFound,

@@ -5,7 +5,7 @@
 // written end and stays online. If something was built on them meanwhile, such as a new
 // segment or a leader epoch, they are pinned, and the writer retries them instead.
 
-import type { HostError } from "../../host/host.ts";
+import type { HostError } from "../../platform/host/host.ts";
 import {
   type LogDirectoryState,
   mayPass,

@@ -11,14 +11,14 @@ import {
   type Host,
   type Listener,
   sleep,
-} from "../../host/host.ts";
-import { FrameStream } from "../../rpc/frame_stream.ts";
-import { apis } from "../../wire/kafka/apis.ts";
-import { codecFor } from "../../wire/kafka/codec.ts";
+} from "../../platform/host/host.ts";
+import { FrameStream } from "../../platform/rpc/frame_stream.ts";
+import { apis } from "../../platform/wire/kafka/apis.ts";
+import { codecFor } from "../../platform/wire/kafka/codec.ts";
 import {
   decodeRequestHeader,
   encodeResponseHeader,
-} from "../../wire/kafka/headers.ts";
+} from "../../platform/wire/kafka/headers.ts";
 import {
   type Fields,
   fullField,
@@ -26,9 +26,9 @@ import {
   type Infer,
   type InferInput,
   type MessageSchema,
-} from "../../wire/kafka/schema.ts";
-import { Reader } from "../../wire/reader.ts";
-import { Writer } from "../../wire/writer.ts";
+} from "../../platform/wire/kafka/schema.ts";
+import { Reader } from "../../platform/wire/reader.ts";
+import { Writer } from "../../platform/wire/writer.ts";
 import { FakeClusterState } from "./fake_cluster.ts";
 import type { FakeContext, FakeHandler } from "./fake_context.ts";
 import { defaultHandlers } from "./fake_handlers.ts";

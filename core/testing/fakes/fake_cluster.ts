@@ -13,9 +13,12 @@ import {
   batchSize,
   setBaseOffset,
   setPartitionLeaderEpoch,
-} from "../../record/batch_header.ts";
-import { decodeBatch, type Record } from "../../record/record_batch.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
+} from "../../platform/record/batch_header.ts";
+import {
+  decodeBatch,
+  type Record,
+} from "../../platform/record/record_batch.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 
 interface WrittenBatch {
   readonly baseSequence: number;

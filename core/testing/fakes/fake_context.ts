@@ -1,6 +1,6 @@
 // How a fake broker answers one kind of request.
 
-import type { Host } from "../../host/host.ts";
+import type { Host } from "../../platform/host/host.ts";
 import type { FakeClusterState } from "./fake_cluster.ts";
 
 /** What a handler knows besides the request. */

@@ -1,38 +1,38 @@
 // The groups of a fake cluster: the classic protocol and committed offsets, as a
 // test of members needs them. One broker coordinates all groups.
 
-import type { Int64 } from "../../base/int64.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
+import type { Int64 } from "../../platform/base/int64.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import {
   findCoordinatorRequest,
   findCoordinatorResponse,
-} from "../../wire/kafka/messages/find_coordinator.ts";
+} from "../../platform/wire/kafka/messages/find_coordinator.ts";
 import {
   heartbeatRequest,
   heartbeatResponse,
-} from "../../wire/kafka/messages/heartbeat.ts";
+} from "../../platform/wire/kafka/messages/heartbeat.ts";
 import {
   type JoinGroupRequest,
   joinGroupRequest,
   joinGroupResponse,
-} from "../../wire/kafka/messages/join_group.ts";
+} from "../../platform/wire/kafka/messages/join_group.ts";
 import {
   leaveGroupRequest,
   leaveGroupResponse,
-} from "../../wire/kafka/messages/leave_group.ts";
+} from "../../platform/wire/kafka/messages/leave_group.ts";
 import {
   offsetCommitRequest,
   offsetCommitResponse,
-} from "../../wire/kafka/messages/offset_commit.ts";
+} from "../../platform/wire/kafka/messages/offset_commit.ts";
 import {
   offsetFetchRequest,
   offsetFetchResponse,
-} from "../../wire/kafka/messages/offset_fetch.ts";
+} from "../../platform/wire/kafka/messages/offset_fetch.ts";
 import {
   syncGroupRequest,
   syncGroupResponse,
-} from "../../wire/kafka/messages/sync_group.ts";
-import type { InferInput } from "../../wire/kafka/schema.ts";
+} from "../../platform/wire/kafka/messages/sync_group.ts";
+import type { InferInput } from "../../platform/wire/kafka/schema.ts";
 import type { FakeBroker, FakeCluster } from "./fake_broker.ts";
 
 type JoinAnswer = InferInput<typeof joinGroupResponse>;

@@ -1,21 +1,24 @@
 // How a fake broker answers, unless a test says otherwise.
 
-import { downConvert, upConvert } from "../../record/convert.ts";
-import { readMessages, recordsOfMessage } from "../../record/message_set.ts";
-import { type Exchange, exchange } from "../../rpc/exchange.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
-import * as apiVersions from "../../wire/kafka/messages/api_versions.ts";
-import * as fetch from "../../wire/kafka/messages/fetch.ts";
-import * as init from "../../wire/kafka/messages/init_producer_id.ts";
-import * as listOffsets from "../../wire/kafka/messages/list_offsets.ts";
-import * as metadata from "../../wire/kafka/messages/metadata.ts";
-import * as leaderEpoch from "../../wire/kafka/messages/offset_for_leader_epoch.ts";
-import * as produce from "../../wire/kafka/messages/produce.ts";
+import { downConvert, upConvert } from "../../platform/record/convert.ts";
+import {
+  readMessages,
+  recordsOfMessage,
+} from "../../platform/record/message_set.ts";
+import { type Exchange, exchange } from "../../platform/rpc/exchange.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
+import * as apiVersions from "../../platform/wire/kafka/messages/api_versions.ts";
+import * as fetch from "../../platform/wire/kafka/messages/fetch.ts";
+import * as init from "../../platform/wire/kafka/messages/init_producer_id.ts";
+import * as listOffsets from "../../platform/wire/kafka/messages/list_offsets.ts";
+import * as metadata from "../../platform/wire/kafka/messages/metadata.ts";
+import * as leaderEpoch from "../../platform/wire/kafka/messages/offset_for_leader_epoch.ts";
+import * as produce from "../../platform/wire/kafka/messages/produce.ts";
 import type {
   Infer,
   InferInput,
   MessageSchema,
-} from "../../wire/kafka/schema.ts";
+} from "../../platform/wire/kafka/schema.ts";
 import type { FakeContext, FakeHandler } from "./fake_context.ts";
 import type { FakePartition } from "./fake_cluster.ts";
 

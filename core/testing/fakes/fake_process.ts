@@ -5,7 +5,7 @@ import {
   HostError,
   type Process,
   type SignalName,
-} from "../../host/host.ts";
+} from "../../platform/host/host.ts";
 
 export interface FakeProcessOptions {
   readonly stdin?: string | Uint8Array;

@@ -6,15 +6,15 @@ import {
   batchIsTransactional,
   batchProducerEpoch,
   batchProducerId,
-} from "../../record/batch_header.ts";
-import { encodeEndTransactionMarker } from "../../record/control_record.ts";
-import { apiKeys } from "../../wire/kafka/api_keys.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
-import * as addOffsets from "../../wire/kafka/messages/add_offsets_to_txn.ts";
-import * as addPartitions from "../../wire/kafka/messages/add_partitions_to_txn.ts";
-import * as endTxn from "../../wire/kafka/messages/end_txn.ts";
-import * as init from "../../wire/kafka/messages/init_producer_id.ts";
-import * as offsetCommit from "../../wire/kafka/messages/txn_offset_commit.ts";
+} from "../../platform/record/batch_header.ts";
+import { encodeEndTransactionMarker } from "../../platform/record/control_record.ts";
+import { apiKeys } from "../../platform/wire/kafka/api_keys.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
+import * as addOffsets from "../../platform/wire/kafka/messages/add_offsets_to_txn.ts";
+import * as addPartitions from "../../platform/wire/kafka/messages/add_partitions_to_txn.ts";
+import * as endTxn from "../../platform/wire/kafka/messages/end_txn.ts";
+import * as init from "../../platform/wire/kafka/messages/init_producer_id.ts";
+import * as offsetCommit from "../../platform/wire/kafka/messages/txn_offset_commit.ts";
 import type { FakeBroker, FakeCluster } from "./fake_broker.ts";
 import type { FakePartition } from "./fake_cluster.ts";
 import { FakeGroup, serveGroups } from "./fake_group.ts";

@@ -5,16 +5,19 @@
 // Within a connection nothing overtakes anything: what is behind a held request
 // waits with it, as behind a lost segment.
 
-import { readInt16, writeInt32 } from "../../base/big_endian.ts";
-import { MIB } from "../../base/units.ts";
+import { readInt16, writeInt32 } from "../../platform/base/big_endian.ts";
+import { MIB } from "../../platform/base/units.ts";
 import {
   type Address,
   type Connection,
   type Host,
   type Listener,
   sleep,
-} from "../../host/host.ts";
-import { FRAME_PREFIX_BYTES, FrameStream } from "../../rpc/frame_stream.ts";
+} from "../../platform/host/host.ts";
+import {
+  FRAME_PREFIX_BYTES,
+  FrameStream,
+} from "../../platform/rpc/frame_stream.ts";
 
 const FRAME_MAX_BYTES = 100 * MIB;
 const READ_BYTES = 64 * 1024;

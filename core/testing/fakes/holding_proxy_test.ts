@@ -1,7 +1,11 @@
 import { deepStrictEqual, strictEqual } from "node:assert/strict";
-import { readInt16, writeInt16, writeInt32 } from "../../base/big_endian.ts";
-import { type Connection, type Host, sleep } from "../../host/host.ts";
-import { FrameStream } from "../../rpc/frame_stream.ts";
+import {
+  readInt16,
+  writeInt16,
+  writeInt32,
+} from "../../platform/base/big_endian.ts";
+import { type Connection, type Host, sleep } from "../../platform/host/host.ts";
+import { FrameStream } from "../../platform/rpc/frame_stream.ts";
 import { HoldingProxy } from "./holding_proxy.ts";
 import { simHost } from "../sim/host.ts";
 

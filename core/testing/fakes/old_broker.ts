@@ -1,7 +1,7 @@
 // A fake broker that serves what a release of Apache Kafka serves, and no more.
 
-import { type ApiName, apiRows } from "../../wire/kafka/api_keys.ts";
-import { kafkaReleases } from "../../wire/kafka/releases.ts";
+import { type ApiName, apiRows } from "../../platform/wire/kafka/api_keys.ts";
+import { kafkaReleases } from "../../platform/wire/kafka/releases.ts";
 import type { FakeBroker } from "./fake_broker.ts";
 
 /** Takes from a broker what its release has not, such as "0.10.2" or "2.3". */

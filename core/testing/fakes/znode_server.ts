@@ -1,12 +1,12 @@
 // A server of ZooKeeper's protocol for tests of its clients: alone, on any host,
 // without configuration.
 
-import { KIB } from "../../base/units.ts";
+import { KIB } from "../../platform/base/units.ts";
 import { ClientService } from "../../ensemble/server/client_service.ts";
 import { DEFAULT_RULES, type Rules } from "../../ensemble/tree/rules.ts";
 import { StandaloneReplica } from "../../ensemble/server/standalone_replica.ts";
 import { ZnodeStore } from "../../ensemble/storage/znode_store.ts";
-import type { Address, Host } from "../../host/host.ts";
+import type { Address, Host } from "../../platform/host/host.ts";
 
 export interface ZnodeServerOptions {
   /** `127.0.0.1` if omitted. */

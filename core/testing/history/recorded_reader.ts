@@ -2,7 +2,7 @@
 // begins again, somewhere before, as another session: what an offset held once it
 // has to hold still.
 
-import { decodeUtf8 } from "../../base/bytes.ts";
+import { decodeUtf8 } from "../../platform/base/bytes.ts";
 import { asError } from "../../client/client_error.ts";
 import {
   type Consumer,
@@ -10,8 +10,8 @@ import {
   type RecordChunk,
 } from "../../client/consumer.ts";
 import type { TopicPartition } from "../../client/metadata.ts";
-import { type Host, HostError, sleep } from "../../host/host.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import { type Host, HostError, sleep } from "../../platform/host/host.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { HistoryWriter } from "./history.ts";
 import type { SimRandom } from "../sim/random.ts";
 

@@ -9,8 +9,8 @@
 
 import { type Consumer, createConsumer } from "../../client/consumer.ts";
 import { createProducer, type Producer } from "../../client/producer.ts";
-import { sleep } from "../../host/host.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import { sleep } from "../../platform/host/host.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   type BrokerStage,
   BrokerSupervisor,

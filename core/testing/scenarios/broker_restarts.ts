@@ -1,7 +1,7 @@
 // A broker of a simulation, across all its restarts: what brings it down, what starts
 // it again, and what has to be there at the end.
 
-import { HostError, sleep } from "../../host/host.ts";
+import { HostError, sleep } from "../../platform/host/host.ts";
 import { TestBroker } from "../fixtures/broker_fixture.ts";
 import type { SimHost } from "../sim/host.ts";
 import { SimCrash } from "../sim/process.ts";

@@ -2,12 +2,12 @@
 // after any crash, and what was in progress is there up to some point of the order in
 // which it was asked for, and not beyond.
 
-import type { ZnodeClient } from "../../coordination/znode_client.ts";
+import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
 import {
   type EmbeddedCoordinator,
   openEmbeddedCoordinator,
 } from "../../ensemble/embedded.ts";
-import { isZkError } from "../../wire/zookeeper/errors.ts";
+import { isZkError } from "../../platform/wire/zookeeper/errors.ts";
 import { simHost } from "../sim/host.ts";
 import { check, liveOn, type Scenario } from "./scenario.ts";
 

@@ -1,7 +1,7 @@
 // Small files that are replaced whole, under power cuts and failing calls.
 
 import { readWhole, replaceFile } from "../../log/replace_file.ts";
-import { HostError } from "../../host/host.ts";
+import { HostError } from "../../platform/host/host.ts";
 import { simHost } from "../sim/host.ts";
 import { check, liveOn, type Scenario } from "./scenario.ts";
 

@@ -11,14 +11,14 @@ import {
   joinGroup,
   leaveGroup,
   syncGroup,
-} from "../../groups/classic/classic_protocol.ts";
+} from "../../coordinators/groups/classic/classic_protocol.ts";
 import {
   commitInTransaction,
   commitOffsets,
   fetchOffsets,
-} from "../../groups/commit_offsets.ts";
-import { type Host, sleep } from "../../host/host.ts";
-import { ErrorCode, KafkaError } from "../../wire/kafka/errors.ts";
+} from "../../coordinators/groups/commit_offsets.ts";
+import { type Host, sleep } from "../../platform/host/host.ts";
+import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   type GroupWorld,
   MIXED_GROUP,

@@ -8,22 +8,22 @@
 //   the log       read anew, it gives the state that is there
 
 import { NO_SHARE_STATE } from "../fixtures/group_fixture.ts";
-import { loadBrokerConfig } from "../../config/broker/broker_config_load.ts";
-import { ClassicGroup } from "../../groups/classic/classic_group.ts";
-import { ConsumerGroup } from "../../groups/consumer/consumer_group.ts";
+import { loadBrokerConfig } from "../../platform/config/broker/broker_config_load.ts";
+import { ClassicGroup } from "../../coordinators/groups/classic/classic_group.ts";
+import { ConsumerGroup } from "../../coordinators/groups/consumer/consumer_group.ts";
 import {
   GroupCoordinator,
   OFFSETS_TOPIC,
-} from "../../groups/group_coordinator.ts";
-import type { Group } from "../../groups/group.ts";
-import { groupRecords } from "../../groups/group_content.ts";
-import { loadShard } from "../../shards/load_shard.ts";
-import type { ShardLog } from "../../shards/shard_log.ts";
-import { ShardState } from "../../groups/shard_state.ts";
-import { sleep } from "../../host/host.ts";
+} from "../../coordinators/groups/group_coordinator.ts";
+import type { Group } from "../../coordinators/groups/group.ts";
+import { groupRecords } from "../../coordinators/groups/group_content.ts";
+import { loadShard } from "../../coordinators/shards/load_shard.ts";
+import type { ShardLog } from "../../coordinators/shards/shard_log.ts";
+import { ShardState } from "../../coordinators/groups/shard_state.ts";
+import { sleep } from "../../platform/host/host.ts";
 import type { LogDirs } from "../../log/directories/log_dirs.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   openTestLogs,
   testTopicConfig,

@@ -5,8 +5,8 @@
 //
 // What is checked after each call is in group_world.ts.
 
-import { HostError, sleep } from "../../host/host.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import { HostError, sleep } from "../../platform/host/host.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   type MemberStage,
   readOffsets,

@@ -7,8 +7,8 @@
 //   hanging               no last stable offset stands still for longer than the
 //                         time-out of a transaction, and what the coordinator takes
 
-import { sleep } from "../../host/host.ts";
-import { apiKeys } from "../../wire/kafka/api_keys.ts";
+import { sleep } from "../../platform/host/host.ts";
+import { apiKeys } from "../../platform/wire/kafka/api_keys.ts";
 import { TestBroker } from "../fixtures/broker_fixture.ts";
 import { EndWatch } from "../end_watch.ts";
 import { HistoryWriter, readHistory } from "../history/history.ts";

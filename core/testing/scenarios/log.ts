@@ -2,11 +2,11 @@
 // flushed is there after any crash, with the same offsets, without gaps and
 // without duplicates, and the producer goes on where the log says.
 
-import type { TopicConfig } from "../../config/topic/topic_config.ts";
-import { HostError, sleep } from "../../host/host.ts";
+import type { TopicConfig } from "../../platform/config/topic/topic_config.ts";
+import { HostError, sleep } from "../../platform/host/host.ts";
 import type { LogDirs } from "../../log/directories/log_dirs.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   openTestLogs,
   readAll,

@@ -6,12 +6,12 @@
 //   epochs and producer ids → higher than before
 //   settings     → as last set; a deleted topic stays deleted
 
-import { decodeLatin1 } from "../../base/bytes.ts";
+import { decodeLatin1 } from "../../platform/base/bytes.ts";
 import { createAdmin } from "../../client/admin.ts";
 import { brokerZnodes } from "../../client/zookeeper/broker_znodes.ts";
-import { beginRecovery } from "../../controller/recovery/metadata_recovery.ts";
+import { beginRecovery } from "../../replication/controller/recovery/metadata_recovery.ts";
 import { backUp, restore } from "../../ensemble/storage/backup_files.ts";
-import { type Disk, sleep } from "../../host/host.ts";
+import { type Disk, sleep } from "../../platform/host/host.ts";
 import { readWhole } from "../../log/replace_file.ts";
 import { startZnodeServer } from "../fakes/znode_server.ts";
 import { batchOf, produceOne, until } from "../fixtures/broker_fixture.ts";

@@ -10,8 +10,8 @@
 //   the store     → can be read without the cluster, and has nothing before the log start
 
 import { createAdmin } from "../../client/admin.ts";
-import { readTieredBucket } from "../../tiered/bucket_reader.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import { readTieredBucket } from "../../broker/features/tiered/bucket_reader.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   type ReadBatch,
   readBatches,

@@ -3,28 +3,28 @@
 // leaves transactions open, comes back from the dead with an old epoch, and goes
 // on after its time was up. All it does is in a history.
 
-import { type Address, type Host, sleep } from "../../host/host.ts";
-import { errorByCode, ErrorCode } from "../../wire/kafka/errors.ts";
+import { type Address, type Host, sleep } from "../../platform/host/host.ts";
+import { errorByCode, ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import {
   addOffsetsToTxnRequest,
   addOffsetsToTxnResponse,
-} from "../../wire/kafka/messages/add_offsets_to_txn.ts";
+} from "../../platform/wire/kafka/messages/add_offsets_to_txn.ts";
 import {
   addPartitionsToTxnRequest,
   addPartitionsToTxnResponse,
-} from "../../wire/kafka/messages/add_partitions_to_txn.ts";
+} from "../../platform/wire/kafka/messages/add_partitions_to_txn.ts";
 import {
   endTxnRequest,
   endTxnResponse,
-} from "../../wire/kafka/messages/end_txn.ts";
+} from "../../platform/wire/kafka/messages/end_txn.ts";
 import {
   initProducerIdRequest,
   initProducerIdResponse,
-} from "../../wire/kafka/messages/init_producer_id.ts";
+} from "../../platform/wire/kafka/messages/init_producer_id.ts";
 import {
   txnOffsetCommitRequest,
   txnOffsetCommitResponse,
-} from "../../wire/kafka/messages/txn_offset_commit.ts";
+} from "../../platform/wire/kafka/messages/txn_offset_commit.ts";
 import { batchOf, PRODUCE } from "../fixtures/broker_fixture.ts";
 import type { HistoryWriter } from "../history/history.ts";
 import type { SimRandom } from "../sim/random.ts";

@@ -10,18 +10,18 @@
 // What it writes to disk is read again at the end, by another start.
 
 import { type Consumer, createConsumer } from "../../client/consumer.ts";
-import { OFFSETS_TOPIC } from "../../groups/group_coordinator.ts";
-import { HostError, sleep } from "../../host/host.ts";
-import { TRANSACTIONS_TOPIC } from "../../transactions/transaction_coordinator.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import { OFFSETS_TOPIC } from "../../coordinators/groups/group_coordinator.ts";
+import { HostError, sleep } from "../../platform/host/host.ts";
+import { TRANSACTIONS_TOPIC } from "../../coordinators/transactions/transaction_coordinator.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   listOffsetsRequest,
   listOffsetsResponse,
-} from "../../wire/kafka/messages/list_offsets.ts";
+} from "../../platform/wire/kafka/messages/list_offsets.ts";
 import {
   offsetFetchRequest,
   offsetFetchResponse,
-} from "../../wire/kafka/messages/offset_fetch.ts";
+} from "../../platform/wire/kafka/messages/offset_fetch.ts";
 import type { TestBroker } from "../fixtures/broker_fixture.ts";
 import {
   HistoryWriter,

@@ -1,7 +1,7 @@
 // The clock of one simulated node: virtual time, seen through a quartz of its
 // own that may run fast or slow, and a calendar that may jump.
 
-import type { Clock } from "../../host/host.ts";
+import type { Clock } from "../../platform/host/host.ts";
 import { SimCrash, type SimLife } from "./process.ts";
 import type { SimLoop } from "./loop.ts";
 

@@ -4,7 +4,7 @@
 //   open ──reset arrives──▶ failed     what was not read is lost
 //   open ──its process ends──▶ dead    nothing asked of it is ever answered
 
-import { type Connection, HostError } from "../../host/host.ts";
+import { type Connection, HostError } from "../../platform/host/host.ts";
 import { never, type SimLife } from "./process.ts";
 import { type Segment, type SimLink, SimStream } from "./stream.ts";
 

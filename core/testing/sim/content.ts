@@ -8,7 +8,7 @@
 // the kernel has forgotten that these pages are dirty, so no later sync brings
 // them to the disk (fsyncgate).
 
-import { assert } from "../../base/assert.ts";
+import { assert } from "../../platform/base/assert.ts";
 import type { SimRandom } from "./random.ts";
 
 export const SECTOR_BYTES = 512;

@@ -2,7 +2,7 @@
 // as bytes, and any call can be made to fail or to be the last one before a
 // crash. Every fault comes from the seed or from the test.
 
-import type { Disk, HostErrorKind } from "../../host/host.ts";
+import type { Disk, HostErrorKind } from "../../platform/host/host.ts";
 import type { Unsynced } from "./content.ts";
 import {
   type CallFilter,

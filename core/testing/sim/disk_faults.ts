@@ -1,6 +1,6 @@
 // Which calls of a simulated disk go wrong, and how.
 
-import { HostError, type HostErrorKind } from "../../host/host.ts";
+import { HostError, type HostErrorKind } from "../../platform/host/host.ts";
 
 export type DiskAction =
   | "open"

@@ -1,15 +1,15 @@
 // A simulated writer thread. It runs its calls after a seeded delay, one at a time, so
 // that a crash can come between an append's offset and its write.
 
-import type { DiskCall } from "../../host/disk_calls.ts";
-import { DiskCallRunner } from "../../host/disk_call_runner.ts";
+import type { DiskCall } from "../../platform/host/disk_calls.ts";
+import { DiskCallRunner } from "../../platform/host/disk_call_runner.ts";
 import {
   type Disk,
   type DiskProgress,
   type DiskThread,
   type DiskThreadEvents,
   HostError,
-} from "../../host/host.ts";
+} from "../../platform/host/host.ts";
 import type { SimLoop } from "./loop.ts";
 import { SimCrash, type SimLife } from "./process.ts";
 import type { SimRandom } from "./random.ts";

@@ -6,10 +6,10 @@ import {
   BATCH_HEADER_BYTES,
   encodeBatch,
   sealBatch,
-} from "../../record/record_batch.ts";
-import type { RecordInput } from "../../record/record.ts";
-import { codecFor } from "../../wire/kafka/codec.ts";
-import { encodeRequestHeader } from "../../wire/kafka/headers.ts";
+} from "../../platform/record/record_batch.ts";
+import type { RecordInput } from "../../platform/record/record.ts";
+import { codecFor } from "../../platform/wire/kafka/codec.ts";
+import { encodeRequestHeader } from "../../platform/wire/kafka/headers.ts";
 import {
   type Field,
   type Fields,
@@ -19,8 +19,8 @@ import {
   type MessageSchema,
   type Scalar,
   ZERO_UUID,
-} from "../../wire/kafka/schema.ts";
-import { Writer } from "../../wire/writer.ts";
+} from "../../platform/wire/kafka/schema.ts";
+import { Writer } from "../../platform/wire/writer.ts";
 import type { SimRandom } from "./random.ts";
 
 /** What makes values fit the broker that they are sent to. */

@@ -1,8 +1,8 @@
 import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
-import { apis } from "../../wire/kafka/apis.ts";
-import { codecFor } from "../../wire/kafka/codec.ts";
-import { decodeRequestHeader } from "../../wire/kafka/headers.ts";
-import { DecodeError, Reader } from "../../wire/reader.ts";
+import { apis } from "../../platform/wire/kafka/apis.ts";
+import { codecFor } from "../../platform/wire/kafka/codec.ts";
+import { decodeRequestHeader } from "../../platform/wire/kafka/headers.ts";
+import { DecodeError, Reader } from "../../platform/wire/reader.ts";
 import { type FrameHints, randomRequest } from "./frames.ts";
 import { mutate } from "./mutations.ts";
 import { SimRandom } from "./random.ts";

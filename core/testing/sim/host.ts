@@ -7,8 +7,8 @@
 //   sim.restart();
 //   await sim.run(() => workAgain(sim.host));
 
-import { readWholeFile } from "../../cli/read_whole_file.ts";
-import type { Host } from "../../host/host.ts";
+import { readWholeFile } from "../../tools/cli/read_whole_file.ts";
+import type { Host } from "../../platform/host/host.ts";
 import { SimClock, type SimClockOptions } from "./clock.ts";
 import type { Unsynced } from "./content.ts";
 import { SimDisk, type SimDiskOptions } from "./disk.ts";
@@ -16,7 +16,7 @@ import { SimCrash, SimLife } from "./process.ts";
 import { SimLoop } from "./loop.ts";
 import { SimNet, type SimNetOptions } from "./net.ts";
 import { SimRandom } from "./random.ts";
-import { usesWorkers } from "../../host/deno/worker.ts";
+import { usesWorkers } from "../../platform/host/deno/worker.ts";
 import { type SimThreadOptions, SimThreads } from "./threads.ts";
 
 export interface SimHostOptions {

@@ -5,7 +5,7 @@
 // for nothing but its host runs the same way each time.
 
 import { setImmediate } from "node:timers";
-import { assert } from "../../base/assert.ts";
+import { assert } from "../../platform/base/assert.ts";
 
 interface SimEvent {
   readonly atMs: number;

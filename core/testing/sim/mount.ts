@@ -1,14 +1,14 @@
 // A simulated disk as one run of a process sees it: the calls of `Disk` and `File`,
 // each counted, and rejected once that run has ended.
 
-import { usesWorkers } from "../../host/deno/worker.ts";
+import { usesWorkers } from "../../platform/host/deno/worker.ts";
 import {
   type Disk,
   type File,
   type FileInfo,
   HostError,
   type OpenMode,
-} from "../../host/host.ts";
+} from "../../platform/host/host.ts";
 import type { DiskAction, DiskCall } from "./disk_faults.ts";
 import { SimDiskThread, type SimWriters } from "./disk_thread.ts";
 import { SimCrash, type SimLife } from "./process.ts";

@@ -11,7 +11,7 @@ import {
   HostError,
   type Listener,
   type Net,
-} from "../../host/host.ts";
+} from "../../platform/host/host.ts";
 import { SimConnection } from "./connection.ts";
 import { never, SimCrash, type SimLife } from "./process.ts";
 import type { SimLoop } from "./loop.ts";

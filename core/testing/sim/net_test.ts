@@ -1,5 +1,5 @@
 import { deepStrictEqual, ok, rejects, strictEqual } from "node:assert/strict";
-import { type Connection, type Host, sleep } from "../../host/host.ts";
+import { type Connection, type Host, sleep } from "../../platform/host/host.ts";
 import { type SimHost, simHost } from "./host.ts";
 import { SimLoop, StuckError } from "./loop.ts";
 import { SimNet } from "./net.ts";

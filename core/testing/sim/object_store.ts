@@ -5,7 +5,7 @@
 //   const store = bucket.connect(sim.host.clock);
 //   bucket.faults.errorChance = 0.1;
 
-import { type Clock, sleep } from "../../host/host.ts";
+import { type Clock, sleep } from "../../platform/host/host.ts";
 import {
   checkFolder,
   checkKey,
@@ -13,7 +13,7 @@ import {
   type ObjectStore,
   ObjectStoreError,
   type ObjectStoreErrorKind,
-} from "../../objects/object_store.ts";
+} from "../../platform/objects/object_store.ts";
 import { SimRandom } from "./random.ts";
 
 export type SimStoreOperation = "put" | "get" | "stat" | "list" | "delete";

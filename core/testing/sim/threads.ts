@@ -1,13 +1,13 @@
 // Simulated worker threads: a message is served in place, and its reply arrives after a
 // seeded delay. Both are cloned, as between real threads.
 
-import type { Clock } from "../../host/host.ts";
+import type { Clock } from "../../platform/host/host.ts";
 import type {
   ThreadProgram,
   Threads,
   WorkerHandlers,
   WorkerThread,
-} from "../../host/threads.ts";
+} from "../../platform/host/threads.ts";
 import type { SimRandom } from "./random.ts";
 
 export interface SimThreadOptions {

@@ -3,7 +3,7 @@
 // synced. Within a directory the disk keeps them in order, so what a crash keeps
 // is the first so many; a rename between two directories is kept or lost whole.
 
-import { HostError, type HostErrorKind } from "../../host/host.ts";
+import { HostError, type HostErrorKind } from "../../platform/host/host.ts";
 import { SimContent, type Unsynced } from "./content.ts";
 import type { SimRandom } from "./random.ts";
 

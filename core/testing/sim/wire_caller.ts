@@ -1,13 +1,18 @@
 // A simulated client that asks a broker one thing after another, by the wire, and is
 // never sure of a response: connections break, brokers crash, links are cut.
 
-import { type Address, type Host, HostError, sleep } from "../../host/host.ts";
-import { ErrorCode } from "../../wire/kafka/errors.ts";
+import {
+  type Address,
+  type Host,
+  HostError,
+  sleep,
+} from "../../platform/host/host.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import type {
   Infer,
   InferInput,
   MessageSchema,
-} from "../../wire/kafka/schema.ts";
+} from "../../platform/wire/kafka/schema.ts";
 import { TestClient } from "../fixtures/broker_fixture.ts";
 import type { SimRandom } from "./random.ts";
 

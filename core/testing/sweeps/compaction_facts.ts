@@ -2,8 +2,8 @@
 // decides, batch by batch, but nothing that may differ between two that are right
 // (positions, checksums, how well a codec compressed).
 
-import { encodeBase64 } from "../../base/bytes.ts";
-import type { Disk } from "../../host/host.ts";
+import { encodeBase64 } from "../../platform/base/bytes.ts";
+import type { Disk } from "../../platform/host/host.ts";
 import { dumpFile } from "../../log/verify/dump.ts";
 import type { BatchRow, RecordRow } from "../../log/verify/dump_rows.ts";
 

@@ -5,17 +5,17 @@
 // log can be in it: keys missing, several producers, transactions, old formats.
 
 import { deepEqual, ok, strictEqual } from "node:assert/strict";
-import { encodeUtf8 } from "../../base/bytes.ts";
-import type { CompressionName } from "../../compress/codecs.ts";
-import { type Host, sleep } from "../../host/host.ts";
+import { encodeUtf8 } from "../../platform/base/bytes.ts";
+import type { CompressionName } from "../../platform/compress/codecs.ts";
+import { type Host, sleep } from "../../platform/host/host.ts";
 import { BatchScan, WHOLE_CHUNK_BYTES } from "../../log/segment/batch_scan.ts";
 import type {
   CleanOptions,
   CleanResult,
 } from "../../log/compaction/clean_log.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
-import { encodeEndTransactionMarker } from "../../record/control_record.ts";
-import { encodeMessageSet } from "../../record/message_set.ts";
+import { encodeEndTransactionMarker } from "../../platform/record/control_record.ts";
+import { encodeMessageSet } from "../../platform/record/message_set.ts";
 import {
   batchIsControl,
   batchProducerId,
@@ -23,8 +23,11 @@ import {
   type Record,
   setBaseOffset,
   setPartitionLeaderEpoch,
-} from "../../record/record_batch.ts";
-import { batchesIn, recordsOfBatch } from "../../record/record_stream.ts";
+} from "../../platform/record/record_batch.ts";
+import {
+  batchesIn,
+  recordsOfBatch,
+} from "../../platform/record/record_stream.ts";
 import { bytesOf } from "../fixtures/log_fixture.ts";
 
 /** A record to be appended. */

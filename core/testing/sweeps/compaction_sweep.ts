@@ -4,15 +4,15 @@
 // model says. Used by the sweeps of the log.
 
 import { deepEqual, ok, strictEqual } from "node:assert/strict";
-import { encodeUtf8 } from "../../base/bytes.ts";
-import { type Host, sleep } from "../../host/host.ts";
-import { encodeEndTransactionMarker } from "../../record/control_record.ts";
+import { encodeUtf8 } from "../../platform/base/bytes.ts";
+import { type Host, sleep } from "../../platform/host/host.ts";
+import { encodeEndTransactionMarker } from "../../platform/record/control_record.ts";
 import {
   encodeBatch,
   type Record,
   setBaseOffset,
   setPartitionLeaderEpoch,
-} from "../../record/record_batch.ts";
+} from "../../platform/record/record_batch.ts";
 import { allRecords, cleanNow, readCommitted } from "./compaction_model.ts";
 import {
   openTestLogs,

@@ -5,9 +5,9 @@
 // it, and no files are left over. Used by the sweeps of the log.
 
 import { deepEqual, ok, strictEqual } from "node:assert/strict";
-import { brokerConfig } from "../../config/broker/broker_config.ts";
-import { readConfig } from "../../config/table.ts";
-import { type Host, sleep } from "../../host/host.ts";
+import { brokerConfig } from "../../platform/config/broker/broker_config.ts";
+import { readConfig } from "../../platform/config/table.ts";
+import { type Host, sleep } from "../../platform/host/host.ts";
 import { LogDirs } from "../../log/directories/log_dirs.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
 import { verifyDirectory } from "../../log/verify/verify_directory.ts";

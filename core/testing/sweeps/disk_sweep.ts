@@ -6,8 +6,8 @@
 // A workload names the step that it is in, so that the calls can be counted by
 // what they belong to.
 
-import { HostError } from "../../host/host.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import { HostError } from "../../platform/host/host.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { type SimHost, simHost } from "../sim/host.ts";
 import { SimCrash } from "../sim/process.ts";
 import { caseStride } from "../thoroughness.ts";

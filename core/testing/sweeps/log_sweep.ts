@@ -6,8 +6,8 @@
 // the model, and the producers' state and the epochs against the log.
 
 import { deepEqual, ok, strictEqual } from "node:assert/strict";
-import type { TopicConfig } from "../../config/topic/topic_config.ts";
-import type { Host } from "../../host/host.ts";
+import type { TopicConfig } from "../../platform/config/topic/topic_config.ts";
+import type { Host } from "../../platform/host/host.ts";
 import type { LogDirs } from "../../log/directories/log_dirs.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
 import { verifyPartition } from "../../log/verify/verify.ts";

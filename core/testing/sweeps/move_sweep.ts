@@ -3,8 +3,8 @@
 // was flushed.
 
 import { deepEqual, ok, strictEqual } from "node:assert/strict";
-import { type Host, sleep } from "../../host/host.ts";
-import { KafkaError } from "../../wire/kafka/errors.ts";
+import { type Host, sleep } from "../../platform/host/host.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { LogDirs } from "../../log/directories/log_dirs.ts";
 import type { SweepLife, SweepWorkload } from "./disk_sweep.ts";
 import {

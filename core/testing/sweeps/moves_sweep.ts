@@ -3,8 +3,8 @@
 // with all that was flushed, and no folder beside it. Used by the sweeps of the log.
 
 import { deepEqual, ok, strictEqual } from "node:assert/strict";
-import { ConfigError } from "../../config/config_error.ts";
-import { type Host, sleep } from "../../host/host.ts";
+import { ConfigError } from "../../platform/config/config_error.ts";
+import { type Host, sleep } from "../../platform/host/host.ts";
 import type { LogDirs } from "../../log/directories/log_dirs.ts";
 import { verifyDirectory } from "../../log/verify/verify_directory.ts";
 import type { LifeEnd, SweepLife, SweepWorkload } from "./disk_sweep.ts";

@@ -2,7 +2,7 @@
 // come after a call has returned: an offset is assigned, but its record is not written.
 
 import { deepEqual, ok, strictEqual } from "node:assert/strict";
-import type { Host } from "../../host/host.ts";
+import type { Host } from "../../platform/host/host.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
 import { verifyPartition } from "../../log/verify/verify.ts";
 import { withDiskWriters } from "../../log/writer/queued_disk.ts";

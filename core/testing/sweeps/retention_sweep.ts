@@ -4,7 +4,7 @@
 // lost. Used by the sweeps of the log.
 
 import { deepEqual, ok, strictEqual } from "node:assert/strict";
-import { sleep } from "../../host/host.ts";
+import { sleep } from "../../platform/host/host.ts";
 import {
   appendTest,
   openTestLogs,

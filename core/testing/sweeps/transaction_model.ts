@@ -2,9 +2,12 @@
 // what must be known of the producers, computed from a list of all batches.
 
 import { deepEqual, ok, strictEqual } from "node:assert/strict";
-import { encodeUtf8 } from "../../base/bytes.ts";
+import { encodeUtf8 } from "../../platform/base/bytes.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
-import { encodeBatch, type Record } from "../../record/record_batch.ts";
+import {
+  encodeBatch,
+  type Record,
+} from "../../platform/record/record_batch.ts";
 import { allRecords, readCommitted } from "./compaction_model.ts";
 
 /** A batch in the log. */

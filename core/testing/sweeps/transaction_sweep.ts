@@ -2,7 +2,7 @@
 // must get whatever disk call fails or is the last. Used by the sweeps of the log.
 
 import { deepEqual, ok, strictEqual } from "node:assert/strict";
-import type { Host } from "../../host/host.ts";
+import type { Host } from "../../platform/host/host.ts";
 import type { LogDirs } from "../../log/directories/log_dirs.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
 import { verifyPartition } from "../../log/verify/verify.ts";

@@ -11,13 +11,13 @@
 //
 // Source: ZooKeeper's published jute files (3.8).
 
-import { decodeUtf8, encodeUtf8 } from "../../base/bytes.ts";
-import type { Address, Connection, Net } from "../../host/host.ts";
+import { decodeUtf8, encodeUtf8 } from "../../platform/base/bytes.ts";
+import type { Address, Connection, Net } from "../../platform/host/host.ts";
 import { CONTAINER_OWNER, ttlOf } from "../../ensemble/tree/znode.ts";
-import { Reader } from "../../wire/reader.ts";
-import { Writer } from "../../wire/writer.ts";
-import { zkErrorName } from "../../wire/zookeeper/errors.ts";
-import { juteCodec } from "../../wire/zookeeper/jute.ts";
+import { Reader } from "../../platform/wire/reader.ts";
+import { Writer } from "../../platform/wire/writer.ts";
+import { zkErrorName } from "../../platform/wire/zookeeper/errors.ts";
+import { juteCodec } from "../../platform/wire/zookeeper/jute.ts";
 import {
   connectRequest,
   connectResponse,
@@ -27,7 +27,7 @@ import {
   type Stat,
   stat as statRecord,
   watcherEvent,
-} from "../../wire/zookeeper/records.ts";
+} from "../../platform/wire/zookeeper/records.ts";
 import {
   type Asked,
   encodeAsked,

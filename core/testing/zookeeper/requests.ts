@@ -2,11 +2,11 @@
 //
 // Source: ZooKeeper's published jute files (3.8).
 
-import { decodeHex, encodeUtf8 } from "../../base/bytes.ts";
-import type { Reader } from "../../wire/reader.ts";
-import type { Writer } from "../../wire/writer.ts";
-import { zkErrorName } from "../../wire/zookeeper/errors.ts";
-import { juteCodec } from "../../wire/zookeeper/jute.ts";
+import { decodeHex, encodeUtf8 } from "../../platform/base/bytes.ts";
+import type { Reader } from "../../platform/wire/reader.ts";
+import type { Writer } from "../../platform/wire/writer.ts";
+import { zkErrorName } from "../../platform/wire/zookeeper/errors.ts";
+import { juteCodec } from "../../platform/wire/zookeeper/jute.ts";
 import {
   type Acl,
   acl as aclRecord,
@@ -14,7 +14,7 @@ import {
   multiHeader,
   OpCode,
   reconfigRequest,
-} from "../../wire/zookeeper/records.ts";
+} from "../../platform/wire/zookeeper/records.ts";
 
 interface Watching {
   readonly path: string;

@@ -1,37 +1,40 @@
 // Large admin requests, and the coordinator state for background jobs to work on.
 
-import { type Clock, sleep } from "../../../core/host/host.ts";
+import { type Clock, sleep } from "../../../core/platform/host/host.ts";
 import type { TestClient } from "../../../core/testing/fixtures/broker_fixture.ts";
-import { ErrorCode, KafkaError } from "../../../core/wire/kafka/errors.ts";
+import {
+  ErrorCode,
+  KafkaError,
+} from "../../../core/platform/wire/kafka/errors.ts";
 import {
   createAclsRequest,
   createAclsResponse,
-} from "../../../core/wire/kafka/messages/create_acls.ts";
+} from "../../../core/platform/wire/kafka/messages/create_acls.ts";
 import {
   createTopicsRequest,
   createTopicsResponse,
-} from "../../../core/wire/kafka/messages/create_topics.ts";
+} from "../../../core/platform/wire/kafka/messages/create_topics.ts";
 import {
   deleteTopicsRequest,
   deleteTopicsResponse,
-} from "../../../core/wire/kafka/messages/delete_topics.ts";
+} from "../../../core/platform/wire/kafka/messages/delete_topics.ts";
 import {
   findCoordinatorRequest,
   findCoordinatorResponse,
-} from "../../../core/wire/kafka/messages/find_coordinator.ts";
+} from "../../../core/platform/wire/kafka/messages/find_coordinator.ts";
 import {
   initProducerIdRequest,
   initProducerIdResponse,
-} from "../../../core/wire/kafka/messages/init_producer_id.ts";
+} from "../../../core/platform/wire/kafka/messages/init_producer_id.ts";
 import {
   offsetCommitRequest,
   offsetCommitResponse,
-} from "../../../core/wire/kafka/messages/offset_commit.ts";
+} from "../../../core/platform/wire/kafka/messages/offset_commit.ts";
 import {
   undeleteTopicRequest,
   undeleteTopicResponse,
-} from "../../../core/wire/kafka/messages/trash.ts";
-import { ZERO_UUID } from "../../../core/wire/kafka/schema.ts";
+} from "../../../core/platform/wire/kafka/messages/trash.ts";
+import { ZERO_UUID } from "../../../core/platform/wire/kafka/schema.ts";
 
 const TIMEOUT_MS = 120_000;
 const RETRY_MS = 10;

@@ -6,31 +6,31 @@ import {
   CONSUMER_PROTOCOL_TYPE,
   encodeSubscription,
 } from "../../../core/client/group/consumer_protocol.ts";
-import { codecFor } from "../../../core/wire/kafka/codec.ts";
-import { errorByCode } from "../../../core/wire/kafka/errors.ts";
+import { codecFor } from "../../../core/platform/wire/kafka/codec.ts";
+import { errorByCode } from "../../../core/platform/wire/kafka/errors.ts";
 import {
   decodeResponseHeader,
   encodeRequestHeader,
-} from "../../../core/wire/kafka/headers.ts";
+} from "../../../core/platform/wire/kafka/headers.ts";
 import {
   joinGroupRequest,
   joinGroupResponse,
-} from "../../../core/wire/kafka/messages/join_group.ts";
+} from "../../../core/platform/wire/kafka/messages/join_group.ts";
 import {
   offsetCommitRequest,
   offsetCommitResponse,
-} from "../../../core/wire/kafka/messages/offset_commit.ts";
+} from "../../../core/platform/wire/kafka/messages/offset_commit.ts";
 import {
   syncGroupRequest,
   syncGroupResponse,
-} from "../../../core/wire/kafka/messages/sync_group.ts";
+} from "../../../core/platform/wire/kafka/messages/sync_group.ts";
 import type {
   Infer,
   InferInput,
   MessageSchema,
-} from "../../../core/wire/kafka/schema.ts";
-import { Reader } from "../../../core/wire/reader.ts";
-import { Writer } from "../../../core/wire/writer.ts";
+} from "../../../core/platform/wire/kafka/schema.ts";
+import { Reader } from "../../../core/platform/wire/reader.ts";
+import { Writer } from "../../../core/platform/wire/writer.ts";
 
 const PREFIX_BYTES = 4;
 /** The last version that takes a member in at once, without an id first. */

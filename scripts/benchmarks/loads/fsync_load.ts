@@ -2,19 +2,19 @@
 // the next: what a broker makes of it that has to fsync before it answers.
 // Requests are encoded once, so that the load leaves the broker the machine.
 
-import { encodeBatch } from "../../../core/record/record_batch.ts";
-import { codecFor } from "../../../core/wire/kafka/codec.ts";
-import { errorByCode } from "../../../core/wire/kafka/errors.ts";
+import { encodeBatch } from "../../../core/platform/record/record_batch.ts";
+import { codecFor } from "../../../core/platform/wire/kafka/codec.ts";
+import { errorByCode } from "../../../core/platform/wire/kafka/errors.ts";
 import {
   decodeResponseHeader,
   encodeRequestHeader,
-} from "../../../core/wire/kafka/headers.ts";
+} from "../../../core/platform/wire/kafka/headers.ts";
 import {
   produceRequest,
   produceResponse,
-} from "../../../core/wire/kafka/messages/produce.ts";
-import { Reader } from "../../../core/wire/reader.ts";
-import { Writer } from "../../../core/wire/writer.ts";
+} from "../../../core/platform/wire/kafka/messages/produce.ts";
+import { Reader } from "../../../core/platform/wire/reader.ts";
+import { Writer } from "../../../core/platform/wire/writer.ts";
 
 const PREFIX_BYTES = 4;
 /** The last version without tagged fields. */

@@ -1,7 +1,7 @@
 // Gives a broker 2,000 partitions, and 1,000 groups with offsets in ten of them each.
 
 import { createAdmin } from "../../../core/client/admin.ts";
-import { denoHost } from "../../../core/host/deno_host.ts";
+import { denoHost } from "../../../core/platform/host/deno_host.ts";
 
 export const TOPICS = Array.from({ length: 100 }, (_, index) => `t${index}`);
 export const PARTITIONS = Array.from({ length: 20 }, (_, index) => index);

@@ -1,8 +1,8 @@
 // Builds and runs the load generator in programs/load, and encodes the batches that it sends.
 
-import { encodeUtf8 } from "../../../core/base/bytes.ts";
-import type { CompressionName } from "../../../core/compress/codecs.ts";
-import { encodeBatch } from "../../../core/record/record_batch.ts";
+import { encodeUtf8 } from "../../../core/platform/base/bytes.ts";
+import type { CompressionName } from "../../../core/platform/compress/codecs.ts";
+import { encodeBatch } from "../../../core/platform/record/record_batch.ts";
 import { timed } from "../../harness/probe.ts";
 
 const SOURCES = new URL("../programs/load/", import.meta.url).pathname;

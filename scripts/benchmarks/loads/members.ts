@@ -11,23 +11,26 @@ import {
   encodeAssignment,
   encodeSubscription,
 } from "../../../core/client/group/consumer_protocol.ts";
-import { denoHost } from "../../../core/host/deno_host.ts";
-import { KafkaConnection } from "../../../core/rpc/client.ts";
-import { exchange } from "../../../core/rpc/exchange.ts";
-import { errorByCode, ErrorCode } from "../../../core/wire/kafka/errors.ts";
+import { denoHost } from "../../../core/platform/host/deno_host.ts";
+import { KafkaConnection } from "../../../core/platform/rpc/client.ts";
+import { exchange } from "../../../core/platform/rpc/exchange.ts";
+import {
+  errorByCode,
+  ErrorCode,
+} from "../../../core/platform/wire/kafka/errors.ts";
 import {
   heartbeatRequest,
   heartbeatResponse,
-} from "../../../core/wire/kafka/messages/heartbeat.ts";
+} from "../../../core/platform/wire/kafka/messages/heartbeat.ts";
 import {
   joinGroupRequest,
   type JoinGroupResponse,
   joinGroupResponse,
-} from "../../../core/wire/kafka/messages/join_group.ts";
+} from "../../../core/platform/wire/kafka/messages/join_group.ts";
 import {
   syncGroupRequest,
   syncGroupResponse,
-} from "../../../core/wire/kafka/messages/sync_group.ts";
+} from "../../../core/platform/wire/kafka/messages/sync_group.ts";
 
 const JOIN_GROUP = exchange(joinGroupRequest, joinGroupResponse);
 const SYNC_GROUP = exchange(syncGroupRequest, syncGroupResponse);

@@ -1,7 +1,7 @@
 // The loads that run beside a light client while its latency is measured.
 
-import { denoHost } from "../../../core/host/deno_host.ts";
-import { sleep } from "../../../core/host/host.ts";
+import { denoHost } from "../../../core/platform/host/deno_host.ts";
+import { sleep } from "../../../core/platform/host/host.ts";
 import type {
   BatchShape,
   LoadGenerator,

@@ -1,22 +1,25 @@
 // A million committed offsets: writing them, and how soon a broker that starts
 // again knows them all.
 
-import { denoHost } from "../../../core/host/deno_host.ts";
-import { KafkaConnection } from "../../../core/rpc/client.ts";
-import { exchange } from "../../../core/rpc/exchange.ts";
-import { errorByCode, ErrorCode } from "../../../core/wire/kafka/errors.ts";
+import { denoHost } from "../../../core/platform/host/deno_host.ts";
+import { KafkaConnection } from "../../../core/platform/rpc/client.ts";
+import { exchange } from "../../../core/platform/rpc/exchange.ts";
+import {
+  errorByCode,
+  ErrorCode,
+} from "../../../core/platform/wire/kafka/errors.ts";
 import {
   findCoordinatorRequest,
   findCoordinatorResponse,
-} from "../../../core/wire/kafka/messages/find_coordinator.ts";
+} from "../../../core/platform/wire/kafka/messages/find_coordinator.ts";
 import {
   offsetCommitRequest,
   offsetCommitResponse,
-} from "../../../core/wire/kafka/messages/offset_commit.ts";
+} from "../../../core/platform/wire/kafka/messages/offset_commit.ts";
 import {
   offsetFetchRequest,
   offsetFetchResponse,
-} from "../../../core/wire/kafka/messages/offset_fetch.ts";
+} from "../../../core/platform/wire/kafka/messages/offset_fetch.ts";
 
 const FIND_COORDINATOR = exchange(
   findCoordinatorRequest,

@@ -1,7 +1,7 @@
 // Fills the partitions of a topic fast: batches of 1 MiB, four requests in progress.
 
-import { denoHost } from "../../../core/host/deno_host.ts";
-import { encodeBatch } from "../../../core/record/record_batch.ts";
+import { denoHost } from "../../../core/platform/host/deno_host.ts";
+import { encodeBatch } from "../../../core/platform/record/record_batch.ts";
 import {
   produceOne,
   TestClient,

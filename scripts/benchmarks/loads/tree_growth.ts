@@ -1,12 +1,12 @@
 // What a coordinator's size costs: the CPU time of a write beside few and many other
 // znodes, and the time of `kq zk tree` over few and many.
 
-import { inTurns } from "../../../core/base/in_turns.ts";
+import { inTurns } from "../../../core/platform/base/in_turns.ts";
 import {
   connectZooKeeper,
   type ZooKeeperClient,
 } from "../../../core/client/zookeeper/zookeeper_client.ts";
-import { denoHost } from "../../../core/host/deno_host.ts";
+import { denoHost } from "../../../core/platform/host/deno_host.ts";
 import { freePorts } from "../../../core/testing/free_ports.ts";
 import {
   Ensemble,

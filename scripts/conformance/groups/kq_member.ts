@@ -5,7 +5,7 @@ import {
   createGroupConsumer,
   type GroupConsumer,
 } from "../../../core/client/group_consumer.ts";
-import { denoHost } from "../../../core/host/deno_host.ts";
+import { denoHost } from "../../../core/platform/host/deno_host.ts";
 import { UnsupportedError } from "../suite/client.ts";
 import type {
   GroupClient,

@@ -2,7 +2,7 @@
 // broker 2. Broker 1 is the coordinator of every group and transaction.
 
 import { batchOf } from "../../../core/testing/fixtures/broker_fixture.ts";
-import type { ApiName } from "../../../core/wire/kafka/api_keys.ts";
+import type { ApiName } from "../../../core/platform/wire/kafka/api_keys.ts";
 
 /** Gives a list of one entry, or of that entry twice. */
 export type Repeat = <T>(entry: T) => T[];

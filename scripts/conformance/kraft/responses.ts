@@ -1,17 +1,20 @@
 // Compares the error codes of Apache Kafka 4.4 and kq for the requests of response_cases.ts:
 // on the leader, on a follower, and with duplicate entries. Ends with `N passed, N failed`.
 
-import { denoHost } from "../../../core/host/deno_host.ts";
+import { denoHost } from "../../../core/platform/host/deno_host.ts";
 import {
   batchOf,
   TestClient,
 } from "../../../core/testing/fixtures/broker_fixture.ts";
 import { waitUntil } from "../../../core/testing/wait_until.ts";
-import { apiKeys, type ApiName } from "../../../core/wire/kafka/api_keys.ts";
-import { apis } from "../../../core/wire/kafka/apis.ts";
-import { errorByCode } from "../../../core/wire/kafka/errors.ts";
-import { fromJson, type Json } from "../../../core/wire/kafka/json.ts";
-import type { ProduceResponse } from "../../../core/wire/kafka/messages/produce.ts";
+import {
+  apiKeys,
+  type ApiName,
+} from "../../../core/platform/wire/kafka/api_keys.ts";
+import { apis } from "../../../core/platform/wire/kafka/apis.ts";
+import { errorByCode } from "../../../core/platform/wire/kafka/errors.ts";
+import { fromJson, type Json } from "../../../core/platform/wire/kafka/json.ts";
+import type { ProduceResponse } from "../../../core/platform/wire/kafka/messages/produce.ts";
 import { KraftCluster } from "../../harness/brokers/kraft_cluster.ts";
 import { type Repeat, responseCases } from "./response_cases.ts";
 

@@ -2,7 +2,7 @@
 // scenarios need what others have left.
 
 import { createAdmin } from "../../../core/client/admin.ts";
-import { denoHost } from "../../../core/host/deno_host.ts";
+import { denoHost } from "../../../core/platform/host/deno_host.ts";
 import type { MoveTools } from "./move_tools.ts";
 
 type Scenario = readonly [

@@ -5,14 +5,14 @@
 import { createAdmin } from "../../../core/client/admin.ts";
 import { ConfigResourceType } from "../../../core/client/admin/types.ts";
 import { createProducer } from "../../../core/client/producer.ts";
-import { denoHost } from "../../../core/host/deno_host.ts";
-import { exchange } from "../../../core/rpc/exchange.ts";
+import { denoHost } from "../../../core/platform/host/deno_host.ts";
+import { exchange } from "../../../core/platform/rpc/exchange.ts";
 import { waitForValue } from "../../../core/testing/wait_until.ts";
-import { errorByCode } from "../../../core/wire/kafka/errors.ts";
+import { errorByCode } from "../../../core/platform/wire/kafka/errors.ts";
 import {
   alterPartitionReassignmentsRequest,
   alterPartitionReassignmentsResponse,
-} from "../../../core/wire/kafka/messages/alter_partition_reassignments.ts";
+} from "../../../core/platform/wire/kafka/messages/alter_partition_reassignments.ts";
 import type { BrokerCluster } from "../../harness/brokers/broker_cluster.ts";
 import type { JavaTools } from "../../harness/java/java_tools.ts";
 

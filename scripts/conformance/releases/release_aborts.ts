@@ -5,7 +5,7 @@ import {
   createProducer,
   type Producer,
 } from "../../../core/client/producer.ts";
-import { denoHost } from "../../../core/host/deno_host.ts";
+import { denoHost } from "../../../core/platform/host/deno_host.ts";
 import type { CommandScene } from "./release_commands.ts";
 import type { ReleaseRow } from "./release_rows.ts";
 

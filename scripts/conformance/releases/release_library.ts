@@ -4,7 +4,7 @@ import { deepStrictEqual, strictEqual } from "node:assert/strict";
 import { type Admin, createAdmin } from "../../../core/client/admin.ts";
 import { createGroupConsumer } from "../../../core/client/group_consumer.ts";
 import { createProducer } from "../../../core/client/producer.ts";
-import { denoHost } from "../../../core/host/deno_host.ts";
+import { denoHost } from "../../../core/platform/host/deno_host.ts";
 import type { CommandScene } from "./release_commands.ts";
 import type { ReleaseRow } from "./release_rows.ts";
 

@@ -3,8 +3,8 @@
 // usage: scripts/deno run -A scripts/conformance/schemas/avro_verdicts.ts [PAIRS [SEED]]
 
 import fc from "fast-check";
-import { parseSchema } from "../../../core/schemas/parse_schema.ts";
-import { NO_REFERENCES } from "../../../core/schemas/store.ts";
+import { parseSchema } from "../../../core/processing/schemas/parse_schema.ts";
+import { NO_REFERENCES } from "../../../core/processing/schemas/store.ts";
 import { avroClassPath } from "../../harness/java/apache_kafka.ts";
 import { compileProgram } from "../../harness/java/compile.ts";
 import { UnavailableError } from "../../harness/unavailable.ts";

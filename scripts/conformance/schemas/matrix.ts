@@ -7,7 +7,10 @@
 // each: `encoded` (base64) for a job with a `value`, `value` for a job with `encoded`, or `error`.
 
 import { isDeepStrictEqual } from "node:util";
-import { decodeBase64, encodeBase64 } from "../../../core/base/bytes.ts";
+import {
+  decodeBase64,
+  encodeBase64,
+} from "../../../core/platform/base/bytes.ts";
 import { freePorts } from "../../../core/testing/free_ports.ts";
 import { createAdmin, createProducer } from "../../../library.ts";
 import { nodeWith, pythonWith } from "../../harness/install/install.ts";

@@ -6,12 +6,12 @@
 // everything.
 
 import { brokerZnodes } from "../../../core/client/zookeeper/broker_znodes.ts";
-import { loadBrokerConfig } from "../../../core/config/broker/broker_config_load.ts";
-import { denoHost } from "../../../core/host/deno_host.ts";
-import { type Host, sleep } from "../../../core/host/host.ts";
-import { AclStore } from "../../../core/security/acl/acl_store.ts";
-import { operationsOf } from "../../../core/security/acl/rule.ts";
-import type { RulesAbout } from "../../../core/security/acl/rule_book.ts";
+import { loadBrokerConfig } from "../../../core/platform/config/broker/broker_config_load.ts";
+import { denoHost } from "../../../core/platform/host/deno_host.ts";
+import { type Host, sleep } from "../../../core/platform/host/host.ts";
+import { AclStore } from "../../../core/platform/security/acl/acl_store.ts";
+import { operationsOf } from "../../../core/platform/security/acl/rule.ts";
+import type { RulesAbout } from "../../../core/platform/security/acl/rule_book.ts";
 import {
   type AccessAnswers,
   type AccessRequest,

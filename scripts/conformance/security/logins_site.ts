@@ -3,7 +3,10 @@
 // may not.
 
 import { generateKeyPairSync, type KeyObject, sign } from "node:crypto";
-import { encodeBase64Url, encodeUtf8 } from "../../../core/base/bytes.ts";
+import {
+  encodeBase64Url,
+  encodeUtf8,
+} from "../../../core/platform/base/bytes.ts";
 import {
   identity,
   testAuthority,

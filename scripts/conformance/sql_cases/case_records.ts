@@ -1,21 +1,24 @@
 // Records of cases as a topic holds them, and those of a topic as cases show them.
 
-import type { Catalog } from "../../../core/sql/engine/catalog.ts";
-import type { TopicRecord } from "../../../core/sql/engine/record_reader.ts";
+import type { Catalog } from "../../../core/processing/sql/engine/catalog.ts";
+import type { TopicRecord } from "../../../core/processing/sql/engine/record_reader.ts";
 import {
   joinWindowedKey,
   splitWindowedKey,
-} from "../../../core/sql/engine/windowed_keys.ts";
-import type { SideFormat, Source } from "../../../core/sql/plan/source.ts";
-import { castTo } from "../../../core/values/cast.ts";
+} from "../../../core/processing/sql/engine/windowed_keys.ts";
+import type {
+  SideFormat,
+  Source,
+} from "../../../core/processing/sql/plan/source.ts";
+import { castTo } from "../../../core/processing/values/cast.ts";
 import {
   isSchemaFormat,
   messageReader,
   type SchemaFormat,
   schemaOptions,
-} from "../../../core/sql/formats/registry.ts";
-import { jsonWriter } from "../../../core/values/json_text.ts";
-import type { Field } from "../../../core/values/sql_type.ts";
+} from "../../../core/processing/sql/formats/registry.ts";
+import { jsonWriter } from "../../../core/processing/values/json_text.ts";
+import type { Field } from "../../../core/processing/values/sql_type.ts";
 import type { Case, CaseRecord } from "./case_file.ts";
 import { type Comparing, differs } from "./compare.ts";
 import { exactText, type Json, NumberText, parseExact } from "./numbers.ts";

@@ -1,11 +1,11 @@
 // The schemas that a case's topics have before its statements.
 
-import type { SqlCluster } from "../../../core/sql/cluster/cluster.ts";
-import { Catalog } from "../../../core/sql/engine/catalog.ts";
-import { jsonRecord } from "../../../core/sql/formats/json_documents.ts";
-import type { SchemaVersion } from "../../../core/schemas/registry/registry.ts";
-import { SCHEMAS_TOPIC } from "../../../core/sql/registry/topic_registry.ts";
-import type { SchemaKind } from "../../../core/schemas/store.ts";
+import type { SqlCluster } from "../../../core/processing/sql/cluster/cluster.ts";
+import { Catalog } from "../../../core/processing/sql/engine/catalog.ts";
+import { jsonRecord } from "../../../core/processing/sql/formats/json_documents.ts";
+import type { SchemaVersion } from "../../../core/processing/schemas/registry/registry.ts";
+import { SCHEMAS_TOPIC } from "../../../core/processing/sql/registry/topic_registry.ts";
+import type { SchemaKind } from "../../../core/processing/schemas/store.ts";
 import { exactText, type Json, type NumberText } from "./numbers.ts";
 
 interface Reference {

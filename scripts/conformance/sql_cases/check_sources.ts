@@ -1,11 +1,11 @@
 // What a case expects of the streams and tables after its statements: their kinds,
 // columns and formats.
 
-import type { Catalog } from "../../../core/sql/engine/catalog.ts";
-import { resolveType } from "../../../core/sql/plan/scope.ts";
-import type { Source } from "../../../core/sql/plan/source.ts";
-import { parseStatements } from "../../../core/sql/text/statements.ts";
-import { typeText } from "../../../core/values/sql_type.ts";
+import type { Catalog } from "../../../core/processing/sql/engine/catalog.ts";
+import { resolveType } from "../../../core/processing/sql/plan/scope.ts";
+import type { Source } from "../../../core/processing/sql/plan/source.ts";
+import { parseStatements } from "../../../core/processing/sql/text/statements.ts";
+import { typeText } from "../../../core/processing/values/sql_type.ts";
 import type { Case } from "./case_file.ts";
 
 interface Expected {

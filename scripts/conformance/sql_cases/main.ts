@@ -3,8 +3,11 @@
 import { existsSync } from "node:fs";
 import { dirname } from "node:path";
 import { parseArgs } from "node:util";
-import { runTest } from "../../../core/sql/cases/run_test.ts";
-import { readTests, type SqlTest } from "../../../core/sql/cases/test_file.ts";
+import { runTest } from "../../../core/processing/sql/cases/run_test.ts";
+import {
+  readTests,
+  type SqlTest,
+} from "../../../core/processing/sql/cases/test_file.ts";
 import { readCases } from "./case_file.ts";
 import { knownReason } from "./reasons.ts";
 import { type Outcome, runCase } from "./run_case.ts";

@@ -1,10 +1,10 @@
 // Rows in Protocol Buffers, which cases give in its text format: both sides become sorted
 // lists of `path=value`, without what is zero.
 
-import { decodeBase64 } from "../../../core/base/bytes.ts";
-import { PLAIN_SCHEMA } from "../../../core/schemas/columns/language.ts";
-import { protobuf } from "../../../core/schemas/columns/protobuf_columns.ts";
-import { NO_REFERENCES } from "../../../core/schemas/store.ts";
+import { decodeBase64 } from "../../../core/platform/base/bytes.ts";
+import { PLAIN_SCHEMA } from "../../../core/processing/schemas/columns/language.ts";
+import { protobuf } from "../../../core/processing/schemas/columns/protobuf_columns.ts";
+import { NO_REFERENCES } from "../../../core/processing/schemas/store.ts";
 import { type Json, NumberText, parseExact } from "./numbers.ts";
 
 type Fields = { readonly [name: string]: Json };

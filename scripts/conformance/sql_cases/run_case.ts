@@ -5,18 +5,18 @@ import {
   apply,
   scopeOf,
   type Surroundings,
-} from "../../../core/sql/engine/apply.ts";
-import { checkJoins } from "../../../core/sql/cluster/source_topics.ts";
-import { Catalog } from "../../../core/sql/engine/catalog.ts";
-import { writable } from "../../../core/sql/engine/insert_select.ts";
-import { insertValues } from "../../../core/sql/engine/insert_values.ts";
-import type { TopicRecord } from "../../../core/sql/engine/record_reader.ts";
-import type { ResultRecord } from "../../../core/sql/engine/record_writer.ts";
-import { registerColumns } from "../../../core/sql/formats/registry.ts";
-import { SqlError } from "../../../core/sql/sql_error.ts";
-import { parseStatements } from "../../../core/sql/text/statements.ts";
-import { buildTopology } from "../../../core/sql/topology/build.ts";
-import { serdes, testDriver } from "../../../core/streams/mod.ts";
+} from "../../../core/processing/sql/engine/apply.ts";
+import { checkJoins } from "../../../core/processing/sql/cluster/source_topics.ts";
+import { Catalog } from "../../../core/processing/sql/engine/catalog.ts";
+import { writable } from "../../../core/processing/sql/engine/insert_select.ts";
+import { insertValues } from "../../../core/processing/sql/engine/insert_values.ts";
+import type { TopicRecord } from "../../../core/processing/sql/engine/record_reader.ts";
+import type { ResultRecord } from "../../../core/processing/sql/engine/record_writer.ts";
+import { registerColumns } from "../../../core/processing/sql/formats/registry.ts";
+import { SqlError } from "../../../core/processing/sql/sql_error.ts";
+import { parseStatements } from "../../../core/processing/sql/text/statements.ts";
+import { buildTopology } from "../../../core/processing/sql/topology/build.ts";
+import { serdes, testDriver } from "../../../core/processing/streams/mod.ts";
 import type { Case } from "./case_file.ts";
 import { checkOutputs, toTopicRecord } from "./case_records.ts";
 import { judgeRejection } from "./rejections.ts";

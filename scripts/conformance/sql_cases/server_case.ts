@@ -2,11 +2,11 @@
 // them, and each answer as far as the case says it.
 
 import { judgeRejection } from "./rejections.ts";
-import { bareName } from "../../../core/sql/plan/settings.ts";
-import { Engine } from "../../../core/sql/server/engine.ts";
-import { JSON_TYPE } from "../../../core/sql/server/requests.ts";
-import { Routes } from "../../../core/sql/server/routes.ts";
-import { PROTOBUF_TYPE } from "../../../core/sql/server/row_writer.ts";
+import { bareName } from "../../../core/processing/sql/plan/settings.ts";
+import { Engine } from "../../../core/processing/sql/server/engine.ts";
+import { JSON_TYPE } from "../../../core/processing/sql/server/requests.ts";
+import { Routes } from "../../../core/processing/sql/server/routes.ts";
+import { PROTOBUF_TYPE } from "../../../core/processing/sql/server/row_writer.ts";
 import {
   MemoryCluster,
   memoryWorld,

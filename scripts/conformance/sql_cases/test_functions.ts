@@ -4,11 +4,14 @@
 import {
   newSurroundings,
   type Surroundings,
-} from "../../../core/sql/engine/apply.ts";
-import type { AggregateFunction } from "../../../core/sql/functions/aggregate.ts";
-import type { FunctionRow } from "../../../core/sql/functions/table.ts";
-import type { SqlType, Value } from "../../../core/values/sql_type.ts";
-import { withFunctions } from "../../../core/sql/functions/user_functions.ts";
+} from "../../../core/processing/sql/engine/apply.ts";
+import type { AggregateFunction } from "../../../core/processing/sql/functions/aggregate.ts";
+import type { FunctionRow } from "../../../core/processing/sql/functions/table.ts";
+import type {
+  SqlType,
+  Value,
+} from "../../../core/processing/values/sql_type.ts";
+import { withFunctions } from "../../../core/processing/sql/functions/user_functions.ts";
 
 const named = (name: string) => () => name;
 

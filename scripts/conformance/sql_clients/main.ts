@@ -7,7 +7,7 @@
 // python3 of 3.12 or later, the crate takes cargo. Each program gets the server's address
 // and ends with 0 where all its assertions hold.
 
-import { decodeUtf8Lossy } from "../../../core/base/bytes.ts";
+import { decodeUtf8Lossy } from "../../../core/platform/base/bytes.ts";
 import { waitUntil } from "../../../core/testing/wait_until.ts";
 import { BrokerProcess } from "../../harness/brokers/broker_process.ts";
 import { nodeWith, pythonWith } from "../../harness/install/install.ts";

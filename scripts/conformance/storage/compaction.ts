@@ -5,7 +5,7 @@
 
 import { fileURLToPath } from "node:url";
 import { gzipSync } from "node:zlib";
-import { encodeBase64 } from "../../../core/base/bytes.ts";
+import { encodeBase64 } from "../../../core/platform/base/bytes.ts";
 import { factsDifference } from "../../../core/testing/sweeps/compaction_facts.ts";
 import {
   freePort,

@@ -1,18 +1,18 @@
 // Logs to be compacted, drawn from a seed: all formats, codecs and kinds of
 // producer that a topic may have met in its life, in segments.
 
-import { encodeUtf8 } from "../../../core/base/bytes.ts";
-import { encodeEndTransactionMarker } from "../../../core/record/control_record.ts";
+import { encodeUtf8 } from "../../../core/platform/base/bytes.ts";
+import { encodeEndTransactionMarker } from "../../../core/platform/record/control_record.ts";
 import {
   encodeMessageSet,
   type OldMagic,
-} from "../../../core/record/message_set.ts";
+} from "../../../core/platform/record/message_set.ts";
 import {
   encodeBatch,
   type RecordInput,
   setBaseOffset,
   setPartitionLeaderEpoch,
-} from "../../../core/record/record_batch.ts";
+} from "../../../core/platform/record/record_batch.ts";
 import { SimRandom } from "../../../core/testing/sim/random.ts";
 
 /** A segment as it lies on disk. */

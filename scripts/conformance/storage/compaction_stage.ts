@@ -1,7 +1,7 @@
 // Has a broker compact logs that were made without it: it makes the topics, is
 // stopped, finds the segments of a stage in their folders, and cleans them.
 
-import { denoHost } from "../../../core/host/deno_host.ts";
+import { denoHost } from "../../../core/platform/host/deno_host.ts";
 import {
   type CompactionFacts,
   compactionFacts,

@@ -1,15 +1,18 @@
 // What producers of all ages and tempers send, by name: bytes of one partition
 // of a Produce request, for a topic with some configuration.
 
-import { writeInt32, writeInt64 } from "../../../core/base/big_endian.ts";
-import { concatBytes, encodeUtf8 } from "../../../core/base/bytes.ts";
-import { crc32 } from "../../../core/base/crc32.ts";
-import { xxh32 } from "../../../core/base/xxh32.ts";
+import {
+  writeInt32,
+  writeInt64,
+} from "../../../core/platform/base/big_endian.ts";
+import { concatBytes, encodeUtf8 } from "../../../core/platform/base/bytes.ts";
+import { crc32 } from "../../../core/platform/base/crc32.ts";
+import { xxh32 } from "../../../core/platform/base/xxh32.ts";
 import {
   compress,
   type CompressionName,
-} from "../../../core/compress/codecs.ts";
-import { encodeMessageSet } from "../../../core/record/message_set.ts";
+} from "../../../core/platform/compress/codecs.ts";
+import { encodeMessageSet } from "../../../core/platform/record/message_set.ts";
 import {
   ATTRIBUTES_POSITION,
   BATCH_HEADER_BYTES,
@@ -22,7 +25,7 @@ import {
   MAX_TIMESTAMP_POSITION,
   RECORD_COUNT_POSITION,
   sealBatch,
-} from "../../../core/record/record_batch.ts";
+} from "../../../core/platform/record/record_batch.ts";
 
 /** One thing sent, and the topic it is sent to. */
 export interface RecordCase {

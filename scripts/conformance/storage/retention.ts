@@ -5,7 +5,7 @@ import { type Admin, createAdmin } from "../../../core/client/admin.ts";
 import { ConfigResourceType } from "../../../core/client/admin/types.ts";
 import { OffsetAt } from "../../../core/client/list_offsets.ts";
 import { createProducer } from "../../../core/client/producer.ts";
-import { denoHost } from "../../../core/host/deno_host.ts";
+import { denoHost } from "../../../core/platform/host/deno_host.ts";
 import {
   freePort,
   startKafka,

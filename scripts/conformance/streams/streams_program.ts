@@ -14,8 +14,8 @@ import {
   streamsBuilder,
   type Topology,
   type Windowed,
-} from "../../../core/streams/mod.ts";
-import type { KeyValueStore } from "../../../core/streams/stores/key_value_store.ts";
+} from "../../../core/processing/streams/mod.ts";
+import type { KeyValueStore } from "../../../core/processing/streams/stores/key_value_store.ts";
 
 /** `[topic, key, value, timestamp, header?]`, or `["@", milliseconds]` for the clock. */
 export type Input =

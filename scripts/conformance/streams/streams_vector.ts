@@ -1,11 +1,11 @@
 // What Kafka Streams made of a program, compared with what kq makes of it.
 
-import { encodeHex, encodeUtf8 } from "../../../core/base/bytes.ts";
+import { encodeHex, encodeUtf8 } from "../../../core/platform/base/bytes.ts";
 import {
   serdes,
   type TestDriver,
   testDriver,
-} from "../../../core/streams/mod.ts";
+} from "../../../core/processing/streams/mod.ts";
 import { buildProgram, type Program } from "./streams_program.ts";
 
 /** Key, value, time (`null`: by the wall clock), and headers as `name=value`. */

@@ -6,9 +6,9 @@ import {
   createProducer,
   type Producer,
 } from "../../../core/client/producer.ts";
-import { denoHost } from "../../../core/host/deno_host.ts";
+import { denoHost } from "../../../core/platform/host/deno_host.ts";
 import { waitForValue } from "../../../core/testing/wait_until.ts";
-import { apiKeys } from "../../../core/wire/kafka/apis.ts";
+import { apiKeys } from "../../../core/platform/wire/kafka/apis.ts";
 import type { MemberView } from "../groups/group_client.ts";
 
 /** Makes topics and fills them with numbered records. */

@@ -4,16 +4,16 @@
 
 import { createAdmin } from "../../../core/client/admin.ts";
 import { ConfigResourceType } from "../../../core/client/admin/types.ts";
-import { denoHost } from "../../../core/host/deno_host.ts";
-import { encodeBatch } from "../../../core/record/record_batch.ts";
-import { KafkaConnection } from "../../../core/rpc/client.ts";
-import { exchange } from "../../../core/rpc/exchange.ts";
+import { denoHost } from "../../../core/platform/host/deno_host.ts";
+import { encodeBatch } from "../../../core/platform/record/record_batch.ts";
+import { KafkaConnection } from "../../../core/platform/rpc/client.ts";
+import { exchange } from "../../../core/platform/rpc/exchange.ts";
 import { waitForValue } from "../../../core/testing/wait_until.ts";
-import { errorByCode } from "../../../core/wire/kafka/errors.ts";
+import { errorByCode } from "../../../core/platform/wire/kafka/errors.ts";
 import {
   produceRequest,
   produceResponse,
-} from "../../../core/wire/kafka/messages/produce.ts";
+} from "../../../core/platform/wire/kafka/messages/produce.ts";
 
 const PRODUCE = exchange(produceRequest, produceResponse);
 /** Of clients that add partitions to their transactions by themselves. */

@@ -4,7 +4,7 @@
 import {
   errorByCode,
   type ErrorName,
-} from "../../../core/wire/kafka/errors.ts";
+} from "../../../core/platform/wire/kafka/errors.ts";
 
 /** Answers after which the same request may get another one. */
 const NOT_YET: ReadonlySet<ErrorName> = new Set([

@@ -2,29 +2,29 @@
 // transaction-requests: records in partitions, offsets of a group, and what has
 // become of both.
 
-import { encodeBatch } from "../../../core/record/record_batch.ts";
-import type { KafkaConnection } from "../../../core/rpc/client.ts";
-import { exchange } from "../../../core/rpc/exchange.ts";
+import { encodeBatch } from "../../../core/platform/record/record_batch.ts";
+import type { KafkaConnection } from "../../../core/platform/rpc/client.ts";
+import { exchange } from "../../../core/platform/rpc/exchange.ts";
 import {
   addOffsetsToTxnRequest,
   addOffsetsToTxnResponse,
-} from "../../../core/wire/kafka/messages/add_offsets_to_txn.ts";
+} from "../../../core/platform/wire/kafka/messages/add_offsets_to_txn.ts";
 import {
   describeProducersRequest,
   describeProducersResponse,
-} from "../../../core/wire/kafka/messages/describe_producers.ts";
+} from "../../../core/platform/wire/kafka/messages/describe_producers.ts";
 import {
   offsetFetchRequest,
   offsetFetchResponse,
-} from "../../../core/wire/kafka/messages/offset_fetch.ts";
+} from "../../../core/platform/wire/kafka/messages/offset_fetch.ts";
 import {
   produceRequest,
   produceResponse,
-} from "../../../core/wire/kafka/messages/produce.ts";
+} from "../../../core/platform/wire/kafka/messages/produce.ts";
 import {
   txnOffsetCommitRequest,
   txnOffsetCommitResponse,
-} from "../../../core/wire/kafka/messages/txn_offset_commit.ts";
+} from "../../../core/platform/wire/kafka/messages/txn_offset_commit.ts";
 import { nameOf, settled } from "./settled_answer.ts";
 
 const PRODUCE = exchange(produceRequest, produceResponse);

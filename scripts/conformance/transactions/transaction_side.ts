@@ -5,31 +5,31 @@
 // Versions are those of Apache Kafka 3.9.
 
 import { createAdmin } from "../../../core/client/admin.ts";
-import { denoHost } from "../../../core/host/deno_host.ts";
-import { KafkaConnection } from "../../../core/rpc/client.ts";
-import { exchange } from "../../../core/rpc/exchange.ts";
+import { denoHost } from "../../../core/platform/host/deno_host.ts";
+import { KafkaConnection } from "../../../core/platform/rpc/client.ts";
+import { exchange } from "../../../core/platform/rpc/exchange.ts";
 import { SimRandom } from "../../../core/testing/sim/random.ts";
-import { ErrorCode } from "../../../core/wire/kafka/errors.ts";
+import { ErrorCode } from "../../../core/platform/wire/kafka/errors.ts";
 import {
   addPartitionsToTxnRequest,
   addPartitionsToTxnResponse,
-} from "../../../core/wire/kafka/messages/add_partitions_to_txn.ts";
+} from "../../../core/platform/wire/kafka/messages/add_partitions_to_txn.ts";
 import {
   describeTransactionsRequest,
   describeTransactionsResponse,
-} from "../../../core/wire/kafka/messages/describe_transactions.ts";
+} from "../../../core/platform/wire/kafka/messages/describe_transactions.ts";
 import {
   endTxnRequest,
   endTxnResponse,
-} from "../../../core/wire/kafka/messages/end_txn.ts";
+} from "../../../core/platform/wire/kafka/messages/end_txn.ts";
 import {
   findCoordinatorRequest,
   findCoordinatorResponse,
-} from "../../../core/wire/kafka/messages/find_coordinator.ts";
+} from "../../../core/platform/wire/kafka/messages/find_coordinator.ts";
 import {
   initProducerIdRequest,
   initProducerIdResponse,
-} from "../../../core/wire/kafka/messages/init_producer_id.ts";
+} from "../../../core/platform/wire/kafka/messages/init_producer_id.ts";
 import type { RunningBroker } from "../../harness/brokers/single_broker.ts";
 import { nameOf, settled } from "./settled_answer.ts";
 import { type Producer, TransactionContents } from "./transaction_contents.ts";

@@ -1,8 +1,8 @@
 // Requests for znodes that are not of the usual kind: containers, those with a time to
 // live, those with restricted ACLs.
 
-import { utf8Size, type Writer } from "../../../core/wire/writer.ts";
-import { OpCode } from "../../../core/wire/zookeeper/records.ts";
+import { utf8Size, type Writer } from "../../../core/platform/wire/writer.ts";
+import { OpCode } from "../../../core/platform/wire/zookeeper/records.ts";
 import type { ZnodeSession } from "../../harness/ensemble/znode_session.ts";
 
 export function createContainer(

@@ -3,8 +3,8 @@
 
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { commands } from "../../../commands/mod.ts";
-import { run } from "../../../core/cli/run.ts";
-import { denoHost } from "../../../core/host/deno_host.ts";
+import { run } from "../../../core/tools/cli/run.ts";
+import { denoHost } from "../../../core/platform/host/deno_host.ts";
 import { FakeProcess } from "../../../core/testing/fakes/fake_process.ts";
 import { waitUntil } from "../../../core/testing/wait_until.ts";
 

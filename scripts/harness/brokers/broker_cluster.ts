@@ -1,7 +1,7 @@
 // Three brokers that replicate, to compare: kq's with its own coordinator, Apache Kafka's
 // with ZooKeeper. How they start, are killed, and what they cost.
 
-import { BROKER_IDS } from "../../../core/metadata/znode_layout.ts";
+import { BROKER_IDS } from "../../../core/replication/metadata/znode_layout.ts";
 import { freePorts } from "../../../core/testing/free_ports.ts";
 import { waitUntil } from "../../../core/testing/wait_until.ts";
 import {

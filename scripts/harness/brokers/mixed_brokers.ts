@@ -1,22 +1,22 @@
 // Brokers that are one of kq or of Apache Kafka, whichever was started last, on the
 // same directory and configuration; and what their cluster's znodes say of them.
 
-import { decodeUtf8 } from "../../../core/base/bytes.ts";
+import { decodeUtf8 } from "../../../core/platform/base/bytes.ts";
 import {
   encodeController,
   statePath,
-} from "../../../core/metadata/znode_layout.ts";
-import { denoHost } from "../../../core/host/deno_host.ts";
-import { HostError } from "../../../core/host/host.ts";
-import { KafkaConnection } from "../../../core/rpc/client.ts";
-import { exchange } from "../../../core/rpc/exchange.ts";
+} from "../../../core/replication/metadata/znode_layout.ts";
+import { denoHost } from "../../../core/platform/host/deno_host.ts";
+import { HostError } from "../../../core/platform/host/host.ts";
+import { KafkaConnection } from "../../../core/platform/rpc/client.ts";
+import { exchange } from "../../../core/platform/rpc/exchange.ts";
 import { freePorts } from "../../../core/testing/free_ports.ts";
 import { waitUntil } from "../../../core/testing/wait_until.ts";
-import { KafkaError } from "../../../core/wire/kafka/errors.ts";
+import { KafkaError } from "../../../core/platform/wire/kafka/errors.ts";
 import {
   electLeadersRequest,
   electLeadersResponse,
-} from "../../../core/wire/kafka/messages/elect_leaders.ts";
+} from "../../../core/platform/wire/kafka/messages/elect_leaders.ts";
 import {
   type EnsembleProcesses,
   makeOrSkip,

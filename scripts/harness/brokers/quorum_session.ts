@@ -1,17 +1,17 @@
 // A run's own session with the controllers of a KRaft-style cluster, to read its znodes.
 
-import { decodeUtf8 } from "../../../core/base/bytes.ts";
-import { loadBrokerConfig } from "../../../core/config/broker/broker_config_load.ts";
-import { kraftSettings } from "../../../core/config/broker/kraft_settings.ts";
-import { find } from "../../../core/controller/recovery/history.ts";
-import type { ZnodeClient } from "../../../core/coordination/znode_client.ts";
-import { denoHost } from "../../../core/host/deno_host.ts";
-import { KraftNode } from "../../../core/kraft/node.ts";
-import { exchange } from "../../../core/rpc/exchange.ts";
+import { decodeUtf8 } from "../../../core/platform/base/bytes.ts";
+import { loadBrokerConfig } from "../../../core/platform/config/broker/broker_config_load.ts";
+import { kraftSettings } from "../../../core/platform/config/broker/kraft_settings.ts";
+import { find } from "../../../core/replication/controller/recovery/history.ts";
+import type { ZnodeClient } from "../../../core/platform/coordination/znode_client.ts";
+import { denoHost } from "../../../core/platform/host/deno_host.ts";
+import { KraftNode } from "../../../core/broker/kraft/node.ts";
+import { exchange } from "../../../core/platform/rpc/exchange.ts";
 import {
   describeQuorumRequest,
   describeQuorumResponse,
-} from "../../../core/wire/kafka/messages/describe_quorum.ts";
+} from "../../../core/platform/wire/kafka/messages/describe_quorum.ts";
 
 const DESCRIBE_QUORUM = exchange(describeQuorumRequest, describeQuorumResponse);
 

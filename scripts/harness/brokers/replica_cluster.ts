@@ -5,7 +5,7 @@ import {
   BROKER_IDS,
   CONTROLLER,
   statePath,
-} from "../../../core/metadata/znode_layout.ts";
+} from "../../../core/replication/metadata/znode_layout.ts";
 import { freePorts } from "../../../core/testing/free_ports.ts";
 import { pollUntil, waitUntil } from "../../../core/testing/wait_until.ts";
 import {

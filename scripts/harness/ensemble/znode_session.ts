@@ -6,14 +6,14 @@
 // one before, and a session that ends although its client was heard of in time.
 
 import { pause } from "../../../core/testing/wait_until.ts";
-import { Reader } from "../../../core/wire/reader.ts";
-import { utf8Size, Writer } from "../../../core/wire/writer.ts";
-import { zkErrors } from "../../../core/wire/zookeeper/errors.ts";
+import { Reader } from "../../../core/platform/wire/reader.ts";
+import { utf8Size, Writer } from "../../../core/platform/wire/writer.ts";
+import { zkErrors } from "../../../core/platform/wire/zookeeper/errors.ts";
 import {
   juteCodec,
   type JuteValue,
-} from "../../../core/wire/zookeeper/jute.ts";
-import { OpCode, stat } from "../../../core/wire/zookeeper/records.ts";
+} from "../../../core/platform/wire/zookeeper/jute.ts";
+import { OpCode, stat } from "../../../core/platform/wire/zookeeper/records.ts";
 
 export type Stat = JuteValue<typeof stat>;
 

@@ -2,8 +2,8 @@
 // and files of docs/security.md. Coordinators keep a plain port beside, by which a run
 // watches them.
 
-import { parseProperties } from "../../../core/config/properties.ts";
-import { provideValues } from "../../../core/config/providers.ts";
+import { parseProperties } from "../../../core/platform/config/properties.ts";
+import { provideValues } from "../../../core/platform/config/providers.ts";
 import { runCommand } from "../../../core/testing/fixtures/command_world.ts";
 import { freePorts } from "../../../core/testing/free_ports.ts";
 import type { ServerProcess } from "../ensemble/ensemble_process.ts";

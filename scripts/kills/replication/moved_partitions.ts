@@ -2,13 +2,13 @@
 // replicas that come or go, throttles, folders.
 
 import type { Admin } from "../../../core/client/admin.ts";
-import { exchange } from "../../../core/rpc/exchange.ts";
+import { exchange } from "../../../core/platform/rpc/exchange.ts";
 import { pollUntil } from "../../../core/testing/wait_until.ts";
-import { ErrorCode } from "../../../core/wire/kafka/errors.ts";
+import { ErrorCode } from "../../../core/platform/wire/kafka/errors.ts";
 import {
   movePartitionsRequest,
   movePartitionsResponse,
-} from "../../../core/wire/kafka/messages/move_partitions.ts";
+} from "../../../core/platform/wire/kafka/messages/move_partitions.ts";
 
 const MOVE_PARTITIONS = exchange(movePartitionsRequest, movePartitionsResponse);
 

@@ -1,16 +1,16 @@
 // A member of a group that reads a topic and commits what it has read, and notes all
 // of it in a history. Whatever the brokers go through, it goes on.
 
-import { decodeUtf8 } from "../../../core/base/bytes.ts";
+import { decodeUtf8 } from "../../../core/platform/base/bytes.ts";
 import type { RecordChunk } from "../../../core/client/consumer.ts";
 import {
   createGroupConsumer,
   type GroupConsumer,
 } from "../../../core/client/group_consumer.ts";
-import { type Host, HostError } from "../../../core/host/host.ts";
+import { type Host, HostError } from "../../../core/platform/host/host.ts";
 import type { HistoryWriter } from "../../../core/testing/history/history.ts";
 import { pause } from "../../../core/testing/wait_until.ts";
-import { KafkaError } from "../../../core/wire/kafka/errors.ts";
+import { KafkaError } from "../../../core/platform/wire/kafka/errors.ts";
 
 export interface RecordedMemberOptions {
   readonly host: Host;

@@ -2,7 +2,7 @@
 // several sends at a time, and records all results in a history.
 
 import { createProducer } from "../../../core/client/producer.ts";
-import type { Host } from "../../../core/host/host.ts";
+import type { Host } from "../../../core/platform/host/host.ts";
 import type { HistoryWriter } from "../../../core/testing/history/history.ts";
 import { pause } from "../../../core/testing/wait_until.ts";
 

@@ -8,13 +8,13 @@
 // A reader of committed records looks on, and reads all of it at the end.
 
 import { type Admin, createAdmin } from "../../../core/client/admin.ts";
-import type { Host } from "../../../core/host/host.ts";
+import type { Host } from "../../../core/platform/host/host.ts";
 import type { Operation } from "../../../core/testing/history/history.ts";
 import { judgeHistory } from "../../../core/testing/history/history_checks.ts";
 import { RecordedReader } from "../../../core/testing/history/recorded_reader.ts";
 import type { SimRandom } from "../../../core/testing/sim/random.ts";
 import { pause } from "../../../core/testing/wait_until.ts";
-import { KafkaError } from "../../../core/wire/kafka/errors.ts";
+import { KafkaError } from "../../../core/platform/wire/kafka/errors.ts";
 import { askCommitted } from "../transactions/copy_input.ts";
 import { judgeRun, type RunVerdict } from "../transactions/copy_verdict.ts";
 import {

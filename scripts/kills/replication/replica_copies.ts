@@ -4,7 +4,7 @@
 // groups.
 
 import type { Admin } from "../../../core/client/admin.ts";
-import type { Host } from "../../../core/host/host.ts";
+import type { Host } from "../../../core/platform/host/host.ts";
 import { EndWatch } from "../../../core/testing/end_watch.ts";
 import type { SimRandom } from "../../../core/testing/sim/random.ts";
 import { pause, pollUntil } from "../../../core/testing/wait_until.ts";

@@ -3,7 +3,7 @@
 
 import type { Admin } from "../../../core/client/admin.ts";
 import { createProducer } from "../../../core/client/producer.ts";
-import { denoHost } from "../../../core/host/deno_host.ts";
+import { denoHost } from "../../../core/platform/host/deno_host.ts";
 import { pause } from "../../../core/testing/wait_until.ts";
 import { movePartitions, standingOf } from "./moved_partitions.ts";
 

@@ -7,7 +7,7 @@
 // It goes on until it is killed; where its producer is beyond use it ends with 3,
 // for another one to take its place.
 
-import { decodeUtf8 } from "../../../core/base/bytes.ts";
+import { decodeUtf8 } from "../../../core/platform/base/bytes.ts";
 import type { RecordChunk } from "../../../core/client/consumer.ts";
 import {
   createGroupConsumer,
@@ -21,12 +21,12 @@ import {
   AbortableTransactionError,
   FatalTransactionError,
 } from "../../../core/client/transactions/transaction_errors.ts";
-import { denoHost } from "../../../core/host/deno_host.ts";
-import { HostError } from "../../../core/host/host.ts";
+import { denoHost } from "../../../core/platform/host/deno_host.ts";
+import { HostError } from "../../../core/platform/host/host.ts";
 import type { HistoryWriter } from "../../../core/testing/history/history.ts";
 import { SimRandom } from "../../../core/testing/sim/random.ts";
 import { pause } from "../../../core/testing/wait_until.ts";
-import { KafkaError } from "../../../core/wire/kafka/errors.ts";
+import { KafkaError } from "../../../core/platform/wire/kafka/errors.ts";
 import { copyOf } from "./copied.ts";
 import { historyFile } from "./history_files.ts";
 

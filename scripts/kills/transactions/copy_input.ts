@@ -6,7 +6,7 @@ import {
   createProducer,
   type Producer,
 } from "../../../core/client/producer.ts";
-import type { Host } from "../../../core/host/host.ts";
+import type { Host } from "../../../core/platform/host/host.ts";
 import type { HistoryWriter } from "../../../core/testing/history/history.ts";
 
 export interface CopyInputOptions {

@@ -1,13 +1,13 @@
 // The requests about transactions that went through a proxy, in the order in which
 // the broker was given them, as lines of JSON: what came late, and what before it.
 
-import { readBatchHeader } from "../../../core/record/batch_header.ts";
+import { readBatchHeader } from "../../../core/platform/record/batch_header.ts";
 import type { DeliveredRequest } from "../../../core/testing/fakes/holding_proxy.ts";
 import { HELD_APIS } from "../../../core/testing/scenarios/held.ts";
-import { apis } from "../../../core/wire/kafka/apis.ts";
-import { codecFor } from "../../../core/wire/kafka/codec.ts";
-import { decodeRequestHeader } from "../../../core/wire/kafka/headers.ts";
-import { Reader } from "../../../core/wire/reader.ts";
+import { apis } from "../../../core/platform/wire/kafka/apis.ts";
+import { codecFor } from "../../../core/platform/wire/kafka/codec.ts";
+import { decodeRequestHeader } from "../../../core/platform/wire/kafka/headers.ts";
+import { Reader } from "../../../core/platform/wire/reader.ts";
 
 /** Gives what takes requests and appends them to `requests` in a directory. */
 export function requestFile(

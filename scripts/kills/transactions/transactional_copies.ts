@@ -2,7 +2,7 @@
 // each from where the one before has committed: exactly once, whatever becomes of the
 // brokers meanwhile.
 
-import { partitionOfKey } from "../../../core/shards/key_hash.ts";
+import { partitionOfKey } from "../../../core/coordinators/shards/key_hash.ts";
 import { pause } from "../../../core/testing/wait_until.ts";
 import type { JavaPrograms } from "../../harness/java/java_programs.ts";
 

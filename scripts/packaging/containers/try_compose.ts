@@ -6,7 +6,7 @@
 
 import { parseArgs } from "node:util";
 import { createAdmin } from "../../../core/client/admin.ts";
-import { denoHost } from "../../../core/host/deno_host.ts";
+import { denoHost } from "../../../core/platform/host/deno_host.ts";
 import { zookeeperClassPath } from "../../harness/ensemble/ensemble_process.ts";
 import { run } from "../bundle.ts";
 import type { ComposeService } from "./compose.ts";

@@ -3,11 +3,11 @@
 //
 // Source: KIP-730.
 
-import { ErrorCode, KafkaError } from "../../../wire/kafka/errors.ts";
+import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import {
   allocateProducerIdsRequest,
   allocateProducerIdsResponse,
-} from "../../../wire/kafka/messages/allocate_producer_ids.ts";
+} from "../../../platform/wire/kafka/messages/allocate_producer_ids.ts";
 import { serve } from "../../context.ts";
 import { checkAsController } from "../../controller_requests.ts";
 

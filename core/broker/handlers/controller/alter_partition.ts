@@ -5,12 +5,12 @@
 import type {
   IsrMember,
   IsrProposal,
-} from "../../../controller/isr/decide_isr_change.ts";
-import { ErrorCode } from "../../../wire/kafka/errors.ts";
+} from "../../../replication/controller/isr/decide_isr_change.ts";
+import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
 import {
   alterPartitionRequest,
   alterPartitionResponse,
-} from "../../../wire/kafka/messages/alter_partition.ts";
+} from "../../../platform/wire/kafka/messages/alter_partition.ts";
 import { serve } from "../../context.ts";
 import { checkAsController } from "../../controller_requests.ts";
 

@@ -3,11 +3,11 @@
 //
 // Source: Kafka protocol guide; KIP-455.
 
-import { ErrorCode } from "../../../wire/kafka/errors.ts";
+import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
 import {
   alterPartitionReassignmentsRequest,
   alterPartitionReassignmentsResponse,
-} from "../../../wire/kafka/messages/alter_partition_reassignments.ts";
+} from "../../../platform/wire/kafka/messages/alter_partition_reassignments.ts";
 import { serve } from "../../context.ts";
 import { moveTopics } from "./reassignment_topics.ts";
 

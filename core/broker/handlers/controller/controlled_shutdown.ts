@@ -3,11 +3,11 @@
 //
 // Source: Kafka documentation, "Graceful shutdown"; Kafka protocol guide.
 
-import { ErrorCode } from "../../../wire/kafka/errors.ts";
+import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
 import {
   controlledShutdownRequest,
   controlledShutdownResponse,
-} from "../../../wire/kafka/messages/controlled_shutdown.ts";
+} from "../../../platform/wire/kafka/messages/controlled_shutdown.ts";
 import { serve } from "../../context.ts";
 
 export const controlledShutdown = serve(

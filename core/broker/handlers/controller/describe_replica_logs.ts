@@ -1,13 +1,13 @@
 // DescribeReplicaLogs (key 15020, kq's own): where this broker's replicas end. The
 // controller needs ClusterAction for it; other clients need Describe on the topic.
 
-import { describeLocalLog } from "../../../replication/describe_logs.ts";
-import { CLUSTER_NAME } from "../../../security/acl/rule.ts";
-import { ErrorCode } from "../../../wire/kafka/errors.ts";
+import { describeLocalLog } from "../../../replication/replicas/describe_logs.ts";
+import { CLUSTER_NAME } from "../../../platform/security/acl/rule.ts";
+import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
 import {
   describeReplicaLogsRequest,
   describeReplicaLogsResponse,
-} from "../../../wire/kafka/messages/describe_replica_logs.ts";
+} from "../../../platform/wire/kafka/messages/describe_replica_logs.ts";
 import { serve } from "../../context.ts";
 import { refusalOf } from "../../error_response.ts";
 

@@ -5,12 +5,12 @@
 // Source: Kafka protocol guide; KIP-183, KIP-460; observed: answers of Apache
 // Kafka 3.9.1 on ZooKeeper.
 
-import { ErrorCode, KafkaError } from "../../../wire/kafka/errors.ts";
+import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import {
   type ElectLeadersRequest,
   electLeadersRequest,
   electLeadersResponse,
-} from "../../../wire/kafka/messages/elect_leaders.ts";
+} from "../../../platform/wire/kafka/messages/elect_leaders.ts";
 import type { Broker } from "../../broker.ts";
 import { serve } from "../../context.ts";
 import { type Failure } from "../../error_response.ts";

@@ -4,17 +4,17 @@
 //
 // Source: KIP-590.
 
-import { HostError, sleep } from "../../../host/host.ts";
-import { exchange } from "../../../rpc/exchange.ts";
-import { codecFor, decodeWhole } from "../../../wire/kafka/codec.ts";
-import { ErrorCode, KafkaError } from "../../../wire/kafka/errors.ts";
+import { HostError, sleep } from "../../../platform/host/host.ts";
+import { exchange } from "../../../platform/rpc/exchange.ts";
+import { codecFor, decodeWhole } from "../../../platform/wire/kafka/codec.ts";
+import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import {
   forwardToControllerRequest,
   forwardToControllerResponse,
-} from "../../../wire/kafka/messages/forward_to_controller.ts";
-import type { MessageSchema } from "../../../wire/kafka/schema.ts";
-import { DecodeError } from "../../../wire/reader.ts";
-import { Writer } from "../../../wire/writer.ts";
+} from "../../../platform/wire/kafka/messages/forward_to_controller.ts";
+import type { MessageSchema } from "../../../platform/wire/kafka/schema.ts";
+import { DecodeError } from "../../../platform/wire/reader.ts";
+import { Writer } from "../../../platform/wire/writer.ts";
 import { type RequestContext, serve, type ServedApi } from "../../context.ts";
 import { alterPartitionReassignments } from "./alter_partition_reassignments.ts";
 import { electLeaders } from "./elect_leaders.ts";

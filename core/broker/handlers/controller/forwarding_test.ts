@@ -4,20 +4,23 @@ import {
   withKraftWorld,
 } from "../../../testing/fixtures/kraft_world.ts";
 import { until } from "../../../testing/fixtures/broker_fixture.ts";
-import { CLUSTER_NAME, type Operation } from "../../../security/acl/rule.ts";
-import { ErrorCode } from "../../../wire/kafka/errors.ts";
+import {
+  CLUSTER_NAME,
+  type Operation,
+} from "../../../platform/security/acl/rule.ts";
+import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
 import {
   alterPartitionReassignmentsRequest,
   alterPartitionReassignmentsResponse,
-} from "../../../wire/kafka/messages/alter_partition_reassignments.ts";
+} from "../../../platform/wire/kafka/messages/alter_partition_reassignments.ts";
 import {
   electLeadersRequest,
   electLeadersResponse,
-} from "../../../wire/kafka/messages/elect_leaders.ts";
+} from "../../../platform/wire/kafka/messages/elect_leaders.ts";
 import {
   listPartitionReassignmentsRequest,
   listPartitionReassignmentsResponse,
-} from "../../../wire/kafka/messages/list_partition_reassignments.ts";
+} from "../../../platform/wire/kafka/messages/list_partition_reassignments.ts";
 
 const ELECT = [electLeadersRequest, electLeadersResponse] as const;
 const ALTER = [

@@ -7,15 +7,15 @@
 // Source: KIP-380, KIP-455, KIP-516, KIP-704; observed: Apache Kafka 3.9.1 as
 // controller.
 
-import type { TopicUpdate } from "../../../metadata/controller_updates.ts";
-import { ZERO_UUID } from "../../../metadata/uuid.ts";
-import { ErrorCode } from "../../../wire/kafka/errors.ts";
+import type { TopicUpdate } from "../../../replication/metadata/controller_updates.ts";
+import { ZERO_UUID } from "../../../replication/metadata/uuid.ts";
+import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
 import {
   type LeaderAndIsrRequest,
   leaderAndIsrRequest,
   leaderAndIsrResponse,
-} from "../../../wire/kafka/messages/leader_and_isr.ts";
-import type { InferInput } from "../../../wire/kafka/schema.ts";
+} from "../../../platform/wire/kafka/messages/leader_and_isr.ts";
+import type { InferInput } from "../../../platform/wire/kafka/schema.ts";
 import type { Broker } from "../../broker.ts";
 import { serve } from "../../context.ts";
 

@@ -3,12 +3,12 @@
 //
 // Source: Kafka protocol guide; KIP-455.
 
-import { isReassigning } from "../../../controller/reassignment/decide_reassignment.ts";
-import { ErrorCode, KafkaError } from "../../../wire/kafka/errors.ts";
+import { isReassigning } from "../../../replication/controller/reassignment/decide_reassignment.ts";
+import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import {
   listPartitionReassignmentsRequest,
   listPartitionReassignmentsResponse,
-} from "../../../wire/kafka/messages/list_partition_reassignments.ts";
+} from "../../../platform/wire/kafka/messages/list_partition_reassignments.ts";
 import { serve } from "../../context.ts";
 
 export const listPartitionReassignments = serve(

@@ -2,11 +2,11 @@
 // The controller sets it together with the reassignments, and removes it when they
 // complete.
 
-import { ErrorCode, KafkaError } from "../../../wire/kafka/errors.ts";
+import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import {
   movePartitionsRequest,
   movePartitionsResponse,
-} from "../../../wire/kafka/messages/move_partitions.ts";
+} from "../../../platform/wire/kafka/messages/move_partitions.ts";
 import { serve } from "../../context.ts";
 import { moveTopics } from "./reassignment_topics.ts";
 

@@ -1,10 +1,10 @@
 // PeerHeartbeat (key 15021, kq's own): shows another broker that this one is alive.
 
-import { ErrorCode } from "../../../wire/kafka/errors.ts";
+import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
 import {
   peerHeartbeatRequest,
   peerHeartbeatResponse,
-} from "../../../wire/kafka/messages/peer_heartbeat.ts";
+} from "../../../platform/wire/kafka/messages/peer_heartbeat.ts";
 import { serve, topLevelFailure } from "../../context.ts";
 
 export const peerHeartbeat = serve(

@@ -1,37 +1,40 @@
 // The APIs of Kafka's quorum, features and cluster tools. A broker authorizes a request
 // for the quorum and forwards it to the quorum's leader.
 
-import { exchange } from "../../../rpc/exchange.ts";
-import { KafkaError } from "../../../wire/kafka/errors.ts";
+import { exchange } from "../../../platform/rpc/exchange.ts";
+import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import {
   addRaftVoterRequest,
   addRaftVoterResponse,
-} from "../../../wire/kafka/messages/add_raft_voter.ts";
+} from "../../../platform/wire/kafka/messages/add_raft_voter.ts";
 import {
   describeQuorumRequest,
   describeQuorumResponse,
-} from "../../../wire/kafka/messages/describe_quorum.ts";
+} from "../../../platform/wire/kafka/messages/describe_quorum.ts";
 import {
   removeRaftVoterRequest,
   removeRaftVoterResponse,
-} from "../../../wire/kafka/messages/remove_raft_voter.ts";
+} from "../../../platform/wire/kafka/messages/remove_raft_voter.ts";
 import {
   unregisterBrokerRequest,
   unregisterBrokerResponse,
-} from "../../../wire/kafka/messages/unregister_broker.ts";
+} from "../../../platform/wire/kafka/messages/unregister_broker.ts";
 import {
   unregisterControllerRequest,
   unregisterControllerResponse,
-} from "../../../wire/kafka/messages/unregister_controller.ts";
+} from "../../../platform/wire/kafka/messages/unregister_controller.ts";
 import {
   updateFeaturesRequest,
   updateFeaturesResponse,
-} from "../../../wire/kafka/messages/update_features.ts";
-import type { InferInput, MessageSchema } from "../../../wire/kafka/schema.ts";
+} from "../../../platform/wire/kafka/messages/update_features.ts";
+import type {
+  InferInput,
+  MessageSchema,
+} from "../../../platform/wire/kafka/schema.ts";
 import type { Broker } from "../../broker.ts";
 import { brokersFor } from "../../broker_endpoints.ts";
 import { serve, type ServedApi } from "../../context.ts";
-import { updateFeatures, updateFeaturesFailure } from "../../features.ts";
+import { updateFeatures, updateFeaturesFailure } from "../../feature_levels.ts";
 import {
   adminFailure,
   type ControllerQuorum,

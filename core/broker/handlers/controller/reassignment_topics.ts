@@ -4,8 +4,8 @@
 // Source: KIP-455; observed: of a partition that Apache Kafka 3.9.1 is told of twice,
 // the last word counts.
 
-import type { PartitionImage } from "../../../metadata/cluster_image.ts";
-import { ErrorCode, KafkaError } from "../../../wire/kafka/errors.ts";
+import type { PartitionImage } from "../../../replication/metadata/cluster_image.ts";
+import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import type { Broker } from "../../broker.ts";
 import { refusalOf } from "../../error_response.ts";
 

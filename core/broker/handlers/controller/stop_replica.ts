@@ -4,12 +4,12 @@
 //
 // Source: KIP-570; observed: Apache Kafka 3.9.1 as controller.
 
-import { ErrorCode } from "../../../wire/kafka/errors.ts";
+import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
 import {
   type StopReplicaRequest,
   stopReplicaRequest,
   stopReplicaResponse,
-} from "../../../wire/kafka/messages/stop_replica.ts";
+} from "../../../platform/wire/kafka/messages/stop_replica.ts";
 import type { Broker } from "../../broker.ts";
 import { serve } from "../../context.ts";
 

@@ -4,13 +4,13 @@
 //
 // Source: Kafka protocol guide; observed: Apache Kafka 3.9.1 as controller.
 
-import type { TopicUpdate } from "../../../metadata/controller_updates.ts";
-import { partitionOf } from "../../../metadata/cluster_image.ts";
+import type { TopicUpdate } from "../../../replication/metadata/controller_updates.ts";
+import { partitionOf } from "../../../replication/metadata/cluster_image.ts";
 import {
   type UpdateMetadataRequest,
   updateMetadataRequest,
   updateMetadataResponse,
-} from "../../../wire/kafka/messages/update_metadata.ts";
+} from "../../../platform/wire/kafka/messages/update_metadata.ts";
 import type { Broker } from "../../broker.ts";
 import { serve, topLevelFailure } from "../../context.ts";
 

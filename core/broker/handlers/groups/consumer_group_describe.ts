@@ -6,12 +6,12 @@
 import {
   type DescribedGroup,
   undescribedGroup,
-} from "../../../groups/consumer/describe_group.ts";
-import { KafkaError } from "../../../wire/kafka/errors.ts";
+} from "../../../coordinators/groups/consumer/describe_group.ts";
+import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import {
   consumerGroupDescribeRequest,
   consumerGroupDescribeResponse,
-} from "../../../wire/kafka/messages/consumer_group_describe.ts";
+} from "../../../platform/wire/kafka/messages/consumer_group_describe.ts";
 import {
   OPERATIONS_NOT_ASKED,
   operationsOn,

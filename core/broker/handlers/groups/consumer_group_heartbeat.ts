@@ -3,11 +3,11 @@
 //
 // Source: KIP-848.
 
-import { KafkaError } from "../../../wire/kafka/errors.ts";
+import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import {
   consumerGroupHeartbeatRequest,
   consumerGroupHeartbeatResponse,
-} from "../../../wire/kafka/messages/consumer_group_heartbeat.ts";
+} from "../../../platform/wire/kafka/messages/consumer_group_heartbeat.ts";
 import { serve } from "../../context.ts";
 import { callerOf } from "../../groups/group_caller.ts";
 

@@ -1,11 +1,11 @@
 // DeleteGroups (key 42): deletes empty groups and their offsets.
 
-import { deleteGroup } from "../../../groups/delete_offsets.ts";
-import { ErrorCode } from "../../../wire/kafka/errors.ts";
+import { deleteGroup } from "../../../coordinators/groups/delete_offsets.ts";
+import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
 import {
   deleteGroupsRequest,
   deleteGroupsResponse,
-} from "../../../wire/kafka/messages/delete_groups.ts";
+} from "../../../platform/wire/kafka/messages/delete_groups.ts";
 import { serve } from "../../context.ts";
 import { refusalOf } from "../../error_response.ts";
 

@@ -1,12 +1,12 @@
 // DescribeGroups (key 15): the state of classic groups and their members. An unknown
 // group is reported as "Dead".
 
-import { describeClassicGroup } from "../../../groups/classic/describe.ts";
-import { ErrorCode } from "../../../wire/kafka/errors.ts";
+import { describeClassicGroup } from "../../../coordinators/groups/classic/describe.ts";
+import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
 import {
   describeGroupsRequest,
   describeGroupsResponse,
-} from "../../../wire/kafka/messages/describe_groups.ts";
+} from "../../../platform/wire/kafka/messages/describe_groups.ts";
 import {
   OPERATIONS_NOT_ASKED,
   operationsOn,

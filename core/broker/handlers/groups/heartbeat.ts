@@ -1,10 +1,10 @@
 // Heartbeat (key 12): keeps a group member's session alive.
 
-import { heartbeatGroup } from "../../../groups/classic/classic_protocol.ts";
+import { heartbeatGroup } from "../../../coordinators/groups/classic/classic_protocol.ts";
 import {
   heartbeatRequest,
   heartbeatResponse,
-} from "../../../wire/kafka/messages/heartbeat.ts";
+} from "../../../platform/wire/kafka/messages/heartbeat.ts";
 import { serve, topLevelFailure } from "../../context.ts";
 
 export const heartbeat = serve(heartbeatRequest, heartbeatResponse, {

@@ -1,11 +1,11 @@
 // JoinGroup (key 11): responds once all members of the group have joined.
 
-import { refusedJoin } from "../../../groups/classic/classic_group.ts";
-import { joinGroup as join } from "../../../groups/classic/classic_protocol.ts";
+import { refusedJoin } from "../../../coordinators/groups/classic/classic_group.ts";
+import { joinGroup as join } from "../../../coordinators/groups/classic/classic_protocol.ts";
 import {
   joinGroupRequest,
   joinGroupResponse,
-} from "../../../wire/kafka/messages/join_group.ts";
+} from "../../../platform/wire/kafka/messages/join_group.ts";
 import { type RequestContext, serve } from "../../context.ts";
 import { callerOf } from "../../groups/group_caller.ts";
 

@@ -1,12 +1,12 @@
 // LeaveGroup (key 13): removes members from a group: one up to version 2, a list in
 // later versions.
 
-import { leaveGroup as leave } from "../../../groups/classic/classic_protocol.ts";
-import { ErrorCode } from "../../../wire/kafka/errors.ts";
+import { leaveGroup as leave } from "../../../coordinators/groups/classic/classic_protocol.ts";
+import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
 import {
   leaveGroupRequest,
   leaveGroupResponse,
-} from "../../../wire/kafka/messages/leave_group.ts";
+} from "../../../platform/wire/kafka/messages/leave_group.ts";
 import { serve, topLevelFailure } from "../../context.ts";
 
 const BATCHED_SINCE = 3;

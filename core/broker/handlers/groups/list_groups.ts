@@ -1,11 +1,11 @@
 // ListGroups (key 16): the groups that this broker coordinates, by state and type.
 
-import { CLUSTER_NAME } from "../../../security/acl/rule.ts";
-import { ErrorCode } from "../../../wire/kafka/errors.ts";
+import { CLUSTER_NAME } from "../../../platform/security/acl/rule.ts";
+import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
 import {
   listGroupsRequest,
   listGroupsResponse,
-} from "../../../wire/kafka/messages/list_groups.ts";
+} from "../../../platform/wire/kafka/messages/list_groups.ts";
 import { serve } from "../../context.ts";
 
 export const listGroups = serve(listGroupsRequest, listGroupsResponse, {

@@ -1,11 +1,11 @@
 // OffsetCommit (key 8): stores a group's committed offsets.
 
-import { commitOffsets } from "../../../groups/commit_offsets.ts";
+import { commitOffsets } from "../../../coordinators/groups/commit_offsets.ts";
 import {
   type OffsetCommitRequest,
   offsetCommitRequest,
   offsetCommitResponse,
-} from "../../../wire/kafka/messages/offset_commit.ts";
+} from "../../../platform/wire/kafka/messages/offset_commit.ts";
 import {
   answerEach,
   answerKnown,

@@ -1,12 +1,12 @@
 // OffsetDelete (key 47): deletes individual committed offsets that the group is not
 // using.
 
-import { deleteOffsets } from "../../../groups/delete_offsets.ts";
-import { ErrorCode } from "../../../wire/kafka/errors.ts";
+import { deleteOffsets } from "../../../coordinators/groups/delete_offsets.ts";
+import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
 import {
   offsetDeleteRequest,
   offsetDeleteResponse,
-} from "../../../wire/kafka/messages/offset_delete.ts";
+} from "../../../platform/wire/kafka/messages/offset_delete.ts";
 import { serve } from "../../context.ts";
 
 export const offsetDelete = serve(offsetDeleteRequest, offsetDeleteResponse, {

@@ -7,14 +7,14 @@ import {
   type FetchedOffset,
   fetchOffsets,
   type OffsetQuery,
-} from "../../../groups/commit_offsets.ts";
-import { ErrorCode } from "../../../wire/kafka/errors.ts";
+} from "../../../coordinators/groups/commit_offsets.ts";
+import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
 import {
   type OffsetFetchRequest,
   offsetFetchRequest,
   offsetFetchResponse,
-} from "../../../wire/kafka/messages/offset_fetch.ts";
-import type { InferInput } from "../../../wire/kafka/schema.ts";
+} from "../../../platform/wire/kafka/messages/offset_fetch.ts";
+import type { InferInput } from "../../../platform/wire/kafka/schema.ts";
 import { type RequestContext, serve } from "../../context.ts";
 import { refusalOf } from "../../error_response.ts";
 

@@ -1,12 +1,12 @@
 // SyncGroup (key 14): responds once the group leader has sent the assignment.
 
-import { refusedSync } from "../../../groups/classic/classic_group.ts";
-import { syncGroup as sync } from "../../../groups/classic/classic_protocol.ts";
+import { refusedSync } from "../../../coordinators/groups/classic/classic_group.ts";
+import { syncGroup as sync } from "../../../coordinators/groups/classic/classic_protocol.ts";
 import {
   syncGroupRequest,
   syncGroupResponse,
-} from "../../../wire/kafka/messages/sync_group.ts";
-import { ErrorCode } from "../../../wire/kafka/errors.ts";
+} from "../../../platform/wire/kafka/messages/sync_group.ts";
+import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
 import { type RequestContext, serve } from "../../context.ts";
 
 /** First version whose request names the group's protocol; it is then required. */

@@ -4,9 +4,12 @@
 // Source: Kafka protocol guide; KIP-140, KIP-290; observed: answers of Apache Kafka
 // 3.9.1, with and without `authorizer.class.name`.
 
-import { inTurns } from "../../../base/in_turns.ts";
-import { JobTurn } from "../../../host/job_turns.ts";
-import { matchesPattern, matchesRule } from "../../../security/acl/filter.ts";
+import { inTurns } from "../../../platform/base/in_turns.ts";
+import { JobTurn } from "../../../platform/host/job_turns.ts";
+import {
+  matchesPattern,
+  matchesRule,
+} from "../../../platform/security/acl/filter.ts";
 import {
   isSameRule,
   operations,
@@ -15,22 +18,22 @@ import {
   type ResourcePattern,
   resourceTypes,
   type Rule,
-} from "../../../security/acl/rule.ts";
-import { rulesPath } from "../../../security/acl/znodes.ts";
-import { ErrorCode } from "../../../wire/kafka/errors.ts";
+} from "../../../platform/security/acl/rule.ts";
+import { rulesPath } from "../../../platform/security/acl/znodes.ts";
+import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
 import {
   createAclsRequest,
   createAclsResponse,
-} from "../../../wire/kafka/messages/create_acls.ts";
+} from "../../../platform/wire/kafka/messages/create_acls.ts";
 import {
   deleteAclsRequest,
   deleteAclsResponse,
-} from "../../../wire/kafka/messages/delete_acls.ts";
+} from "../../../platform/wire/kafka/messages/delete_acls.ts";
 import {
   describeAclsRequest,
   describeAclsResponse,
-} from "../../../wire/kafka/messages/describe_acls.ts";
-import type { InferInput } from "../../../wire/kafka/schema.ts";
+} from "../../../platform/wire/kafka/messages/describe_acls.ts";
+import type { InferInput } from "../../../platform/wire/kafka/schema.ts";
 import { type NewRule, newRule, ruleFilter } from "../../auth/acl_requests.ts";
 import type { Broker } from "../../broker.ts";
 import { serve } from "../../context.ts";

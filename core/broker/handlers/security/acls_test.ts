@@ -1,15 +1,15 @@
 import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
-import type { ZnodeClient } from "../../../coordination/znode_client.ts";
+import type { ZnodeClient } from "../../../platform/coordination/znode_client.ts";
 import { TestBroker } from "../../../testing/fixtures/broker_fixture.ts";
 import { simHost } from "../../../testing/sim/host.ts";
 import {
   createAclsRequest,
   createAclsResponse,
-} from "../../../wire/kafka/messages/create_acls.ts";
+} from "../../../platform/wire/kafka/messages/create_acls.ts";
 import {
   deleteAclsRequest,
   deleteAclsResponse,
-} from "../../../wire/kafka/messages/delete_acls.ts";
+} from "../../../platform/wire/kafka/messages/delete_acls.ts";
 
 const CREATE = [createAclsRequest, createAclsResponse] as const;
 const DELETE = [deleteAclsRequest, deleteAclsResponse] as const;

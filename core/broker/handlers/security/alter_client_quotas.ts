@@ -3,14 +3,14 @@
 //
 // Source: Kafka protocol guide; KIP-546; observed: answers of Apache Kafka 3.9.1.
 
-import type { ConfigOverrides } from "../../../metadata/cluster_image.ts";
-import type { ClientEntity } from "../../../metadata/entity_admin.ts";
-import { ErrorCode } from "../../../wire/kafka/errors.ts";
+import type { ConfigOverrides } from "../../../replication/metadata/cluster_image.ts";
+import type { ClientEntity } from "../../../replication/metadata/entity_admin.ts";
+import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
 import {
   type AlterClientQuotasRequest,
   alterClientQuotasRequest,
   alterClientQuotasResponse,
-} from "../../../wire/kafka/messages/alter_client_quotas.ts";
+} from "../../../platform/wire/kafka/messages/alter_client_quotas.ts";
 import type { Broker } from "../../broker.ts";
 import {
   checkQuotaKey,

@@ -3,12 +3,12 @@
 //
 // Source: Kafka protocol guide; KIP-554; observed: refusals of Apache Kafka 3.9.1.
 
-import { ErrorCode, KafkaError } from "../../../wire/kafka/errors.ts";
+import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import {
   type AlterUserScramCredentialsRequest,
   alterUserScramCredentialsRequest,
   alterUserScramCredentialsResponse,
-} from "../../../wire/kafka/messages/alter_user_scram_credentials.ts";
+} from "../../../platform/wire/kafka/messages/alter_user_scram_credentials.ts";
 import type { Broker } from "../../broker.ts";
 import { serve } from "../../context.ts";
 import { refusalOf } from "../../error_response.ts";
@@ -18,7 +18,7 @@ import {
   SCRAM_ITERATIONS_MIN,
   SCRAM_MECHANISMS,
   type ScramMechanism,
-} from "../../../security/sasl/scram_credential.ts";
+} from "../../../platform/security/sasl/scram_credential.ts";
 
 type Upsertion = AlterUserScramCredentialsRequest["upsertions"][number];
 

@@ -5,23 +5,23 @@
 // super users may export it: a principal with Alter on the cluster could grant itself any
 // ACL. An import needs Alter on the cluster, which already allows setting any password.
 
-import { NO_BYTES } from "../../../base/bytes.ts";
-import { hash } from "../../../base/hash.ts";
-import { BrokerLogger } from "../../../config/log_levels.ts";
+import { NO_BYTES } from "../../../platform/base/bytes.ts";
+import { hash } from "../../../platform/base/hash.ts";
+import { BrokerLogger } from "../../../platform/config/log_levels.ts";
 import {
   parseScramCredential,
   SCRAM_ITERATIONS_MAX,
   SCRAM_ITERATIONS_MIN,
   SCRAM_MECHANISMS,
   scramMechanism,
-} from "../../../security/sasl/scram_credential.ts";
-import { KafkaError } from "../../../wire/kafka/errors.ts";
+} from "../../../platform/security/sasl/scram_credential.ts";
+import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import {
   exportScramCredentialsRequest,
   exportScramCredentialsResponse,
   importScramCredentialsRequest,
   importScramCredentialsResponse,
-} from "../../../wire/kafka/messages/backup.ts";
+} from "../../../platform/wire/kafka/messages/backup.ts";
 import { serve } from "../../context.ts";
 
 const OK = { throttleTimeMs: 0, errorCode: 0 };

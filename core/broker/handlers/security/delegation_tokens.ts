@@ -4,26 +4,26 @@
 //
 // Source: KIP-48, KIP-373; observed: refusals of Apache Kafka 3.9.1.
 
-import { NO_BYTES } from "../../../base/bytes.ts";
-import { ErrorCode, KafkaError } from "../../../wire/kafka/errors.ts";
+import { NO_BYTES } from "../../../platform/base/bytes.ts";
+import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import {
   createDelegationTokenRequest,
   createDelegationTokenResponse,
-} from "../../../wire/kafka/messages/create_delegation_token.ts";
+} from "../../../platform/wire/kafka/messages/create_delegation_token.ts";
 import {
   describeDelegationTokenRequest,
   describeDelegationTokenResponse,
-} from "../../../wire/kafka/messages/describe_delegation_token.ts";
+} from "../../../platform/wire/kafka/messages/describe_delegation_token.ts";
 import {
   expireDelegationTokenRequest,
   expireDelegationTokenResponse,
-} from "../../../wire/kafka/messages/expire_delegation_token.ts";
+} from "../../../platform/wire/kafka/messages/expire_delegation_token.ts";
 import {
   renewDelegationTokenRequest,
   renewDelegationTokenResponse,
-} from "../../../wire/kafka/messages/renew_delegation_token.ts";
+} from "../../../platform/wire/kafka/messages/renew_delegation_token.ts";
 import { type ClientConnection, serve } from "../../context.ts";
-import type { DelegationToken } from "../../../metadata/token_znodes.ts";
+import type { DelegationToken } from "../../../replication/metadata/token_znodes.ts";
 import type { Failure } from "../../error_response.ts";
 import { ANONYMOUS } from "../../auth/sasl_authenticator.ts";
 

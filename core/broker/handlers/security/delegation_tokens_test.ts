@@ -1,35 +1,35 @@
 // Delegation tokens: who gets them, who logs in by them, and how they end.
 
 import { deepEqual, equal, match, ok } from "node:assert/strict";
-import { decodeUtf8, encodeBase64 } from "../../../base/bytes.ts";
-import { Secret } from "../../../config/secret.ts";
-import { sleep } from "../../../host/host.ts";
-import { passwordLogin } from "../../../security/sasl/own_login.ts";
-import { KafkaConnection } from "../../../rpc/client.ts";
-import { exchange } from "../../../rpc/exchange.ts";
+import { decodeUtf8, encodeBase64 } from "../../../platform/base/bytes.ts";
+import { Secret } from "../../../platform/config/secret.ts";
+import { sleep } from "../../../platform/host/host.ts";
+import { passwordLogin } from "../../../platform/security/sasl/own_login.ts";
+import { KafkaConnection } from "../../../platform/rpc/client.ts";
+import { exchange } from "../../../platform/rpc/exchange.ts";
 import { saslLogin } from "../../../client/sasl_authentication.ts";
 import { TestBroker } from "../../../testing/fixtures/broker_fixture.ts";
 import { simHost } from "../../../testing/sim/host.ts";
 import {
   exportScramCredentialsRequest,
   exportScramCredentialsResponse,
-} from "../../../wire/kafka/messages/backup.ts";
+} from "../../../platform/wire/kafka/messages/backup.ts";
 import {
   createDelegationTokenRequest,
   createDelegationTokenResponse,
-} from "../../../wire/kafka/messages/create_delegation_token.ts";
+} from "../../../platform/wire/kafka/messages/create_delegation_token.ts";
 import {
   describeDelegationTokenRequest,
   describeDelegationTokenResponse,
-} from "../../../wire/kafka/messages/describe_delegation_token.ts";
+} from "../../../platform/wire/kafka/messages/describe_delegation_token.ts";
 import {
   expireDelegationTokenRequest,
   expireDelegationTokenResponse,
-} from "../../../wire/kafka/messages/expire_delegation_token.ts";
+} from "../../../platform/wire/kafka/messages/expire_delegation_token.ts";
 import {
   renewDelegationTokenRequest,
   renewDelegationTokenResponse,
-} from "../../../wire/kafka/messages/renew_delegation_token.ts";
+} from "../../../platform/wire/kafka/messages/renew_delegation_token.ts";
 
 const CREATE = exchange(
   createDelegationTokenRequest,

@@ -2,13 +2,13 @@
 //
 // Source: Kafka protocol guide; KIP-546.
 
-import type { ClientEntity } from "../../../metadata/entity_admin.ts";
-import { ErrorCode, KafkaError } from "../../../wire/kafka/errors.ts";
+import type { ClientEntity } from "../../../replication/metadata/entity_admin.ts";
+import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import {
   type DescribeClientQuotasRequest,
   describeClientQuotasRequest,
   describeClientQuotasResponse,
-} from "../../../wire/kafka/messages/describe_client_quotas.ts";
+} from "../../../platform/wire/kafka/messages/describe_client_quotas.ts";
 import {
   entityField,
   entityPartsOf,

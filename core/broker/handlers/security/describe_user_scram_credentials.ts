@@ -3,19 +3,19 @@
 //
 // Source: Kafka protocol guide; KIP-554; observed: answers of Apache Kafka 3.9.1.
 
-import type { ConfigOverrides } from "../../../metadata/cluster_image.ts";
-import { ErrorCode } from "../../../wire/kafka/errors.ts";
+import type { ConfigOverrides } from "../../../replication/metadata/cluster_image.ts";
+import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
 import {
   describeUserScramCredentialsRequest,
   describeUserScramCredentialsResponse,
-} from "../../../wire/kafka/messages/describe_user_scram_credentials.ts";
+} from "../../../platform/wire/kafka/messages/describe_user_scram_credentials.ts";
 import type { Broker } from "../../broker.ts";
 import { repeated } from "../../config/config_changes.ts";
 import { serve } from "../../context.ts";
 import {
   SCRAM_MECHANISMS,
   scramIterations,
-} from "../../../security/sasl/scram_credential.ts";
+} from "../../../platform/security/sasl/scram_credential.ts";
 
 export const describeUserScramCredentials = serve(
   describeUserScramCredentialsRequest,

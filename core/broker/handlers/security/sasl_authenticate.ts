@@ -2,12 +2,12 @@
 //
 // Source: KIP-152, KIP-368; observed: answers of Apache Kafka 3.9.1.
 
-import { NO_BYTES } from "../../../base/bytes.ts";
-import { ErrorCode } from "../../../wire/kafka/errors.ts";
+import { NO_BYTES } from "../../../platform/base/bytes.ts";
+import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
 import {
   saslAuthenticateRequest,
   saslAuthenticateResponse,
-} from "../../../wire/kafka/messages/sasl_authenticate.ts";
+} from "../../../platform/wire/kafka/messages/sasl_authenticate.ts";
 import { serve } from "../../context.ts";
 
 export const saslAuthenticate = serve(

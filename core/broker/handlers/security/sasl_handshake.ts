@@ -4,11 +4,11 @@
 //
 // Source: KIP-43; observed: answers of Apache Kafka 3.9.1.
 
-import { ErrorCode } from "../../../wire/kafka/errors.ts";
+import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
 import {
   saslHandshakeRequest,
   saslHandshakeResponse,
-} from "../../../wire/kafka/messages/sasl_handshake.ts";
+} from "../../../platform/wire/kafka/messages/sasl_handshake.ts";
 import { serve } from "../../context.ts";
 
 export const saslHandshake = serve(

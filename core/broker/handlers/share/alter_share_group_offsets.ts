@@ -3,18 +3,18 @@
 //
 // Source: KIP-932.
 
-import type { PartitionStart } from "../../../groups/share/share_offsets.ts";
-import type { TopicImage } from "../../../metadata/cluster_image.ts";
-import { ErrorCode, KafkaError } from "../../../wire/kafka/errors.ts";
+import type { PartitionStart } from "../../../coordinators/groups/share/share_offsets.ts";
+import type { TopicImage } from "../../../replication/metadata/cluster_image.ts";
+import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import {
   alterShareGroupOffsetsRequest,
   alterShareGroupOffsetsResponse,
-} from "../../../wire/kafka/messages/alter_share_group_offsets.ts";
+} from "../../../platform/wire/kafka/messages/alter_share_group_offsets.ts";
 import {
   deleteShareGroupOffsetsRequest,
   deleteShareGroupOffsetsResponse,
-} from "../../../wire/kafka/messages/delete_share_group_offsets.ts";
-import { ZERO_UUID } from "../../../wire/kafka/schema.ts";
+} from "../../../platform/wire/kafka/messages/delete_share_group_offsets.ts";
+import { ZERO_UUID } from "../../../platform/wire/kafka/schema.ts";
 import { type RequestContext, serve } from "../../context.ts";
 import { type Failure, failureOf } from "../../error_response.ts";
 

@@ -3,15 +3,15 @@
 //
 // Source: KIP-932, KIP-1226.
 
-import { ShareGroup } from "../../../groups/share/share_group.ts";
-import { NO_START_OFFSET } from "../../../share/state_batch.ts";
-import { ErrorCode } from "../../../wire/kafka/errors.ts";
+import { ShareGroup } from "../../../coordinators/groups/share/share_group.ts";
+import { NO_START_OFFSET } from "../../../coordinators/share/state_batch.ts";
+import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
 import {
   type DescribeShareGroupOffsetsRequest,
   describeShareGroupOffsetsRequest,
   describeShareGroupOffsetsResponse,
-} from "../../../wire/kafka/messages/describe_share_group_offsets.ts";
-import { ZERO_UUID } from "../../../wire/kafka/schema.ts";
+} from "../../../platform/wire/kafka/messages/describe_share_group_offsets.ts";
+import { ZERO_UUID } from "../../../platform/wire/kafka/schema.ts";
 import { type RequestContext, serve } from "../../context.ts";
 import { refusalOf } from "../../error_response.ts";
 import { EndOffsets } from "../../monitor/end_offsets.ts";

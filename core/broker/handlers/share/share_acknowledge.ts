@@ -2,12 +2,12 @@
 //
 // Source: KIP-932, KIP-1222.
 
-import { FINAL_EPOCH } from "../../../share/share_sessions.ts";
-import { ErrorCode } from "../../../wire/kafka/errors.ts";
+import { FINAL_EPOCH } from "../../../coordinators/share/share_sessions.ts";
+import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
 import {
   shareAcknowledgeRequest,
   shareAcknowledgeResponse,
-} from "../../../wire/kafka/messages/share_acknowledge.ts";
+} from "../../../platform/wire/kafka/messages/share_acknowledge.ts";
 import { serve } from "../../context.ts";
 import { shareFailure, ShareRequest } from "../../share/share_request.ts";
 

@@ -3,19 +3,19 @@
 //
 // Source: KIP-932, KIP-1206 (acquire modes), KIP-1222 (renewal).
 
-import { NO_BYTES } from "../../../base/bytes.ts";
-import { sleep } from "../../../host/host.ts";
+import { NO_BYTES } from "../../../platform/base/bytes.ts";
+import { sleep } from "../../../platform/host/host.ts";
 import {
   FINAL_EPOCH,
   INITIAL_EPOCH,
   type ShareSession,
-} from "../../../share/share_sessions.ts";
-import { ErrorCode, KafkaError } from "../../../wire/kafka/errors.ts";
+} from "../../../coordinators/share/share_sessions.ts";
+import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import {
   type ShareFetchRequest,
   shareFetchRequest,
   shareFetchResponse,
-} from "../../../wire/kafka/messages/share_fetch.ts";
+} from "../../../platform/wire/kafka/messages/share_fetch.ts";
 import { serve } from "../../context.ts";
 import { SessionFetch } from "../../share/session_fetch.ts";
 import {

@@ -2,13 +2,13 @@
 //
 // Source: KIP-932.
 
-import type { ShareGroup } from "../../../groups/share/share_group.ts";
-import type { ClusterImage } from "../../../metadata/cluster_image.ts";
-import { ErrorCode, KafkaError } from "../../../wire/kafka/errors.ts";
+import type { ShareGroup } from "../../../coordinators/groups/share/share_group.ts";
+import type { ClusterImage } from "../../../replication/metadata/cluster_image.ts";
+import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import {
   shareGroupDescribeRequest,
   shareGroupDescribeResponse,
-} from "../../../wire/kafka/messages/share_group_describe.ts";
+} from "../../../platform/wire/kafka/messages/share_group_describe.ts";
 import {
   OPERATIONS_NOT_ASKED,
   operationsOn,

@@ -6,7 +6,7 @@
 import {
   shareGroupHeartbeatRequest,
   shareGroupHeartbeatResponse,
-} from "../../../wire/kafka/messages/share_group_heartbeat.ts";
+} from "../../../platform/wire/kafka/messages/share_group_heartbeat.ts";
 import { serve } from "../../context.ts";
 import { callerOf } from "../../groups/group_caller.ts";
 

@@ -3,32 +3,32 @@
 //
 // Source: KIP-932.
 
-import type { ShareCoordinator } from "../../../share/coordinator/share_coordinator.ts";
+import type { ShareCoordinator } from "../../../coordinators/share/coordinator/share_coordinator.ts";
 import {
   NO_START_OFFSET,
   type SharePartitionKey,
-} from "../../../share/state_batch.ts";
-import { ErrorCode, KafkaError } from "../../../wire/kafka/errors.ts";
+} from "../../../coordinators/share/state_batch.ts";
+import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import {
   deleteShareGroupStateRequest,
   deleteShareGroupStateResponse,
-} from "../../../wire/kafka/messages/delete_share_group_state.ts";
+} from "../../../platform/wire/kafka/messages/delete_share_group_state.ts";
 import {
   initializeShareGroupStateRequest,
   initializeShareGroupStateResponse,
-} from "../../../wire/kafka/messages/initialize_share_group_state.ts";
+} from "../../../platform/wire/kafka/messages/initialize_share_group_state.ts";
 import {
   readShareGroupStateRequest,
   readShareGroupStateResponse,
-} from "../../../wire/kafka/messages/read_share_group_state.ts";
+} from "../../../platform/wire/kafka/messages/read_share_group_state.ts";
 import {
   readShareGroupStateSummaryRequest,
   readShareGroupStateSummaryResponse,
-} from "../../../wire/kafka/messages/read_share_group_state_summary.ts";
+} from "../../../platform/wire/kafka/messages/read_share_group_state_summary.ts";
 import {
   writeShareGroupStateRequest,
   writeShareGroupStateResponse,
-} from "../../../wire/kafka/messages/write_share_group_state.ts";
+} from "../../../platform/wire/kafka/messages/write_share_group_state.ts";
 import { type RequestContext, serve, type ServedApi } from "../../context.ts";
 import { type Failure, refusalOf } from "../../error_response.ts";
 

@@ -3,12 +3,12 @@
 //
 // Source: KIP-98.
 
-import { OFFSETS_TOPIC } from "../../../groups/group_coordinator.ts";
-import { ErrorCode } from "../../../wire/kafka/errors.ts";
+import { OFFSETS_TOPIC } from "../../../coordinators/groups/group_coordinator.ts";
+import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
 import {
   addOffsetsToTxnRequest,
   addOffsetsToTxnResponse,
-} from "../../../wire/kafka/messages/add_offsets_to_txn.ts";
+} from "../../../platform/wire/kafka/messages/add_offsets_to_txn.ts";
 import { serve } from "../../context.ts";
 import { fencingCode } from "../../transactions/producer_fencing.ts";
 

@@ -8,15 +8,15 @@
 //
 // Source: KIP-98, KIP-890.
 
-import { isInternalTopic } from "../../../metadata/topic_name.ts";
-import type { TopicPartition } from "../../../transactions/marker_writer.ts";
-import { ErrorCode, KafkaError } from "../../../wire/kafka/errors.ts";
+import { isInternalTopic } from "../../../replication/metadata/topic_name.ts";
+import type { TopicPartition } from "../../../coordinators/transactions/marker_writer.ts";
+import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import {
   type AddPartitionsToTxnRequest,
   addPartitionsToTxnRequest,
   addPartitionsToTxnResponse,
-} from "../../../wire/kafka/messages/add_partitions_to_txn.ts";
-import type { InferInput } from "../../../wire/kafka/schema.ts";
+} from "../../../platform/wire/kafka/messages/add_partitions_to_txn.ts";
+import type { InferInput } from "../../../platform/wire/kafka/schema.ts";
 import { type RequestContext, serve } from "../../context.ts";
 import { refusalOf } from "../../error_response.ts";
 import { fencingCode } from "../../transactions/producer_fencing.ts";

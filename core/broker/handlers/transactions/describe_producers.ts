@@ -3,12 +3,12 @@
 //
 // Source: KIP-664.
 
-import { ErrorCode } from "../../../wire/kafka/errors.ts";
+import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
 import {
   describeProducersRequest,
   describeProducersResponse,
-} from "../../../wire/kafka/messages/describe_producers.ts";
-import type { InferInput } from "../../../wire/kafka/schema.ts";
+} from "../../../platform/wire/kafka/messages/describe_producers.ts";
+import type { InferInput } from "../../../platform/wire/kafka/schema.ts";
 import { type RequestContext, serve } from "../../context.ts";
 import { refusalOf } from "../../error_response.ts";
 import { authorizedPartition, eachPartition } from "../each_partition.ts";

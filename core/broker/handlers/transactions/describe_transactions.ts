@@ -3,13 +3,13 @@
 //
 // Source: KIP-664.
 
-import { partitionsByTopic } from "../../../base/by_topic.ts";
-import { ErrorCode } from "../../../wire/kafka/errors.ts";
+import { partitionsByTopic } from "../../../platform/base/by_topic.ts";
+import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
 import {
   describeTransactionsRequest,
   describeTransactionsResponse,
-} from "../../../wire/kafka/messages/describe_transactions.ts";
-import type { InferInput } from "../../../wire/kafka/schema.ts";
+} from "../../../platform/wire/kafka/messages/describe_transactions.ts";
+import type { InferInput } from "../../../platform/wire/kafka/schema.ts";
 import { type RequestContext, serve } from "../../context.ts";
 import { refusalOf } from "../../error_response.ts";
 

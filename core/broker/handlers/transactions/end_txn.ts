@@ -4,11 +4,11 @@
 //
 // Source: KIP-98, KIP-890.
 
-import { ErrorCode } from "../../../wire/kafka/errors.ts";
+import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
 import {
   endTxnRequest,
   endTxnResponse,
-} from "../../../wire/kafka/messages/end_txn.ts";
+} from "../../../platform/wire/kafka/messages/end_txn.ts";
 import { serve } from "../../context.ts";
 import { commitPause } from "../../transactions/commit_pause.ts";
 import { fencingCode } from "../../transactions/producer_fencing.ts";

@@ -5,12 +5,12 @@
 //
 // Source: KIP-98, KIP-360.
 
-import { CLUSTER_NAME } from "../../../security/acl/rule.ts";
-import { ErrorCode, KafkaError } from "../../../wire/kafka/errors.ts";
+import { CLUSTER_NAME } from "../../../platform/security/acl/rule.ts";
+import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import {
   initProducerIdRequest,
   initProducerIdResponse,
-} from "../../../wire/kafka/messages/init_producer_id.ts";
+} from "../../../platform/wire/kafka/messages/init_producer_id.ts";
 import { serve } from "../../context.ts";
 import { fencingCode } from "../../transactions/producer_fencing.ts";
 

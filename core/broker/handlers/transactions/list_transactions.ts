@@ -4,13 +4,13 @@
 //
 // Source: KIP-664, KIP-994, KIP-1152.
 
-import { parseTopicPattern } from "../../../groups/consumer/topic_pattern.ts";
-import { ErrorCode, KafkaError } from "../../../wire/kafka/errors.ts";
+import { parseTopicPattern } from "../../../coordinators/groups/consumer/topic_pattern.ts";
+import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import {
   listTransactionsRequest,
   listTransactionsResponse,
-} from "../../../wire/kafka/messages/list_transactions.ts";
-import { transactionStatuses } from "../../../transactions/transaction_state.ts";
+} from "../../../platform/wire/kafka/messages/list_transactions.ts";
+import { transactionStatuses } from "../../../coordinators/transactions/transaction_state.ts";
 import { serve } from "../../context.ts";
 
 /** What transactions may be filtered by, where none is in such a state, too. */

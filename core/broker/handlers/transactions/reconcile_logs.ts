@@ -4,7 +4,7 @@
 import {
   reconcileLogsRequest,
   reconcileLogsResponse,
-} from "../../../wire/kafka/messages/reconcile_logs.ts";
+} from "../../../platform/wire/kafka/messages/reconcile_logs.ts";
 import { serve } from "../../context.ts";
 import { searchCoordinators } from "../../transactions/search_coordinators.ts";
 

@@ -6,16 +6,16 @@
 //
 // Source: KIP-98, KIP-447, KIP-890; observed: which error Apache Kafka answers.
 
-import { commitInTransaction } from "../../../groups/commit_offsets.ts";
-import { OFFSETS_TOPIC } from "../../../groups/group_coordinator.ts";
-import { asCoordinatorError } from "../../../shards/shard.ts";
-import type { InTransaction } from "../../../shards/shard_content.ts";
-import { ErrorCode, KafkaError } from "../../../wire/kafka/errors.ts";
+import { commitInTransaction } from "../../../coordinators/groups/commit_offsets.ts";
+import { OFFSETS_TOPIC } from "../../../coordinators/groups/group_coordinator.ts";
+import { asCoordinatorError } from "../../../coordinators/shards/shard.ts";
+import type { InTransaction } from "../../../coordinators/shards/shard_content.ts";
+import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import {
   type TxnOffsetCommitRequest,
   txnOffsetCommitRequest,
   txnOffsetCommitResponse,
-} from "../../../wire/kafka/messages/txn_offset_commit.ts";
+} from "../../../platform/wire/kafka/messages/txn_offset_commit.ts";
 import {
   answerEach,
   answerKnown,

@@ -2,43 +2,43 @@
 // them part of a transaction, readers that wait for stable ones, fences, restarts.
 
 import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
-import { sleep } from "../../../host/host.ts";
+import { sleep } from "../../../platform/host/host.ts";
 import {
   TestBroker,
   type TestClient,
   until,
 } from "../../../testing/fixtures/broker_fixture.ts";
 import { type SimHost, simHost } from "../../../testing/sim/host.ts";
-import type { InferInput } from "../../../wire/kafka/schema.ts";
-import { ErrorCode } from "../../../wire/kafka/errors.ts";
+import type { InferInput } from "../../../platform/wire/kafka/schema.ts";
+import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
 import {
   addOffsetsToTxnRequest,
   addOffsetsToTxnResponse,
-} from "../../../wire/kafka/messages/add_offsets_to_txn.ts";
+} from "../../../platform/wire/kafka/messages/add_offsets_to_txn.ts";
 import {
   consumerGroupHeartbeatRequest,
   consumerGroupHeartbeatResponse,
-} from "../../../wire/kafka/messages/consumer_group_heartbeat.ts";
+} from "../../../platform/wire/kafka/messages/consumer_group_heartbeat.ts";
 import {
   endTxnRequest,
   endTxnResponse,
-} from "../../../wire/kafka/messages/end_txn.ts";
+} from "../../../platform/wire/kafka/messages/end_txn.ts";
 import {
   findCoordinatorRequest,
   findCoordinatorResponse,
-} from "../../../wire/kafka/messages/find_coordinator.ts";
+} from "../../../platform/wire/kafka/messages/find_coordinator.ts";
 import {
   initProducerIdRequest,
   initProducerIdResponse,
-} from "../../../wire/kafka/messages/init_producer_id.ts";
+} from "../../../platform/wire/kafka/messages/init_producer_id.ts";
 import {
   offsetFetchRequest,
   offsetFetchResponse,
-} from "../../../wire/kafka/messages/offset_fetch.ts";
+} from "../../../platform/wire/kafka/messages/offset_fetch.ts";
 import {
   txnOffsetCommitRequest,
   txnOffsetCommitResponse,
-} from "../../../wire/kafka/messages/txn_offset_commit.ts";
+} from "../../../platform/wire/kafka/messages/txn_offset_commit.ts";
 
 const FIND = [findCoordinatorRequest, findCoordinatorResponse] as const;
 const INIT = [initProducerIdRequest, initProducerIdResponse] as const;

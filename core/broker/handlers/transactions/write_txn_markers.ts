@@ -5,15 +5,15 @@
 // Source: KIP-98, KIP-664, KIP-890, KIP-1228 (which rules of transactions a marker
 // follows).
 
-import { CLUSTER_NAME } from "../../../security/acl/rule.ts";
-import { ErrorCode } from "../../../wire/kafka/errors.ts";
+import { CLUSTER_NAME } from "../../../platform/security/acl/rule.ts";
+import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
 import {
   type WriteTxnMarkersRequest,
   writeTxnMarkersRequest,
   writeTxnMarkersResponse,
-} from "../../../wire/kafka/messages/write_txn_markers.ts";
-import type { InferInput } from "../../../wire/kafka/schema.ts";
-import type { TopicPartition } from "../../../transactions/marker_writer.ts";
+} from "../../../platform/wire/kafka/messages/write_txn_markers.ts";
+import type { InferInput } from "../../../platform/wire/kafka/schema.ts";
+import type { TopicPartition } from "../../../coordinators/transactions/marker_writer.ts";
 import { type RequestContext, serve } from "../../context.ts";
 
 type Marker = WriteTxnMarkersRequest["markers"][number];

@@ -2,23 +2,29 @@
 // They and the brokers are killed at random. Every backup must be whole and consistent, and
 // one of them is restored by processes that are killed, too.
 
-import { BackupRun } from "../../../backup/create/backup_run.ts";
-import type { Job } from "../../../backup/errors.ts";
-import { BackupKey } from "../../../backup/format/encryption.ts";
-import { Repository } from "../../../backup/format/repository.ts";
-import { openSnapshot } from "../../../backup/open_snapshot.ts";
-import { expiredBackups, prune } from "../../../backup/prune.ts";
-import { Restore } from "../../../backup/restore/restore.ts";
-import { abortedBetween, type Snapshot } from "../../../backup/snapshot.ts";
-import { Verifier } from "../../../backup/verify.ts";
-import { decodeUtf8 } from "../../../base/bytes.ts";
-import { ExitError } from "../../../cli/usage_error.ts";
+import { BackupRun } from "../../../tools/backup/create/backup_run.ts";
+import type { Job } from "../../../tools/backup/errors.ts";
+import { BackupKey } from "../../../tools/backup/format/encryption.ts";
+import { Repository } from "../../../tools/backup/format/repository.ts";
+import { openSnapshot } from "../../../tools/backup/open_snapshot.ts";
+import { expiredBackups, prune } from "../../../tools/backup/prune.ts";
+import { Restore } from "../../../tools/backup/restore/restore.ts";
+import {
+  abortedBetween,
+  type Snapshot,
+} from "../../../tools/backup/snapshot.ts";
+import { Verifier } from "../../../tools/backup/verify.ts";
+import { decodeUtf8 } from "../../../platform/base/bytes.ts";
+import { ExitError } from "../../../tools/cli/usage_error.ts";
 import { type Admin, createAdmin } from "../../../client/admin.ts";
-import { type Host, sleep } from "../../../host/host.ts";
-import { committedOf, splitBatches } from "../../../mirror/source/batches.ts";
-import { decodeBatch } from "../../../record/record_batch.ts";
-import { KafkaError } from "../../../wire/kafka/errors.ts";
-import { pauseCommitsRequest } from "../../../wire/kafka/messages/backup.ts";
+import { type Host, sleep } from "../../../platform/host/host.ts";
+import {
+  committedOf,
+  splitBatches,
+} from "../../../tools/mirror/source/batches.ts";
+import { decodeBatch } from "../../../platform/record/record_batch.ts";
+import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
+import { pauseCommitsRequest } from "../../../platform/wire/kafka/messages/backup.ts";
 import {
   type MirrorWorld,
   type SimSite,

@@ -5,7 +5,7 @@
 // number plus one as the offset of the group `PRODUCER`.
 
 import { createProducer } from "../../../client/producer.ts";
-import { type ClientHost, sleep } from "../../../host/host.ts";
+import { type ClientHost, sleep } from "../../../platform/host/host.ts";
 import type { SimRandom } from "../../sim/random.ts";
 import { check } from "../scenario.ts";
 

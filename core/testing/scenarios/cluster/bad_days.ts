@@ -7,7 +7,7 @@
 //                       replicas and no fault destroyed an acknowledged record, they have all
 
 import { readCopy } from "../../../broker/recovery/metadata_copy.ts";
-import { sleep } from "../../../host/host.ts";
+import { sleep } from "../../../platform/host/host.ts";
 import { loadLazyModules } from "../../lazy_modules.ts";
 import { segmentValues } from "../../segment_values.ts";
 import { type SimHost, simHost } from "../../sim/host.ts";

@@ -1,10 +1,10 @@
 import { match, ok, strictEqual } from "node:assert/strict";
-import { decodeUtf8, encodeUtf8 } from "../../../base/bytes.ts";
+import { decodeUtf8, encodeUtf8 } from "../../../platform/base/bytes.ts";
 import { ZooKeeperClient } from "../../../client/zookeeper/zookeeper_client.ts";
-import { PeerBrokers } from "../../../replication/peer_brokers.ts";
-import { PeerHeartbeats } from "../../../replication/peer_heartbeats.ts";
-import { ReplicaTruncator } from "../../../replication/truncate_replica.ts";
-import { describeReplicaLogsRequest } from "../../../wire/kafka/messages/describe_replica_logs.ts";
+import { PeerBrokers } from "../../../replication/replicas/peer_brokers.ts";
+import { PeerHeartbeats } from "../../../replication/replicas/peer_heartbeats.ts";
+import { ReplicaTruncator } from "../../../replication/replicas/truncate_replica.ts";
+import { describeReplicaLogsRequest } from "../../../platform/wire/kafka/messages/describe_replica_logs.ts";
 import { caseCount } from "../../thoroughness.ts";
 import { runScenario } from "../scenario.ts";
 import { badDaysScenario, type BadDaysShape, runBadDays } from "./bad_days.ts";

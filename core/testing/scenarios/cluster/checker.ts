@@ -9,9 +9,9 @@
 //   a high watermark falls      never, in one life of a broker
 //   two lead in one epoch       never
 
-import type { Partition } from "../../../replication/partition.ts";
+import type { Partition } from "../../../replication/replicas/partition.ts";
 import type { PartitionLog } from "../../../log/partition_log.ts";
-import type { LeaderState } from "../../../replication/leader/leader_state.ts";
+import type { LeaderState } from "../../../replication/replicas/leader/leader_state.ts";
 import { check } from "../scenario.ts";
 import type { ClusterBroker } from "./broker.ts";
 import { LogMarks } from "./watermarks.ts";

@@ -5,7 +5,7 @@
 import { createAdmin } from "../../../client/admin.ts";
 import { createConsumer } from "../../../client/consumer.ts";
 import { createProducer } from "../../../client/producer.ts";
-import { type Host, sleep } from "../../../host/host.ts";
+import { type Host, sleep } from "../../../platform/host/host.ts";
 import type { SimRandom } from "../../sim/random.ts";
 import { check } from "../scenario.ts";
 

@@ -9,7 +9,7 @@
 // While it runs, every state of a partition and every high watermark is judged;
 // see the files beside.
 
-import { sleep } from "../../../host/host.ts";
+import { sleep } from "../../../platform/host/host.ts";
 import { type SimHost, simHost } from "../../sim/host.ts";
 import { BUSY_THREADS } from "../../sim/threads.ts";
 import { SimLoop } from "../../sim/loop.ts";

@@ -1,9 +1,9 @@
 import { ok, strictEqual } from "node:assert/strict";
-import { Partition } from "../../../replication/partition.ts";
+import { Partition } from "../../../replication/replicas/partition.ts";
 import type { Step } from "../../../client/zookeeper/operations.ts";
 import { ZooKeeperClient } from "../../../client/zookeeper/zookeeper_client.ts";
-import { decideHighWatermark } from "../../../replication/leader/high_watermark.ts";
-import { LeaderState } from "../../../replication/leader/leader_state.ts";
+import { decideHighWatermark } from "../../../replication/replicas/leader/high_watermark.ts";
+import { LeaderState } from "../../../replication/replicas/leader/leader_state.ts";
 import { runScenario } from "../scenario.ts";
 import { clusterScenario, type ClusterShape, runCluster } from "./cluster.ts";
 import { caseCount } from "../../thoroughness.ts";

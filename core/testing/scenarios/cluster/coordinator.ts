@@ -1,10 +1,10 @@
 // The coordinator of a simulated cluster, with the operator's backup and recovery procedures.
 
 import { brokerZnodes } from "../../../client/zookeeper/broker_znodes.ts";
-import { loadBrokerConfig } from "../../../config/broker/broker_config_load.ts";
-import { beginRecovery } from "../../../controller/recovery/metadata_recovery.ts";
+import { loadBrokerConfig } from "../../../platform/config/broker/broker_config_load.ts";
+import { beginRecovery } from "../../../replication/controller/recovery/metadata_recovery.ts";
 import { backUp, restore } from "../../../ensemble/storage/backup_files.ts";
-import type { Host } from "../../../host/host.ts";
+import type { Host } from "../../../platform/host/host.ts";
 import {
   startZnodeServer,
   type ZnodeServer,

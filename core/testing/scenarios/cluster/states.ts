@@ -8,7 +8,7 @@ import {
   parseState,
   parseTopic,
   type PartitionState,
-} from "../../../metadata/znode_layout.ts";
+} from "../../../replication/metadata/znode_layout.ts";
 import { check } from "../scenario.ts";
 
 const STATE = /^\/brokers\/topics\/([^/]+)\/partitions\/(\d+)\/state$/;

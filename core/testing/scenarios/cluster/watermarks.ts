@@ -1,7 +1,7 @@
 // What a log of a simulated broker holds, by offset, as its disk has it: learned
 // without a call of the disk, so that watching changes nothing.
 
-import { readUint32 } from "../../../base/big_endian.ts";
+import { readUint32 } from "../../../platform/base/big_endian.ts";
 import { summarize } from "../../../log/segment/batch_summary.ts";
 import type { PartitionLog } from "../../../log/partition_log.ts";
 import type { SimDisk } from "../../sim/disk.ts";

@@ -6,9 +6,9 @@
 //   reads      what the committed history says of that zxid
 //   watches    an event for the change comes before anything newer is seen
 
-import { type Host, sleep } from "../../../host/host.ts";
-import { OpCode } from "../../../wire/zookeeper/records.ts";
-import type { Writer } from "../../../wire/writer.ts";
+import { type Host, sleep } from "../../../platform/host/host.ts";
+import { OpCode } from "../../../platform/wire/zookeeper/records.ts";
+import type { Writer } from "../../../platform/wire/writer.ts";
 import { writeText } from "../../../ensemble/server/answer_bytes.ts";
 import type { SimRandom } from "../../sim/random.ts";
 import { check } from "../scenario.ts";

@@ -1,5 +1,5 @@
 import { ok, strictEqual } from "node:assert/strict";
-import type { Clock } from "../../../host/host.ts";
+import type { Clock } from "../../../platform/host/host.ts";
 import type { Epochs } from "../../../ensemble/quorum/epochs.ts";
 import { runScenario } from "../scenario.ts";
 import { ensembleScenario, runEnsemble } from "./ensemble.ts";

@@ -11,7 +11,7 @@
 import type { Proposal } from "../../../ensemble/proposal.ts";
 import type { TxnContext } from "../../../ensemble/tree/txn.ts";
 import { ZnodeTree } from "../../../ensemble/tree/znode_tree.ts";
-import { bytesEqual, decodeUtf8Lossy } from "../../../base/bytes.ts";
+import { bytesEqual, decodeUtf8Lossy } from "../../../platform/base/bytes.ts";
 import { check } from "../scenario.ts";
 import { checkDecision, type EnsembleRequest } from "./rules.ts";
 

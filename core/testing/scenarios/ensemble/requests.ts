@@ -1,8 +1,8 @@
 // The bytes of what clients of a simulated ensemble ask for.
 
-import { encodeUtf8 } from "../../../base/bytes.ts";
-import type { Writer } from "../../../wire/writer.ts";
-import { juteCodec } from "../../../wire/zookeeper/jute.ts";
+import { encodeUtf8 } from "../../../platform/base/bytes.ts";
+import type { Writer } from "../../../platform/wire/writer.ts";
+import { juteCodec } from "../../../platform/wire/zookeeper/jute.ts";
 import {
   createRequest,
   deleteRequest,
@@ -10,7 +10,7 @@ import {
   OpCode,
   setDataRequest,
   setWatches,
-} from "../../../wire/zookeeper/records.ts";
+} from "../../../platform/wire/zookeeper/records.ts";
 import type { EnsembleChange } from "./rules.ts";
 
 const EVERYBODY = [{ perms: 31, id: { scheme: "world", id: "anyone" } }];

@@ -1,14 +1,14 @@
 // Whether what a client of a simulated ensemble is answered is what the committed
 // history says.
 
-import { decodeUtf8Lossy } from "../../../base/bytes.ts";
+import { decodeUtf8Lossy } from "../../../platform/base/bytes.ts";
 import type { Proposal } from "../../../ensemble/proposal.ts";
-import { zkErrors } from "../../../wire/zookeeper/errors.ts";
-import { juteCodec } from "../../../wire/zookeeper/jute.ts";
+import { zkErrors } from "../../../platform/wire/zookeeper/errors.ts";
+import { juteCodec } from "../../../platform/wire/zookeeper/jute.ts";
 import {
   getChildren2Response,
   getDataResponse,
-} from "../../../wire/zookeeper/records.ts";
+} from "../../../platform/wire/zookeeper/records.ts";
 import { check } from "../scenario.ts";
 import { type EnsembleHistory, hex } from "./history.ts";
 import type { Answer } from "./wire.ts";

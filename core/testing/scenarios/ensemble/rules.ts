@@ -3,9 +3,9 @@
 
 import type { Txn, TxnContext } from "../../../ensemble/tree/txn.ts";
 import type { ZnodeTree } from "../../../ensemble/tree/znode_tree.ts";
-import { parentOf } from "../../../wire/zookeeper/znode_path.ts";
-import { decodeUtf8Lossy } from "../../../base/bytes.ts";
-import { zkErrors } from "../../../wire/zookeeper/errors.ts";
+import { parentOf } from "../../../platform/wire/zookeeper/znode_path.ts";
+import { decodeUtf8Lossy } from "../../../platform/base/bytes.ts";
+import { zkErrors } from "../../../platform/wire/zookeeper/errors.ts";
 import { check } from "../scenario.ts";
 
 /** A change of one znode. */

@@ -8,7 +8,7 @@ import type { QuorumConfig } from "../../../ensemble/quorum/quorum_config.ts";
 import type { QuorumTiming } from "../../../ensemble/quorum/term.ts";
 import type { Replica } from "../../../ensemble/server/replica.ts";
 import { ZnodeStore } from "../../../ensemble/storage/znode_store.ts";
-import type { Host } from "../../../host/host.ts";
+import type { Host } from "../../../platform/host/host.ts";
 import type { SimHost } from "../../sim/host.ts";
 import { check } from "../scenario.ts";
 import { JudgedLog } from "./log.ts";

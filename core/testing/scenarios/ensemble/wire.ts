@@ -1,17 +1,17 @@
 // A client's connection to one server of a simulated ensemble: requests out,
 // answers in, in order. What it hears is given to its owner at once.
 
-import type { Connection, Host } from "../../../host/host.ts";
+import type { Connection, Host } from "../../../platform/host/host.ts";
 import { readExactly } from "../../../ensemble/quorum/read_exactly.ts";
-import { Reader } from "../../../wire/reader.ts";
-import { Writer } from "../../../wire/writer.ts";
-import { juteCodec } from "../../../wire/zookeeper/jute.ts";
+import { Reader } from "../../../platform/wire/reader.ts";
+import { Writer } from "../../../platform/wire/writer.ts";
+import { juteCodec } from "../../../platform/wire/zookeeper/jute.ts";
 import {
   connectRequest,
   connectResponse,
   OpCode,
   replyHeader,
-} from "../../../wire/zookeeper/records.ts";
+} from "../../../platform/wire/zookeeper/records.ts";
 import { check } from "../scenario.ts";
 import { CLIENT_PORT } from "./server.ts";
 

@@ -1,7 +1,7 @@
 // What clients of a simulated ensemble do: counters that several raise by their
 // version, names in sequence, ephemerals, several changes at once, watches.
 
-import { sleep } from "../../../host/host.ts";
+import { sleep } from "../../../platform/host/host.ts";
 import type { EnsembleClient } from "./client.ts";
 
 const COUNTERS = ["/c0", "/c1", "/c2"];

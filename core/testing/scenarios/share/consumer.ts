@@ -1,9 +1,9 @@
 // A share consumer for the simulation. It accepts, releases, rejects and forgets records
 // at random, stays with a broker for as long as that responds, and often dies.
 
-import { type Host, HostError, sleep } from "../../../host/host.ts";
-import { AcknowledgeType } from "../../../share/acknowledgements.ts";
-import { ErrorCode } from "../../../wire/kafka/errors.ts";
+import { type Host, HostError, sleep } from "../../../platform/host/host.ts";
+import { AcknowledgeType } from "../../../coordinators/share/acknowledgements.ts";
+import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
 import { TestClient } from "../../fixtures/broker_fixture.ts";
 import {
   ack,

@@ -1,7 +1,7 @@
 // What the consumers of a simulated share group saw and did, and the invariants over it.
 
-import { type Backoff, backoffMs } from "../../../base/backoff.ts";
-import { AcknowledgeType } from "../../../share/acknowledgements.ts";
+import { type Backoff, backoffMs } from "../../../platform/base/backoff.ts";
+import { AcknowledgeType } from "../../../coordinators/share/acknowledgements.ts";
 import { check } from "../scenario.ts";
 
 export interface Delivery {

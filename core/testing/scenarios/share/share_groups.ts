@@ -5,11 +5,11 @@
 //                       before its backoff ends; a stored delivery count never decreases
 //   once healed         every record is accepted, dead-lettered or deleted from the log
 
-import { decodeUtf8 } from "../../../base/bytes.ts";
+import { decodeUtf8 } from "../../../platform/base/bytes.ts";
 import type { Broker } from "../../../broker/broker.ts";
-import { OFFSETS_TOPIC } from "../../../groups/group_coordinator.ts";
-import { sleep } from "../../../host/host.ts";
-import type { Partition } from "../../../replication/partition.ts";
+import { OFFSETS_TOPIC } from "../../../coordinators/groups/group_coordinator.ts";
+import { sleep } from "../../../platform/host/host.ts";
+import type { Partition } from "../../../replication/replicas/partition.ts";
 import { recordsInLog } from "../../fixtures/share_fixture.ts";
 import { loadLazyModules } from "../../lazy_modules.ts";
 import { type SimHost, simHost } from "../../sim/host.ts";

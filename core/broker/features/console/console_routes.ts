@@ -1,0 +1,206 @@
+// The console over HTTP:
+//
+//   GET    /, /page.js, …   the page; it holds nothing of the cluster
+//   GET    /api/session     who one is
+//   POST   /api/session     logs in; DELETE logs out
+//   POST   /api/run         runs a command, and gives its output as it comes
+
+import { decodeBase64 } from "../../../platform/base/bytes.ts";
+import { INFO, type Trace } from "../../../platform/base/trace.ts";
+import {
+  type Clock,
+  HostError,
+  type Process,
+} from "../../../platform/host/host.ts";
+import type { Page } from "../../../platform/host/page.ts";
+import {
+  type HttpAnswer,
+  HttpRefusal,
+  jsonAnswer,
+} from "../../../platform/http/http_answer.ts";
+import {
+  expectMethod,
+  type HttpRequest,
+} from "../../../platform/http/http_request.ts";
+import { callOf } from "./allowed_calls.ts";
+import {
+  type Call,
+  type CallFlags,
+  commandLine,
+  type SessionInfo,
+} from "./call.ts";
+import { type HttpUsers, loginNeeded } from "./http_users.ts";
+import { Runner } from "./runner.ts";
+import {
+  jobOf,
+  jobWithSettings,
+  shellFlags,
+  type WayIn,
+  wayInOf,
+} from "./way_in.ts";
+
+/** What the console needs of the program that it is part of. */
+export interface ConsoleProgram {
+  readonly startAnother: Process["startAnother"];
+  readonly page: () => Promise<Page>;
+}
+
+export interface ConsoleOptions extends ConsoleProgram {
+  readonly clock: Clock;
+  readonly brokerId: number | null;
+  /** In `kq console`: the connection of all visitors, as client settings and as flags. */
+  readonly connection?: {
+    readonly settings: readonly string[];
+    readonly flags: CallFlags;
+    readonly registryUrl?: string;
+  };
+  readonly mayWrite: boolean;
+  readonly users: HttpUsers;
+  readonly waysIn: () => readonly WayIn[];
+  readonly trace: Trace;
+}
+
+const PAGE_HEADERS = {
+  "Content-Security-Policy":
+    "default-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
+};
+
+export class ConsoleRoutes {
+  readonly #options: ConsoleOptions;
+  readonly #runner: Runner;
+
+  constructor(options: ConsoleOptions) {
+    this.#options = options;
+    this.#runner = new Runner(options);
+  }
+
+  /** @param needsLogin False where visitors may stay anonymous. */
+  async answer(request: HttpRequest, needsLogin: boolean): Promise<HttpAnswer> {
+    try {
+      if (request.path === "/api/run") {
+        return await this.#run(request, needsLogin);
+      }
+      if (request.path === "/api/session") {
+        return await this.#session(request, needsLogin);
+      }
+      // It starts while the browser loads the page.
+      if (request.path === "/" && !needsLogin) this.#runner.start();
+      return pageFile(await this.#options.page(), request);
+    } catch (error) {
+      throw error instanceof HostError
+        ? new HttpRefusal(503, error.message)
+        : error;
+    }
+  }
+
+  close(): void {
+    this.#runner.stop();
+  }
+
+  async #session(
+    request: HttpRequest,
+    needsLogin: boolean,
+  ): Promise<HttpAnswer> {
+    const { users, brokerId, mayWrite } = this.#options;
+    expectMethod(request, "GET", "POST", "DELETE");
+    if (request.method === "POST") {
+      return jsonAnswer(200, { authorization: await users.logIn(request) });
+    }
+    if (request.method === "DELETE") {
+      users.logOut(request);
+      return jsonAnswer(200, {});
+    }
+    const visitor = await this.#visitor(request, needsLogin);
+    const info: SessionInfo = {
+      logins: users.logins,
+      visit: visitor && {
+        user: visitor.user?.name ?? null,
+        brokerId,
+        mayWrite,
+        flags: visitor.flags,
+      },
+    };
+    return jsonAnswer(200, info);
+  }
+
+  async #run(request: HttpRequest, needsLogin: boolean): Promise<HttpAnswer> {
+    expectMethod(request, "POST");
+    const visitor = await this.#visitor(request, needsLogin);
+    if (visitor === null) throw loginNeeded(request);
+    const call = callOf(request.body);
+    if (call.writes && !this.#options.mayWrite) {
+      throw new HttpRefusal(
+        403,
+        "This console only reads: http.console=write (kq console --write) lets it change things.",
+      );
+    }
+    if (call.writes && request.headers.get("x-kq") !== "1") {
+      throw new HttpRefusal(403, 'A change needs the header "x-kq: 1".');
+    }
+    if (this.#runner.isFull) {
+      throw new HttpRefusal(
+        429,
+        "The console runs too many commands at once: try again.",
+      );
+    }
+    this.#runner.start();
+    if (call.writes) {
+      const who = JSON.stringify(visitor.user?.name ?? "ANONYMOUS");
+      this.#options.trace(
+        `The console runs for ${who} at ${request.peer}: ${
+          commandLine({ ...call, input: undefined })
+        }`,
+        INFO,
+      );
+    }
+    const body = this.#runner.run(visitor.jobOf(call));
+    return { status: 200, type: "application/x-ndjson", body };
+  }
+
+  /** `null` for somebody who has to log in first. */
+  async #visitor(request: HttpRequest, needsLogin: boolean) {
+    const { connection } = this.#options;
+    if (connection !== undefined) {
+      const { flags, settings, registryUrl } = connection;
+      return {
+        user: null,
+        flags,
+        jobOf: (call: Call) => jobWithSettings(call, settings, registryUrl),
+      };
+    }
+    const user = await this.#options.users.of(request);
+    if (user === null && needsLogin) return null;
+    const way = wayInOf(this.#options.waysIn(), user);
+    return way === undefined ? null : {
+      user,
+      flags: shellFlags(way),
+      jobOf: (call: Call) => jobOf(call, way, user),
+    };
+  }
+}
+
+function pageFile(page: Page, request: HttpRequest): HttpAnswer {
+  if (!Object.hasOwn(page, request.path)) {
+    throw new HttpRefusal(
+      404,
+      "Available paths: the console at /, /metrics, /jolokia, /livez and " +
+        "/readyz.",
+    );
+  }
+  expectMethod(request, "GET");
+  const { type, gzipped } = page[request.path];
+  const body = decodeBase64(gzipped);
+  return /\bgzip\b/.test(request.headers.get("accept-encoding") ?? "")
+    ? {
+      status: 200,
+      type,
+      headers: { ...PAGE_HEADERS, "Content-Encoding": "gzip" },
+      body,
+    }
+    : {
+      status: 200,
+      type,
+      headers: PAGE_HEADERS,
+      body: process.getBuiltinModule("node:zlib").gunzipSync(body),
+    };
+}

@@ -1,0 +1,113 @@
+// How the console's commands connect to the cluster: like any client, through a
+// listener, with the visitor's own credentials or with none. They never have the
+// broker's keys or passwords, so they can do no more than the visitor could.
+
+import type { BrokerConfig } from "../../../platform/config/broker/broker_config.ts";
+import { Secret } from "../../../platform/config/secret.ts";
+import { type Call, type CallFlags, wordsOf } from "./call.ts";
+import { type HttpUser, takesTokens } from "./http_users.ts";
+import { type Job, TOKEN_PATH } from "./runner_orders.ts";
+
+/** A listener of the broker, for a client. */
+export interface WayIn {
+  readonly listener: string;
+  readonly securityProtocol: string;
+  /** `HOST:PORT` as it is advertised. */
+  readonly address: string;
+  /** As this listener has it. */
+  readonly config: BrokerConfig;
+}
+
+/** What says whom to trust; nothing here says who one is. */
+const TRUST_KEYS = [
+  "ssl.endpoint.identification.algorithm",
+  "ssl.truststore.certificates",
+  "ssl.truststore.location",
+  "ssl.truststore.password",
+  "ssl.truststore.type",
+] as const;
+
+/**
+ * The listener for a user, or for an unauthenticated visitor; `undefined` if none takes
+ * them.
+ */
+export function wayInOf(
+  ways: readonly WayIn[],
+  user: HttpUser | null,
+): WayIn | undefined {
+  if (user !== null) {
+    return ways.find(({ listener }) => listener === user.way.listener);
+  }
+  return ways.find(({ securityProtocol, config }) =>
+    securityProtocol === "PLAINTEXT" ||
+    (securityProtocol === "SSL" &&
+      config["ssl.client.auth"].toLowerCase() !== "required")
+  );
+}
+
+/** A call with all that it needs to run. */
+export function jobOf(call: Call, way: WayIn, user: HttpUser | null): Job {
+  const keys = [
+    `bootstrap.servers=${way.address}`,
+    "client.id=kq-console",
+    `security.protocol=${way.securityProtocol}`,
+    ...trustKeys(way),
+    ...user === null ? [] : loginKeys(user),
+  ];
+  return {
+    ...jobWithSettings(call, keys),
+    token: user && takesTokens(user.way) ? user.secret.reveal() : undefined,
+  };
+}
+
+const USES_SCHEMAS = ["consume", "produce", "schema list"];
+
+/**
+ * @param settings The client's configuration, as `KEY=VALUE` each.
+ * @param registryUrl A schema registry to use in place of the topic `_schemas`.
+ */
+export function jobWithSettings(
+  call: Call,
+  settings: readonly string[],
+  registryUrl?: string,
+): Job {
+  return {
+    words: [
+      ...call.command.split(" "),
+      ...settings.flatMap((setting) => ["-X", setting]),
+      ...registryUrl && USES_SCHEMAS.includes(call.command)
+        ? [`--schema-registry=${registryUrl}`]
+        : [],
+      // It prints no rows.
+      ...call.command === "produce" ? [] : ["--output=ndjson"],
+      ...wordsOf(call),
+    ],
+    ...call.input !== undefined && { input: call.input },
+  };
+}
+
+/** The same for a shell, where the visitor's own file has the secrets. */
+export function shellFlags({ address, securityProtocol }: WayIn): CallFlags {
+  return {
+    b: address,
+    "command-config": securityProtocol !== "PLAINTEXT" && "client.properties",
+  };
+}
+
+function trustKeys({ securityProtocol, config }: WayIn): string[] {
+  if (!securityProtocol.endsWith("SSL")) return [];
+  return TRUST_KEYS.flatMap((key) => {
+    const value = config[key];
+    if (value === null) return [];
+    return [`${key}=${value instanceof Secret ? value.reveal() : value}`];
+  });
+}
+
+function loginKeys({ name, way, secret }: HttpUser): string[] {
+  return [
+    `sasl.mechanism=${way.mechanism}`,
+    ...takesTokens(way)
+      ? [`sasl.oauthbearer.token.endpoint.url=file://${TOKEN_PATH}`]
+      : [`sasl.username=${name}`, `sasl.password=${secret.reveal()}`],
+  ];
+}

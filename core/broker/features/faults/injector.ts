@@ -1,0 +1,196 @@
+// Injects faults by wrapping the rows of the API table. A broker without
+// `fault.injection.enable` uses the plain table and never loads this file.
+
+import { encodeHex } from "../../../platform/base/bytes.ts";
+import type { Broker } from "../../broker.ts";
+import type {
+  ClientConnection,
+  RequestContext,
+  ServedApi,
+} from "../../context.ts";
+import type { BrokerConnection } from "../../dispatch.ts";
+import { isOfFollower } from "../../quotas/client_throttle.ts";
+import { ClassicGroup } from "../../../coordinators/groups/classic/classic_group.ts";
+import { leaveGroup } from "../../../coordinators/groups/classic/classic_protocol.ts";
+import { rebalanceClassic } from "../../../coordinators/groups/classic/take_step.ts";
+import { ConsumerGroup } from "../../../coordinators/groups/consumer/consumer_group.ts";
+import { type Host, sleep } from "../../../platform/host/host.ts";
+import {
+  FINAL_EPOCH,
+  INITIAL_EPOCH,
+} from "../../../platform/wire/kafka/fetch_session_epoch.ts";
+import {
+  apiByKey,
+  apiKeys,
+  OWN_API_KEY_MIN,
+} from "../../../platform/wire/kafka/api_keys.ts";
+import {
+  ErrorCode,
+  type ErrorName,
+  KafkaError,
+} from "../../../platform/wire/kafka/errors.ts";
+import type { FetchRequest } from "../../../platform/wire/kafka/messages/fetch.ts";
+import { checkRule, FaultRules, invalid } from "./rules.ts";
+import { type Call, errorResponse, hasTopic } from "./topic_errors.ts";
+import {
+  FAULT_CLIENT_ID,
+  type FaultOperation,
+  type FaultRule,
+} from "./types.ts";
+
+export type BrokerOperation = Extract<FaultOperation, { kind: "broker" }>;
+
+/** The faults of all brokers in one process. */
+export class FaultInjector {
+  readonly rules = new FaultRules();
+  readonly #id: string;
+  /** The last request that waits behind a delay: later ones must not overtake it. */
+  readonly #delayed = new WeakMap<ClientConnection, Promise<unknown>>();
+  readonly #dropped = new WeakSet<ClientConnection>();
+  #apiNames: readonly string[] = [];
+
+  /** @param control Stops, starts and pauses brokers; only a test cluster has it. */
+  constructor(
+    private readonly host: Host,
+    private readonly control?: (operation: BrokerOperation) => Promise<void>,
+  ) {
+    this.#id = encodeHex(host.randomBytes(8));
+  }
+
+  /** @throws {KafkaError} INVALID_REQUEST. */
+  add(id: string, rule: FaultRule): void {
+    this.rules.add(id, checkRule(rule, this.#apiNames));
+  }
+
+  /** Returns the API table with faults. */
+  readonly wrap = (apis: readonly ServedApi[]): ServedApi[] => {
+    this.#apiNames = apis.filter(({ key }) => key < OWN_API_KEY_MIN)
+      .map(({ key }) => apiByKey(key)!.name);
+    return apis.map((api) => {
+      const { name } = apiByKey(api.key)!;
+      if (api.key === apiKeys.InjectFault) {
+        return { ...api, handle: (body, call) => this.#operate(body, call) };
+      }
+      return api.key >= OWN_API_KEY_MIN ? api : {
+        ...api,
+        handle: (request, context) =>
+          this.#handle({ name, api, request, context }),
+      };
+    });
+  };
+
+  async #operate(request: unknown, { broker }: RequestContext) {
+    const operation = parseOperation(request);
+    if (operation.kind === "add") this.add(operation.id, operation.rule);
+    else if (operation.kind === "clear") this.rules.clear(operation.id);
+    else if (operation.kind === "rebalance") rebalance(broker, operation.group);
+    else if (operation.kind === "broker") {
+      if (this.control === undefined) {
+        invalid(
+          "this broker is not part of `kq run` or `startBroker()`: " +
+            "send its process SIGTERM, SIGSTOP or SIGCONT instead",
+        );
+      }
+      await this.control(operation);
+    }
+    return {
+      throttleTimeMs: 0,
+      errorCode: 0,
+      injectorId: this.#id,
+      faults: this.rules.list().map((fault) => JSON.stringify(fault)),
+    };
+  }
+
+  #handle(call: Call): unknown {
+    const { name, api, context: { connection, broker } } = call;
+    const clientId = call.context.clientId ?? "";
+    const facts = {
+      api: name,
+      brokerId: broker.brokerId,
+      clientId,
+      isFromBroker: api.isBetweenBrokers || isOfFollower(api, call.request) ||
+        /^broker-\d+$/.test(clientId),
+    };
+    let rule: FaultRule | null = null;
+    if (clientId !== FAULT_CLIENT_ID && this.rules.mayAffect(facts)) {
+      if (name === "Fetch") {
+        // Incremental fetches do not name their topics: end the session.
+        const fetch = call.request as FetchRequest;
+        if (![INITIAL_EPOCH, FINAL_EPOCH].includes(fetch.sessionEpoch)) {
+          const errorCode = ErrorCode.FETCH_SESSION_ID_NOT_FOUND;
+          return { errorCode, responses: [] };
+        }
+        call = { ...call, request: { ...fetch, sessionEpoch: FINAL_EPOCH } };
+      }
+      rule = this.rules.take(facts, (topic) => hasTopic(call, topic));
+    }
+    const delayMs = rule?.when === "before" ? rule.delayMs : 0;
+    const earlier = this.#delayed.get(connection);
+    if (!delayMs && earlier === undefined) return this.#serve(call, rule);
+    const turn = Promise.all([earlier, sleep(this.host.clock, delayMs ?? 0)]);
+    this.#delayed.set(connection, turn);
+    return turn.then(() => {
+      if (this.#delayed.get(connection) === turn) {
+        this.#delayed.delete(connection);
+      }
+      const isOver = this.#dropped.has(connection) ||
+        (broker.monitoring.isStopping && !connection.isOpen);
+      return isOver ? null : this.#serve(call, rule);
+    });
+  }
+
+  #serve(call: Call, rule: FaultRule | null): unknown {
+    if (rule === null) return call.api.handle(call.request, call.context);
+    if (rule.drop && rule.when === "before") return this.#drop(call);
+    return this.#serveWithFault(call, rule);
+  }
+
+  async #serveWithFault(call: Call, rule: FaultRule): Promise<unknown> {
+    const response =
+      await (rule.error === undefined
+        ? call.api.handle(call.request, call.context)
+        : errorResponse(call, rule, {
+          errorCode: ErrorCode[rule.error as ErrorName],
+          errorMessage: `Injected fault: ${rule.error}`,
+        }));
+    if (rule.when === "after" && rule.delayMs) {
+      await sleep(this.host.clock, rule.delayMs);
+    }
+    // As in Kafka, an error that has no response (acks=0) closes the connection.
+    const mustDrop = rule.drop || (rule.error && response === null);
+    return mustDrop ? this.#drop(call) : response;
+  }
+
+  #drop({ context: { connection } }: Call): null {
+    this.#dropped.add(connection);
+    (connection as BrokerConnection).close("injected fault");
+    return null;
+  }
+}
+
+function parseOperation(request: unknown): FaultOperation {
+  try {
+    const operation = JSON.parse((request as { operation: string }).operation);
+    const kinds = ["list", "add", "clear", "rebalance", "broker"];
+    if (kinds.includes(operation.kind)) return operation;
+  } catch {
+    // Reported below.
+  }
+  return invalid("expected a fault operation as JSON");
+}
+
+/** KIP-848 groups have no group-wide rebalance: their members are fenced and rejoin. */
+function rebalance({ groups }: Broker, groupId: string): void {
+  const shard = groups.shardOf(groupId);
+  const group = shard.state.groups.get(groupId);
+  if (group instanceof ClassicGroup && !group.isEmpty) {
+    rebalanceClassic(groups, shard, group);
+  } else if (group instanceof ConsumerGroup && !group.isEmpty) {
+    const members = [...group.members.keys()]
+      .map((memberId) => ({ memberId, groupInstanceId: null }));
+    leaveGroup(groups, groupId, members);
+  } else {
+    const message = `Group ${JSON.stringify(groupId)} has no members`;
+    throw new KafkaError("GROUP_ID_NOT_FOUND", message);
+  }
+}

@@ -1,0 +1,30 @@
+// What the parts of tiered storage share on one broker.
+
+import type { Trace } from "../../../platform/base/trace.ts";
+import type { BrokerConfig } from "../../../platform/config/broker/broker_config.ts";
+import { type Host, HostError } from "../../../platform/host/host.ts";
+import { CorruptFileError } from "../../../log/corrupt_file_error.ts";
+import type { TieredMetrics } from "../../../platform/metrics/tiered_metrics.ts";
+import {
+  type ObjectStore,
+  ObjectStoreError,
+} from "../../../platform/objects/object_store.ts";
+import type { FrameMemory } from "../../../platform/rpc/frame_memory.ts";
+import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
+
+export interface TieredContext {
+  readonly host: Host;
+  readonly store: ObjectStore;
+  /** Buffers for the records on their way to and from the store. */
+  readonly memory: FrameMemory;
+  readonly config: () => BrokerConfig;
+  readonly metrics: TieredMetrics;
+  readonly trace: Trace;
+}
+
+/** Whether an error comes from the store, a disk or the cluster, and is not a bug. */
+export function isExpected(error: unknown): error is Error {
+  return error instanceof ObjectStoreError ||
+    error instanceof CorruptFileError || error instanceof KafkaError ||
+    error instanceof HostError;
+}

@@ -1,0 +1,312 @@
+// Tiered storage on one broker: schedules the work of its replicas, and serves reads and
+// offset lookups across both tiers.
+//
+// Source: KIP-405, KIP-1005, KIP-1023.
+
+import { type Int64, maxInt64 } from "../../../platform/base/int64.ts";
+import { ERROR, stackOf } from "../../../platform/base/trace.ts";
+import { Throttle } from "../../../log/compaction/throttle.ts";
+import type { TimestampedOffset } from "../../../log/log_search.ts";
+import type {
+  LogRead,
+  ReadableLog,
+  ReadOptions,
+} from "../../../log/log_slice.ts";
+import type { PartitionLog } from "../../../log/partition_log.ts";
+import type { ObjectStore } from "../../../platform/objects/object_store.ts";
+import type { Partition } from "../../../replication/replicas/partition.ts";
+import type { Partitions } from "../../../replication/replicas/partitions.ts";
+import { FrameMemory } from "../../../platform/rpc/frame_memory.ts";
+import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
+import { isExpected, type TieredContext } from "./context.ts";
+import { cover } from "./coverage.ts";
+import { RemoteReader } from "./remote_reader.ts";
+import { isTurnedOff } from "./remote_retention.ts";
+import {
+  type PartitionContext,
+  TieredPartition,
+  type TieredStatus,
+} from "./tiered_partition.ts";
+import {
+  type DeletedTopics,
+  type TieredCluster,
+  TopicObjects,
+} from "./topic_objects.ts";
+
+/** Partitions that are worked on at the same time. Each may hold about 20 MiB. */
+const WORKERS = 4;
+
+export interface RemoteLogManagerOptions
+  extends Omit<TieredContext, "store" | "memory"> {
+  /** `null` without `remote.log.storage.url`. The manager closes it. */
+  readonly store: ObjectStore | null;
+  readonly partitions: Partitions;
+  readonly cluster: TieredCluster;
+  readonly trash: DeletedTopics;
+}
+
+export class RemoteLogManager {
+  readonly #options: RemoteLogManagerOptions;
+  readonly #parts: {
+    readonly context: PartitionContext;
+    readonly reader: RemoteReader;
+    readonly topics: TopicObjects;
+  } | null = null;
+  readonly #tiered = new WeakMap<Partition, TieredPartition>();
+  readonly #queued = new Set<TieredPartition>();
+  readonly #running = new Set<TieredPartition>();
+  #isSweeping = false;
+  #cancelTimer = () => {};
+  #isClosed = false;
+
+  constructor(options: RemoteLogManagerOptions) {
+    this.#options = options;
+    const { host, store, config, metrics, trace, cluster, trash } = options;
+    if (store === null) return;
+    const memory = new FrameMemory({ isExact: true });
+    const shared = { host, store, memory, config, metrics, trace };
+    const topics = new TopicObjects(shared, cluster, trash);
+    const context = {
+      ...shared,
+      copyThrottle: new Throttle(
+        host.clock,
+        () => config()["remote.log.manager.copy.max.bytes.per.second"],
+      ),
+      describe: (log: PartitionLog) => topics.describe(log),
+      isClosed: () => this.#isClosed,
+    };
+    this.#parts = { context, topics, reader: new RemoteReader(shared) };
+  }
+
+  get isEnabled(): boolean {
+    return this.#parts !== null;
+  }
+
+  start(): void {
+    if (this.#parts === null) return;
+    const { host, config } = this.#options;
+    const intervalMs = config()["remote.log.manager.task.interval.ms"];
+    this.#cancelTimer = host.clock.after(intervalMs, () => {
+      this.start();
+      this.#tick();
+    });
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#cancelTimer();
+    this.#queued.clear();
+    this.#options.store?.close();
+  }
+
+  /**
+   * As `PartitionLog.read`, in both tiers. It returns no batches while they are loaded from
+   * the store, and then wakes the partition's readers.
+   *
+   * @throws {KafkaError} As `PartitionLog.read` and `RemoteReader.read`.
+   */
+  read(
+    partition: Partition,
+    log: PartitionLog,
+    offset: number,
+    options: ReadOptions,
+  ): LogRead {
+    if (offset >= log.logStartOffset || offset < log.earliestOffset) {
+      return log.read(offset, options);
+    }
+    return this.#require(log).reader
+      .read(this.#of(partition), log, offset, options);
+  }
+
+  /** The log that this broker leads, with `read` in both tiers. @throws {KafkaError} As `leaderLog`. */
+  leaderLog(partition: Partition): ReadableLog {
+    const log = partition.leaderLog(-1);
+    if (log.remote.startOffset === null) return log;
+    return {
+      name: log.name,
+      earliestOffset: log.earliestOffset,
+      lastStableOffset: log.lastStableOffset,
+      highWatermark: log.highWatermark,
+      logEndOffset: log.logEndOffset,
+      read: (offset, options) => this.read(partition, log, offset, options),
+    };
+  }
+
+  /** As `PartitionLog.offsetForTimestamp`, in both tiers. */
+  async offsetForTimestamp(
+    partition: Partition,
+    log: PartitionLog,
+    timestampMs: Int64,
+  ): Promise<TimestampedOffset | null> {
+    // First, because local segments may be deleted while the store is searched.
+    const local = log.offsetForTimestamp(timestampMs);
+    if (log.remote.startOffset === null) return local;
+    const { reader } = this.#require(log);
+    return await reader.findByTimestamp(
+      this.#of(partition),
+      log,
+      timestampMs,
+    ) ??
+      local;
+  }
+
+  /** As `PartitionLog.offsetOfMaxTimestamp`, in both tiers. */
+  async offsetOfMaxTimestamp(
+    partition: Partition,
+    log: PartitionLog,
+  ): Promise<TimestampedOffset | null> {
+    const { reader } = this.#require(log);
+    const target = this.#of(partition);
+    let best = log.offsetOfMaxTimestamp();
+    const spans = await reader.spans(target, log);
+    // A segment's largest timestamp may be outside its span, so this is an upper bound.
+    const bound = spans.reduce<Int64>(
+      (most, { segment }) => maxInt64(most, segment?.maxTimestampMs ?? -1),
+      -1,
+    );
+    const exact = await reader.findByTimestamp(
+      target,
+      log,
+      maxInt64(bound, best?.timestampMs ?? -1),
+    );
+    if (exact !== null || bound <= (best?.timestampMs ?? -1)) {
+      return exact ?? best;
+    }
+    // Bisects between the best record so far and the bound.
+    let [low, high] = [BigInt(best?.timestampMs ?? -1), BigInt(bound)];
+    while (low < high) {
+      const middle = (low + high) >> 1n;
+      const found = await reader.findByTimestamp(target, log, middle);
+      if (found === null) high = middle;
+      else [best, low] = [found, BigInt(found.timestampMs) + 1n];
+    }
+    return best;
+  }
+
+  /**
+   * The first offset after the remote copy; `null` if no offset of the log is copied.
+   *
+   * @throws {KafkaError} KAFKA_STORAGE_ERROR.
+   */
+  async copiedEndOffset(
+    partition: Partition,
+    log: PartitionLog,
+  ): Promise<number | null> {
+    this.#require(log);
+    const tiered = this.#of(partition);
+    const endOffset = tiered.copiedEndOffset ??
+      await this.#listedEndOffset(tiered, log);
+    return endOffset > log.earliestOffset ? endOffset : null;
+  }
+
+  /** The base offset of the local segment at which a new replica starts. */
+  newReplicaStart(partition: Partition, log: PartitionLog): number {
+    const { segments } = log;
+    const skipsCopied = log.config["remote.storage.enable"] &&
+      this.#options.config()["follower.fetch.last.tiered.offset.enable"];
+    const copiedEnd = this.#tiered.get(partition)?.copiedEndOffset ?? 0;
+    const index = skipsCopied ? Math.max(0, segments.floorIndex(copiedEnd)) : 0;
+    return segments.at(index)!.baseOffset;
+  }
+
+  /** `null` if the partition is not tiered here. */
+  status(partition: Partition): TieredStatus | null {
+    const { log } = partition;
+    if (log === null || !log.isOpen || !isTiered(log)) return null;
+    if (this.#parts !== null) return this.#of(partition).status(log);
+    return {
+      lagSegments: 0,
+      lagBytes: 0,
+      stalledMs: 0,
+      heldBytes: 0,
+      remoteBytes: 0,
+      missingOffsets: 0,
+      error: "remote.log.storage.url is not set on this broker",
+      reason: "",
+    };
+  }
+
+  async #listedEndOffset({ catalog }: TieredPartition, log: PartitionLog) {
+    const { segments } = await catalog.refresh().catch((error) => {
+      if (!isExpected(error)) throw error;
+      throw new KafkaError("KAFKA_STORAGE_ERROR", error.message);
+    });
+    const range = {
+      startOffset: log.logStartOffset,
+      endOffset: log.logEndOffset,
+    };
+    return cover(segments, log.leaderEpochs.entries, range)
+      .find(({ segment }) => segment === null)?.startOffset ?? range.endOffset;
+  }
+
+  #require(log: PartitionLog) {
+    if (this.#parts !== null) return this.#parts;
+    throw new KafkaError(
+      "KAFKA_STORAGE_ERROR",
+      `Offsets of ${log.name} before ${log.logStartOffset} are in tiered storage, but remote.log.storage.url is not set on this broker.`,
+    );
+  }
+
+  #of(partition: Partition): TieredPartition {
+    let tiered = this.#tiered.get(partition);
+    if (tiered === undefined) {
+      tiered = new TieredPartition(partition, this.#parts!.context);
+      this.#tiered.set(partition, tiered);
+    }
+    return tiered;
+  }
+
+  #tick(): void {
+    const { reader, topics } = this.#parts!;
+    for (const partition of this.#options.partitions) {
+      const { log } = partition;
+      if (log === null || !log.isOpen) continue;
+      if (!isTiered(log) && !isTurnedOff(log)) continue;
+      const tiered = this.#of(partition);
+      try {
+        tiered.tick(log);
+      } catch (error) {
+        // The pass reports it.
+        if (!isExpected(error)) throw error;
+      }
+      if (!this.#running.has(tiered)) this.#queued.add(tiered);
+    }
+    const isIdle = reader.evictIdle() && this.#running.size === 0;
+    if (isIdle) this.#parts!.context.memory.clear();
+    this.#startWorkers();
+    if (this.#isSweeping) return;
+    this.#isSweeping = true;
+    topics.sweep().catch((error) => {
+      this.#options.metrics.deleteErrors.count++;
+      this.#report("Cannot remove deleted topics from tiered storage", error);
+    }).finally(() => this.#isSweeping = false);
+  }
+
+  #startWorkers(): void {
+    for (const tiered of this.#queued) {
+      if (this.#running.size >= WORKERS) return;
+      this.#queued.delete(tiered);
+      this.#running.add(tiered);
+      const { topic, partition } = tiered.partition;
+      tiered.run().catch((error) => {
+        this.#report(`Tiering of ${topic}-${partition} failed`, error);
+        return false;
+      }).then((hasMore) => {
+        this.#running.delete(tiered);
+        if (hasMore && !this.#isClosed) this.#queued.add(tiered);
+        this.#startWorkers();
+      });
+    }
+  }
+
+  #report(what: string, error: unknown): void {
+    if (this.#isClosed) return;
+    const why = isExpected(error) ? error.message : stackOf(error);
+    this.#options.trace(`${what}: ${why}`, ERROR);
+  }
+}
+
+/** Whether a log is copied to the store, or has records that are only there. */
+export function isTiered(log: PartitionLog): boolean {
+  return log.config["remote.storage.enable"] || log.remote.startOffset !== null;
+}

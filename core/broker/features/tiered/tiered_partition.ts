@@ -1,0 +1,390 @@
+// The periodic work of one replica of a tiered partition.
+//
+//   leader         applies retention, copies closed segments, deletes remote objects
+//   every replica  deletes local segments past local retention, after it has verified the
+//                  remote copy itself
+//
+// Source: KIP-405, KIP-950 (turning tiering off), KIP-1241 (copy lag).
+
+import { ERROR, INFO } from "../../../platform/base/trace.ts";
+import { DAY_MS, MINUTE_MS } from "../../../platform/base/units.ts";
+import type { Throttle } from "../../../log/compaction/throttle.ts";
+import type { PartitionLog } from "../../../log/partition_log.ts";
+import type { Segment } from "../../../log/segment/segment.ts";
+import type { Partition } from "../../../replication/replicas/partition.ts";
+import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
+import { Catalog } from "./catalog.ts";
+import { isExpected, type TieredContext } from "./context.ts";
+import { cover, spansAt } from "./coverage.ts";
+import { partitionFolder } from "./layout.ts";
+import type { ReadTarget } from "./remote_reader.ts";
+import {
+  advanceStart,
+  deleteOrphans,
+  deleteSegments,
+  isTurnedOff,
+  type LeaderPass,
+} from "./remote_retention.ts";
+import { SegmentCopy } from "./segment_copy.ts";
+import { isLost, verifySegment } from "./segment_objects.ts";
+
+/** An error that persists is logged again after this long. */
+const LOG_AGAIN_MS = 5 * MINUTE_MS;
+/** A failed read is shown for this long. */
+const READ_ERROR_MS = 5 * MINUTE_MS;
+
+export interface PartitionContext extends TieredContext {
+  readonly copyThrottle: Throttle;
+  /** Makes the store describe the cluster and the topic. It precedes every write. */
+  readonly describe: (log: PartitionLog) => Promise<void>;
+  readonly isClosed: () => boolean;
+}
+
+/** What metrics and doctor show of a replica. */
+export interface TieredStatus {
+  /** Closed segments that are due and not copied; 0 on a follower. */
+  readonly lagSegments: number;
+  readonly lagBytes: number;
+  /** For how long work has been due without progress. */
+  readonly stalledMs: number;
+  /** Local segments that are past local retention. */
+  readonly heldBytes: number;
+  /** Of all listed objects; 0 on a follower. */
+  readonly remoteBytes: number;
+  /** Offsets that neither tier has; 0 on a follower. */
+  readonly missingOffsets: number;
+  /** The last error, if it has not passed; else `""`. */
+  readonly error: string;
+  /** Why work is behind; `""` if none is. */
+  readonly reason: string;
+}
+
+/** Ends a pass: the leader or the log has changed. */
+class Superseded extends Error {}
+
+export class TieredPartition implements ReadTarget {
+  readonly partition: Partition;
+  readonly catalog: Catalog;
+  readonly #context: PartitionContext;
+  /** On the leader: the verified end of the remote copy, and the leadership it is for. */
+  #copied: { leadershipId: number; endOffset: number } | null = null;
+  #sweptMs = -Infinity;
+  #error = "";
+  #readError = { message: "", atMs: -Infinity };
+  #loggedMs = -Infinity;
+  #progressMs: number;
+
+  constructor(partition: Partition, context: PartitionContext) {
+    this.partition = partition;
+    this.#context = context;
+    this.catalog = new Catalog(
+      context.store,
+      partitionFolder(partition.topicId, partition.partition),
+    );
+    this.#progressMs = context.host.clock.monotonicMs();
+  }
+
+  readonly onError = ({ message }: Error): void => {
+    this.#readError = { message, atMs: this.#context.host.clock.monotonicMs() };
+    this.#log(message);
+  };
+
+  /** Called at each interval, also while a pass is queued or in progress. */
+  tick(log: PartitionLog): void {
+    const isIdle = this.#dueSegments(log).length === 0 &&
+      this.#expiredSegments(log).length === 0;
+    if (isIdle) this.#progressMs = this.#context.host.clock.monotonicMs();
+  }
+
+  /**
+   * Does what is due, but copies at most one segment, so that partitions take turns.
+   *
+   * @returns Whether there is more to do at once.
+   */
+  async run(): Promise<boolean> {
+    const { partition, catalog } = this;
+    const { log, leadership: { leaderEpoch } } = partition;
+    if (log === null || !log.isOpen || log.remote.isRestarting) return false;
+    const { metrics, isClosed } = this.#context;
+    const check = () => {
+      const isSame = partition.log === log && log.isOpen && !isClosed() &&
+        partition.leadership.leaderEpoch === leaderEpoch;
+      if (!isSame || !isLeading(partition)) throw new Superseded();
+    };
+    const pass = { ...this.#context, partition, log, catalog, check };
+    let error = "";
+    // A store that is full still deletes, so one step's failure does not skip the others.
+    const step = async <T>(run: () => T, errors?: { count: number }) => {
+      try {
+        return await run();
+      } catch (thrown) {
+        if (thrown instanceof Superseded || !log.isOpen || isClosed()) return;
+        if (!isExpected(thrown)) throw thrown;
+        if (errors) errors.count++;
+        error ||= thrown.message;
+      }
+    };
+    await step(() => this.#prepare(log));
+    let hasCopied = false;
+    if (!partition.isLeader) this.#copied = null;
+    else if (await step(() => this.#lead(pass), metrics.copyErrors)) {
+      await step(() => this.#expire(pass), metrics.deleteErrors);
+      hasCopied = await step(() => this.#copyNext(pass), metrics.copyErrors) ??
+        false;
+    }
+    await step(() => this.#deleteLocal(log));
+    if (error !== "") this.#log(`Tiering of ${log.name} failed: ${error}`);
+    else if (this.#error !== "") {
+      this.#context.trace(`Tiering of ${log.name} works again`, INFO);
+    }
+    this.#error = error;
+    return hasCopied;
+  }
+
+  /** The end of the verified remote copy; `null` if this broker does not know it yet. */
+  get copiedEndOffset(): number | null {
+    const { isLeader, leadershipId } = this.partition;
+    return isLeader && this.#copied?.leadershipId === leadershipId
+      ? this.#copied.endOffset
+      : null;
+  }
+
+  status(log: PartitionLog): TieredStatus {
+    const nowMs = this.#context.host.clock.monotonicMs();
+    const sum = (all: readonly { sizeBytes: number }[]) =>
+      all.reduce((total, { sizeBytes }) => total + sizeBytes, 0);
+    const [due, held] = [this.#dueSegments(log), this.#expiredSegments(log)];
+    const listing = this.copiedEndOffset === null ? null : this.catalog.listing;
+    const spans = listing === null ? [] : cover(
+      listing.segments,
+      log.leaderEpochs.entries,
+      { startOffset: log.earliestOffset, endOffset: log.logStartOffset },
+    );
+    const isBehind = due.length + held.length > 0;
+    const { message, atMs } = this.#readError;
+    return {
+      lagSegments: due.length,
+      lagBytes: sum(due),
+      stalledMs: isBehind ? Math.round(nowMs - this.#progressMs) : 0,
+      heldBytes: sum(held),
+      remoteBytes: sum(listing?.segments ?? []),
+      missingOffsets: spans.filter(({ segment }) => segment === null)
+        .reduce((total, gap) => total + gap.endOffset - gap.startOffset, 0),
+      error: this.#error || (nowMs - atMs < READ_ERROR_MS ? message : ""),
+      reason: isBehind ? this.#error || this.#reasonOf(log, due[0]) : "",
+    };
+  }
+
+  #reasonOf(log: PartitionLog, next: Segment | undefined): string {
+    const blocker = blockerOf(log);
+    if (blocker !== null) return blocker;
+    if (!this.partition.isLeader) return "the leader has not copied them yet";
+    const endOffset = next === undefined ? 0 : endOf(log, next);
+    if (log.highWatermark < endOffset) {
+      return `the high watermark is at offset ${log.highWatermark}`;
+    }
+    return log.lastStableOffset < endOffset
+      ? `a transaction is open at offset ${log.lastStableOffset}`
+      : "the copy is queued, throttled, or waiting for the store";
+  }
+
+  /** Closed segments that the leader should copy now. */
+  #dueSegments(log: PartitionLog): Segment[] {
+    const { config, segments } = log;
+    const isCopied = config["remote.storage.enable"] &&
+      !config["remote.log.copy.disable"];
+    if (!this.partition.isLeader || !isCopied) return [];
+    const nowMs = this.#context.host.clock.wallMs();
+    const local = log.remote.localRetention;
+    const limit = (lag: number, retention: number) =>
+      lag >= 0 ? lag : retention >= 0 ? retention : Infinity;
+    const lagMs = limit(config["remote.copy.lag.ms"], local.ms);
+    const lagBytes = limit(config["remote.copy.lag.bytes"], local.bytes);
+    const copiedEnd = Math.max(this.copiedEndOffset ?? 0, log.logStartOffset);
+    const due: Segment[] = [];
+    let laterBytes = log.sizeBytes;
+    for (let i = 0; i < segments.count - 1; i++) {
+      const segment = segments.at(i)!;
+      laterBytes -= segment.sizeBytes;
+      if (segments.at(i + 1)!.baseOffset <= copiedEnd) continue;
+      const isDue = lagMs === 0 || laterBytes >= lagBytes ||
+        Math.abs(nowMs - Number(segment.largestTimestamp.timestampMs)) >= lagMs;
+      if (!isDue) break;
+      due.push(segment);
+    }
+    return due;
+  }
+
+  /** Closed segments that are past local retention. */
+  #expiredSegments(log: PartitionLog): Segment[] {
+    if (!log.config["remote.storage.enable"]) return [];
+    const nowMs = this.#context.host.clock.wallMs();
+    const count = log.remote.countLocallyExpired(nowMs);
+    return log.segments.all().slice(0, Math.min(count, log.segments.count - 1));
+  }
+
+  /** Rolls an active segment that would otherwise never be copied. */
+  #prepare(log: PartitionLog): void {
+    if (isTurnedOff(log)) return log.followStart(log.logStartOffset);
+    const { active, count } = log.segments;
+    if (active.sizeBytes === 0 || blockerOf(log) !== null) return;
+    const nowMs = this.#context.host.clock.wallMs();
+    if (
+      log.remote.countLocallyExpired(nowMs) === count ||
+      nowMs - active.createdMs > log.config["segment.ms"]
+    ) log.roll();
+  }
+
+  /** Finds out, once per leadership, how far the log is copied. */
+  async #lead({ log, catalog, check }: LeaderPass): Promise<true> {
+    check();
+    const { leadershipId } = this.partition;
+    if (this.copiedEndOffset === null) {
+      await catalog.refresh();
+      const endOffset = await this.#verifiedEnd(log, log.logEndOffset);
+      check();
+      this.#copied = { leadershipId, endOffset };
+    }
+    if (isTurnedOff(log)) this.#copied!.endOffset = 0;
+    return true;
+  }
+
+  async #expire(pass: LeaderPass): Promise<void> {
+    await advanceStart(pass);
+    await deleteSegments(pass);
+    const nowMs = pass.host.clock.monotonicMs();
+    if (nowMs - this.#sweptMs < DAY_MS) return;
+    await deleteOrphans(pass);
+    this.#sweptMs = nowMs;
+  }
+
+  async #copyNext(pass: LeaderPass): Promise<boolean> {
+    const { log, catalog, metrics, host } = pass;
+    if (!log.config["remote.storage.enable"]) return false;
+    await this.#context.describe(log);
+    pass.check();
+    const [segment] = this.#dueSegments(log);
+    if (segment === undefined || blockerOf(log) !== null) return false;
+    if (endOf(log, segment) > log.lastStableOffset) return false;
+    const copied = this.#copied!;
+    const baseOffset = Math.max(copied.endOffset, log.logStartOffset);
+    const nextEpoch = log.leaderEpochs.entries
+      .find(({ startOffset }) => startOffset > baseOffset);
+    metrics.copyRequests.count++;
+    const remote = await new SegmentCopy({
+      ...pass,
+      throttle: this.#context.copyThrottle,
+      folder: catalog.folder,
+      segment,
+      range: {
+        baseOffset,
+        endOffset: Math.min(
+          endOf(log, segment),
+          nextEpoch?.startOffset ?? Infinity,
+        ),
+        epoch: log.leaderEpochs.epochOf(baseOffset),
+      },
+      check: () => {
+        pass.check();
+        if (!log.segments.all().includes(segment)) throw new Superseded();
+      },
+    }).run().catch((error) => {
+      // The index may have been written all the same.
+      this.#copied = null;
+      throw error;
+    });
+    await catalog.update(({ segments }) => ({
+      segments: [...segments.filter(({ id }) => id !== remote.id), remote]
+        .sort((a, b) => a.baseOffset - b.baseOffset),
+    }));
+    copied.endOffset = remote.endOffset;
+    metrics.copyBytes.count += remote.sizeBytes;
+    this.#progressMs = host.clock.monotonicMs();
+    return true;
+  }
+
+  async #deleteLocal(log: PartitionLog): Promise<void> {
+    const { host, trace } = this.#context;
+    const copied = this.copiedEndOffset === null ? null : this.#copied;
+    if (this.partition.isLeader && copied === null) return;
+    const ends = this.#expiredSegments(log).map((each) => endOf(log, each))
+      .filter((offset) => offset <= (copied?.endOffset ?? Infinity));
+    if (ends.length === 0) return;
+    await this.catalog.refresh();
+    const { leaderEpochs, leaderEpochs: { revision }, logStartOffset } = log;
+    const verifiedEnd = await this.#verifiedEnd(log, ends.at(-1)!);
+    // An object was lost since the copy: the leader copies the range again.
+    if (copied !== null && verifiedEnd < ends.at(-1)!) {
+      copied.endOffset = verifiedEnd;
+    }
+    const offset = ends.findLast((end) => end <= verifiedEnd);
+    if (offset === undefined) return;
+    const isVerified = () =>
+      leaderEpochs.revision === revision &&
+      log.logStartOffset === logStartOffset &&
+      log.config["remote.storage.enable"];
+    if (!await log.remote.deleteLocalBefore(offset, isVerified)) return;
+    this.#progressMs = host.clock.monotonicMs();
+    trace(
+      `Deleted the local segments of ${log.name} before offset ${offset}: they are past local retention and verified in tiered storage`,
+      INFO,
+    );
+  }
+
+  /** How far the local log is in the store without a gap; it looks no further than needed. */
+  async #verifiedEnd(log: PartitionLog, neededEnd: number): Promise<number> {
+    const { segments } = await this.catalog.load();
+    const epochs = [...log.leaderEpochs.entries];
+    let offset = log.logStartOffset;
+    for (let before = -1; before < offset && offset < neededEnd;) {
+      before = offset;
+      for (const { segment, endOffset } of spansAt(segments, epochs, offset)) {
+        try {
+          await verifySegment(this.#context.store, segment);
+          offset = endOffset;
+          break;
+        } catch (error) {
+          if (!isLost(error)) throw error;
+          this.#log(`Ignoring a remote copy of ${log.name}: ${error.message}`);
+        }
+      }
+    }
+    return offset;
+  }
+
+  #log(message: string): void {
+    const nowMs = this.#context.host.clock.monotonicMs();
+    if (nowMs - this.#loggedMs < LOG_AGAIN_MS) return;
+    this.#loggedMs = nowMs;
+    this.#context.trace(message, ERROR);
+  }
+}
+
+/** Why a log's segments are not copied at all; `null` if they are. */
+function blockerOf({ config }: PartitionLog): string | null {
+  if (!config["remote.storage.enable"]) return "remote.storage.enable is false";
+  if (config["remote.log.copy.disable"]) {
+    return "remote.log.copy.disable is true";
+  }
+  return config["cleanup.policy"].includes("compact")
+    ? "cleanup.policy includes compact"
+    : null;
+}
+
+function endOf({ segments, logEndOffset }: PartitionLog, segment: Segment) {
+  return segments.endOffset(
+    segments.floorIndex(segment.baseOffset),
+    logEndOffset,
+  );
+}
+
+/** Unlike `isLeader`, this is false on a broker that may have been replaced. */
+function isLeading(partition: Partition): boolean {
+  try {
+    partition.leaderLog(-1);
+    return true;
+  } catch (error) {
+    if (error instanceof KafkaError) return false;
+    throw error;
+  }
+}

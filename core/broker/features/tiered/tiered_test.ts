@@ -1,0 +1,521 @@
+// Tiered storage on simulated brokers. Random combinations of faults are in
+// `core/testing/scenarios/tiered.ts`.
+
+import assert from "node:assert/strict";
+import { changeConfig } from "../../config/config_changes.ts";
+import { createAdmin } from "../../../client/admin.ts";
+import { tieredCheck } from "../../../tools/doctor/tiered_check.ts";
+import { ExaminedCluster } from "../../../tools/doctor/examined_cluster.ts";
+import type { NameService } from "../../../platform/host/name_service.ts";
+import { encodeCheckedJson } from "../../../log/remote/checked_json.ts";
+import { REMOTE_CHECKPOINT } from "../../../log/remote/remote_checkpoint.ts";
+import { verifyPartition } from "../../../log/verify/verify.ts";
+import { writeFileUnsynced } from "../../../log/replace_file.ts";
+import { AcknowledgeType } from "../../../coordinators/share/acknowledgements.ts";
+import { batchOf } from "../../../testing/fixtures/broker_fixture.ts";
+import {
+  readBatches,
+  TieredWorld,
+} from "../../../testing/fixtures/tiered_world.ts";
+import {
+  ack,
+  acquiredIn,
+  TestShareMember,
+} from "../../../testing/fixtures/share_fixture.ts";
+import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
+import { readTieredBucket } from "./bucket_reader.ts";
+import { partitionFolder } from "./layout.ts";
+
+type Settings = Record<string, string>;
+
+function test(
+  name: string,
+  run: (world: TieredWorld) => Promise<void>,
+  { brokers = 1, settings = {} }: { brokers?: number; settings?: Settings } =
+    {},
+): void {
+  Deno.test(name, () => {
+    const world = new TieredWorld(7, brokers, settings);
+    return world.run(() => run(world));
+  });
+}
+
+/** Writes batches of two records on broker 1, and returns their values. */
+function fill(world: TieredWorld, count: number, prefix = "v"): string[] {
+  const values = Array.from({ length: count }, (_, i) => prefix + i);
+  for (const value of values) world.append(1, value);
+  return values;
+}
+
+async function valuesOf(world: TieredWorld, id = 1, isolationLevel = 0) {
+  return (await world.readAll(id, isolationLevel)).map(({ value }) => value);
+}
+
+function configure(world: TieredWorld, changes: Settings): Promise<void> {
+  return changeConfig(
+    world.broker(1).broker,
+    { resourceType: 2, resourceName: "t" },
+    {
+      decide: (current) => new Map([...current, ...Object.entries(changes)]),
+      keys: Object.keys(changes),
+      validateOnly: false,
+    },
+  );
+}
+
+async function doctor(world: TieredWorld): Promise<string> {
+  const { host } = world.zk;
+  const admin = createAdmin(host, { "bootstrap.servers": world.bootstrap });
+  const cluster = await ExaminedCluster.open(host, {} as NameService, admin);
+  const findings = await tieredCheck.ofCluster!(cluster);
+  admin.close();
+  return findings.map((each) =>
+    "what" in each ? each.what : JSON.stringify(each)
+  )
+    .join();
+}
+
+async function reassign(world: TieredWorld, replicas: number[]): Promise<void> {
+  const admin = createAdmin(world.zk.host, {
+    "bootstrap.servers": world.bootstrap,
+  });
+  await admin.alterPartitionReassignments([{
+    topic: "t",
+    partition: 0,
+    replicas,
+  }]);
+  admin.close();
+  await world.until(() => world.partition(replicas[0]).isLeader);
+}
+
+function openBucket(world: TieredWorld) {
+  return readTieredBucket(world.bucket.connect(world.zk.host.clock));
+}
+
+test("records and offsets are served from both tiers, also after a power failure", async (world) => {
+  await world.createTiered([1]);
+  const offsets = (...timestamps: number[]) =>
+    Promise.all(
+      timestamps.map(async (timestamp) =>
+        (await world.listOffset(1, timestamp)).offset
+      ),
+    );
+  assert.deepEqual(await offsets(-2, -4, -5, -6), [0, 0, -1, -1]);
+  const values = Array.from({ length: 20 }, (_, i) => `v${i}`);
+  for (const [i, value] of values.entries()) {
+    world.append(1, value, { timestampMs: i === 7 ? 9000 : 1000 + 10 * i });
+  }
+  await world.untilRemote(1);
+  world.machines[0].restart();
+  await world.start(1);
+  await world.until(() => world.partition(1).isLeader);
+  assert.deepEqual(await valuesOf(world), values);
+  assert.deepEqual(
+    await offsets(-1, -2, -3, -4, -5, -6, 0, 1031, 1190, 9002),
+    [40, 0, 15, 40, 39, -1, 0, 7, 14, -1],
+  );
+  world.append(1, "local");
+  assert.deepEqual(await offsets(-3, -6, 9002), [41, 40, 40]);
+  assert.equal(await doctor(world), "");
+});
+
+test("a large segment is split into objects and blocks", async (world) => {
+  await world.createTiered([1], {
+    "segment.bytes": "20000000",
+    "max.message.bytes": "6000000",
+  });
+  const sizes = [5_000_000, ...Array(7).fill(700_000), 10];
+  const nowMs = world.zk.host.clock.wallMs();
+  for (const [i, size] of sizes.entries()) {
+    const batch = batchOf([`${i}`.padEnd(size)], { timestampMs: nowMs + i });
+    world.partition(1).append(batch, { nowMs, needsAll: false });
+  }
+  await world.untilRemote(1);
+  assert.equal(world.keys("/data/").length, 3);
+  assert.deepEqual(await valuesOf(world), sizes.map((_, i) => `${i}`));
+  assert.equal((await world.listOffset(1, nowMs + 6)).offset, 6);
+  // The last block of an object that is read ahead.
+  const { bytes } = world.bucket.objects.get(world.keys("/data/")[1])!;
+  bytes[bytes.length - 1] ^= 1;
+  await world.sleep(62_000);
+  const codes = [];
+  for (const offset of sizes.keys()) {
+    codes.push((await world.fetch(1, offset)).errorCode);
+  }
+  assert.deepEqual(
+    codes,
+    codes.map(() => 0).with(5, ErrorCode.CORRUPT_MESSAGE),
+  );
+});
+
+test("an open transaction holds back the copy, and an aborted one is skipped", async (world) => {
+  await world.createTiered([1]);
+  const transactional = (producerId: number) => ({
+    isTransactional: true,
+    producerId,
+    producerEpoch: 0,
+    baseSequence: 0,
+  });
+  world.append(1, "aborted", transactional(1));
+  world.append(1, "committed", transactional(2));
+  const values = fill(world, 12);
+  await world.sleep(6 * 60_000);
+  assert.deepEqual(world.keys("/index/"), []);
+  assert.match(await doctor(world), /a transaction is open at offset 0/);
+  world.endTransaction(1, 1, false);
+  world.endTransaction(1, 2, true);
+  await world.untilRemote(1);
+  assert.deepEqual(await valuesOf(world, 1, 1), ["committed", ...values]);
+});
+
+test(
+  "a new replica copies only the local tail, even while the store is down",
+  async (world) => {
+    await world.createTiered([1]);
+    const idempotent = { producerId: 5, producerEpoch: 0, baseSequence: 0 };
+    world.append(1, "once", idempotent);
+    const values = ["once", ...fill(world, 20)];
+    await world.untilRemote(1);
+    world.bucket.faults.state = "down";
+    values.push(...fill(world, 2, "tail"));
+    await reassign(world, [2]);
+    const { earliestOffset, logStartOffset } = world.partition(2).log!;
+    assert.deepEqual([earliestOffset, logStartOffset], [0, 42]);
+    assert.equal(world.append(2, "once", idempotent), 0, "a duplicate");
+    world.bucket.heal();
+    assert.deepEqual(await valuesOf(world, 2), values);
+  },
+  { brokers: 2 },
+);
+
+test("a new replica may skip all that is copied", async (world) => {
+  await world.createTiered([1], { "local.retention.ms": "-1" });
+  const values = fill(world, 12);
+  await world.sleep(3000);
+  await reassign(world, [2]);
+  assert.equal(world.partition(2).log!.logStartOffset, 20);
+  assert.deepEqual(await valuesOf(world, 2), values);
+  await assert.rejects(world.partition(2).truncateTo(10), /tiered storage/);
+}, {
+  brokers: 2,
+  settings: { "follower.fetch.last.tiered.offset.enable": "true" },
+});
+
+test(
+  "a leader that missed a deletion takes its start from the store",
+  async (world) => {
+    await world.createTiered([1, 2], {
+      "unclean.leader.election.enable": "true",
+    });
+    const values = fill(world, 20);
+    await world.untilRemote(1, 2);
+    world.kill(2);
+    world.partition(1).deleteRecordsBefore(20);
+    await world.sleep(3000);
+    world.kill(1);
+    await world.start(2);
+    await world.until(() => world.partition(2).log!.earliestOffset === 20);
+    assert.deepEqual(await valuesOf(world, 2), values.slice(10));
+  },
+  { brokers: 2, settings: { "unclean.recovery.timeout.ms": "1000" } },
+);
+
+test("metrics show the copy lag and the remote size", async (world) => {
+  await world.createTiered([1]);
+  const admin = createAdmin(world.zk.host, {
+    "bootstrap.servers": world.bootstrap,
+  });
+  const read = (...names: string[]) =>
+    Promise.all(names.map(async (name) => {
+      const [{ attributes }] = await admin.readMbeans(1, [
+        `kafka.server:type=BrokerTopicMetrics,name=${name}`,
+      ]);
+      return attributes.Value ?? attributes.Count;
+    }));
+  world.bucket.faults.state = "down";
+  fill(world, 12);
+  const { sizeBytes } = world.partition(1).log!;
+  await world.sleep(5000);
+  assert.deepEqual(
+    await read("RemoteCopyLagBytes", "RemoteCopyLagSegments,topic=t"),
+    [sizeBytes, 3],
+  );
+  world.bucket.heal();
+  await world.untilRemote(1);
+  assert.deepEqual(
+    await read(
+      "RemoteCopyLagBytes",
+      "RemoteLogSizeBytes",
+      "RemoteCopyBytesPerSec",
+    ),
+    [0, sizeBytes, sizeBytes],
+  );
+  admin.close();
+});
+
+test("nothing local is deleted while the store fails, and doctor says why", async (world) => {
+  await world.createTiered([1]);
+  const values = fill(world, 12);
+  const { faults } = world.bucket;
+  for (
+    const [fault, expected] of [
+      [{ state: "denied" }, /simulated denied/],
+      [{ state: "full" }, /simulated full/],
+      [{ state: "up", corruptWriteChance: 1 }, /checksum|truncated/],
+      [{ state: "hanging", hangMs: 400_000 }, /./],
+    ] as const
+  ) {
+    Object.assign(faults, fault);
+    await world.sleep(5000);
+    assert.match(await doctor(world), expected);
+    assert.equal(world.partition(1).log!.logStartOffset, 0);
+  }
+  world.bucket.heal();
+  await world.sleep(400_000);
+  await world.untilRemote(1);
+  assert.deepEqual(await valuesOf(world), values);
+  assert.equal(await doctor(world), "");
+});
+
+test("a fetch does not wait for a store that hangs, and a lookup times out", async (world) => {
+  await world.createTiered([1]);
+  fill(world, 5);
+  await world.untilRemote(1);
+  world.bucket.faults.state = "hanging";
+  const { errorCode, batches } = await world.fetch(1, 0);
+  assert.deepEqual([errorCode, batches], [0, []]);
+  const offset = world.append(1, "local");
+  assert.equal((await world.fetch(1, offset)).batches[0].value, "local");
+  const lookup = await world.listOffset(1, 0, 200);
+  assert.equal(lookup.errorCode, ErrorCode.REQUEST_TIMED_OUT);
+  world.bucket.faults.state = "down";
+  await world.until(async () =>
+    (await world.fetch(1, 0)).errorCode === ErrorCode.KAFKA_STORAGE_ERROR
+  );
+});
+
+test("a missing, truncated or altered object is an error, never a gap", async (world) => {
+  await world.createTiered([1]);
+  const values = fill(world, 12);
+  await world.untilRemote(1);
+  const { objects } = world.bucket;
+  const [index] = world.keys("/index/").slice(1);
+  const [data] = world.keys(`/data/${index.slice(-16)}/`);
+  const altered = (bytes: Uint8Array) => bytes.with(100, bytes[100] ^ 1);
+  for (const key of [data, index]) {
+    const whole = objects.get(key)!;
+    for (
+      const bytes of [null, whole.bytes.slice(0, -20), altered(whole.bytes)]
+    ) {
+      if (bytes === null) objects.delete(key);
+      else objects.set(key, { ...whole, bytes });
+      await world.sleep(62_000);
+      await assert.rejects(world.readAll(1), { errorName: "CORRUPT_MESSAGE" });
+      assert.match(await doctor(world), /Cannot read offset|are missing/);
+      const [partition] = (await openBucket(world))!.topics[0].partitions;
+      await assert.rejects(Array.fromAsync(partition.read(0)));
+    }
+    objects.set(key, whole);
+  }
+  await world.sleep(2000);
+  assert.deepEqual(await valuesOf(world), values);
+});
+
+test("an object that is lost before the local deletion is copied again", async (world) => {
+  await world.createTiered([1], { "local.retention.ms": "20000" });
+  const values = fill(world, 12);
+  await world.sleep(5000);
+  world.bucket.objects.delete(world.keys("/data/")[0]);
+  await world.untilRemote(1);
+  assert.deepEqual(await valuesOf(world), values);
+});
+
+test("data without an index is deleted only when it is a day old", async (world) => {
+  await world.createTiered([1]);
+  const folder = partitionFolder(world.partition(1).topicId, 0);
+  const nowMs = world.zk.host.clock.wallMs();
+  for (const [id, hours] of [["old", 25], ["recent", 23]] as const) {
+    world.bucket.objects.set(`${folder}data/${id}/0`, {
+      bytes: new Uint8Array(1),
+      modifiedMs: nowMs - hours * 3_600_000,
+    });
+  }
+  await world.sleep(2000);
+  assert.deepEqual(world.keys("/data/"), [`${folder}data/recent/0`]);
+});
+
+test("retention and DeleteRecords apply to both tiers", async (world) => {
+  await world.createTiered([1, 2]);
+  const values = fill(world, 20);
+  await world.untilRemote(1, 2);
+  const starts = () =>
+    [1, 2].map((id) => world.partition(id).log!.earliestOffset);
+  world.partition(1).deleteRecordsBefore(10);
+  await world.sleep(2000);
+  assert.deepEqual(starts(), [10, 10]);
+  assert.deepEqual(await valuesOf(world, 2), values.slice(5));
+  assert.equal(
+    (await world.fetch(1, 9)).errorCode,
+    ErrorCode.OFFSET_OUT_OF_RANGE,
+  );
+  assert.equal(world.keys("/data/").length, 3);
+  await configure(world, { "retention.bytes": "3000" });
+  await world.sleep(2000);
+  assert.deepEqual(starts(), [20, 20]);
+  await configure(world, { "retention.ms": "2000" });
+  await world.sleep(2000);
+  assert.deepEqual(starts(), [40, 40]);
+  assert.deepEqual([...world.keys("/data/"), ...world.keys("/index/0")], []);
+}, { brokers: 2 });
+
+test(
+  "objects outlive a deleted topic until it leaves the trash",
+  async (world) => {
+    await world.createTiered([1]);
+    const values = fill(world, 12);
+    await world.untilRemote(1);
+    const { cluster, trashAdmin } = world.broker(1).broker;
+    await cluster.deleteTopic({ name: "t" });
+    await world.sleep(5000);
+    assert.deepEqual((await openBucket(world))!.topics, []);
+    await trashAdmin.undelete((await trashAdmin.list())[0], "t");
+    await world.sleep(70_000);
+    assert.deepEqual(await valuesOf(world), values);
+    assert.equal(
+      (await openBucket(world))!.topics[0].partitions[0].endOffset,
+      24,
+    );
+
+    // A recreated topic does not see the old records, and the old ones go by themselves.
+    const oldKeys = world.keys("/data/");
+    await cluster.deleteTopic({ name: "t" });
+    await world.sleep(1000);
+    await world.createTiered([1]);
+    const others = fill(world, 5, "new");
+    await world.untilRemote(1);
+    const kept = () => oldKeys.filter((key) => world.bucket.objects.has(key));
+    assert.deepEqual(kept(), oldKeys);
+    const [{ partitions }] = (await openBucket(world))!.topics;
+    const restored = (await Array.fromAsync(partitions[0].read(0)))
+      .flatMap(readBatches);
+    assert.deepEqual(restored.map(({ value }) => value), others);
+    await world.sleep(62_000);
+    assert.deepEqual(kept(), []);
+    assert.deepEqual(await valuesOf(world), others);
+  },
+  { settings: { "log.trash.retention.ms": "60000" } },
+);
+
+test("turning tiering off needs confirmation, and deletes the remote part", async (world) => {
+  await world.createTiered([1]);
+  fill(world, 12);
+  await world.untilRemote(1);
+  for (
+    const [changes, message] of [
+      [{ "remote.storage.enable": "false" }, /remote.log.delete.on.disable/],
+      [{ "cleanup.policy": "compact,delete" }, /compact/],
+      [{ "retention.ms": "1000" }, /must not keep more/],
+      [{ "remote.log.copy.disable": "true" }, /must be -2/],
+      [{ "remote.copy.lag.ms": "3000" }, /must not exceed/],
+    ] as const
+  ) await assert.rejects(configure(world, changes), message);
+  await configure(world, {
+    "remote.log.copy.disable": "true",
+    "local.retention.ms": "-2",
+  });
+  const local = fill(world, 9, "local");
+  await world.sleep(5000);
+  assert.equal((await valuesOf(world)).length, 21);
+  assert.equal((await world.listOffset(1, -5)).offset, 23);
+  await configure(world, {
+    "remote.storage.enable": "false",
+    "remote.log.delete.on.disable": "true",
+  });
+  await world.sleep(5000);
+  assert.deepEqual(await valuesOf(world), local);
+  assert.deepEqual(world.keys("/data/"), []);
+});
+
+test(
+  "remote.copy.lag.ms delays the copy, and the copy rate is limited",
+  async (world) => {
+    await world.createTiered([1], {
+      "local.retention.ms": "60000",
+      "remote.copy.lag.ms": "20000",
+    });
+    fill(world, 21);
+    await world.sleep(19_000);
+    assert.equal(world.keys("/index/").length, 0);
+    await world.sleep(5000);
+    assert.equal(world.keys("/index/").length, 2);
+  },
+  { settings: { "remote.log.manager.copy.max.bytes.per.second": "600" } },
+);
+
+test(
+  "a share group reads both tiers, and its dead letters have their content",
+  async (world) => {
+    await world.createTiered([1]);
+    const values = fill(world, 12);
+    await world.untilRemote(1);
+    const broker = world.broker(1);
+    await broker.createTopic("dlq.t", {
+      config: { "errors.deadletterqueue.group.enable": "true" },
+    });
+    await broker.broker.cluster.setGroupConfig(
+      "g",
+      new Map([
+        ["share.auto.offset.reset", "by_duration:PT1H"],
+        ["share.record.lock.duration.ms", "60000"],
+        ["errors.deadletterqueue.topic.name", "dlq.t"],
+        ["errors.deadletterqueue.copy.record.enable", "true"],
+      ]),
+    );
+    const { topicId } = world.partition(1);
+    const member = new TestShareMember(
+      await broker.connect(),
+      "g",
+      "m",
+      topicId,
+    );
+    await member.join(world.zk.host, ["t"]);
+    const seen: string[] = [];
+    await world.until(async () => {
+      const { partition } = await member.fetch();
+      for (const { value } of partition ? acquiredIn(partition) : []) {
+        if (value !== "") seen.push(value.trim());
+      }
+      return seen.length === values.length;
+    });
+    assert.deepEqual(seen, values);
+    await member.fetch([ack(0, 0, AcknowledgeType.REJECT)]);
+    const letters = broker.broker.partitions.get("dlq.t", 0).log!;
+    await world.until(() => letters.logEndOffset === 1);
+    assert.ok(letters.sizeBytes > 320);
+  },
+  { settings: { "share.coordinator.state.topic.num.partitions": "1" } },
+);
+
+test("a store of another cluster is not written to", async (world) => {
+  const bytes = encodeCheckedJson({ clusterId: "other" });
+  world.bucket.objects.set("tiered/cluster", { bytes, modifiedMs: 0 });
+  await world.createTiered([1]);
+  fill(world, 12);
+  await world.sleep(5000);
+  assert.match(await doctor(world), /tiered storage of cluster other/);
+  assert.equal(world.bucket.objects.size, 1);
+});
+
+test("a corrupt remote-log-checkpoint loses nothing", async (world) => {
+  await world.createTiered([1]);
+  const values = fill(world, 12);
+  await world.untilRemote(1);
+  const folder = world.partition(1).log!.place.path;
+  const path = `${folder}/${REMOTE_CHECKPOINT}`;
+  await world.broker(1).stop();
+  assert.deepEqual(verifyPartition(world.host(1).disk, folder), []);
+  writeFileUnsynced(world.host(1).disk, path, new Uint8Array(30));
+  await world.start(1);
+  await world.until(() => world.partition(1).isLeader);
+  assert.deepEqual(await valuesOf(world), values);
+});

@@ -1,0 +1,215 @@
+// A controller's listeners: TLS, SASL and authorization as on a broker listener, then the
+// APIs of `controller_apis.ts`.
+
+import { AssertionError } from "../../platform/base/assert.ts";
+import { readInt16 } from "../../platform/base/big_endian.ts";
+import { Authorizer } from "../auth/authorizer.ts";
+import { ListenerTls } from "../auth/listener_tls.ts";
+import { ANONYMOUS } from "../auth/sasl_authenticator.ts";
+import { type LoginsOptions, SaslListeners } from "../auth/sasl_listeners.ts";
+import {
+  bindListeners,
+  type BoundListener,
+  ownNameOf,
+} from "../bound_listeners.ts";
+import { Configuration } from "../config/configuration.ts";
+import { BrokerLimits } from "../config/limits.ts";
+import { answerBare } from "../dispatch.ts";
+import { refusalOf } from "../error_response.ts";
+import type { Voter } from "../../platform/config/broker/kraft_settings.ts";
+import { BrokerMetrics } from "../../platform/metrics/broker_metrics.ts";
+import { FrameError } from "../../platform/rpc/frame_reader.ts";
+import { RpcServer } from "../../platform/rpc/server.ts";
+import {
+  type Answer,
+  type Outcome,
+  PendingAnswer,
+  type ServerConnection,
+} from "../../platform/rpc/server_connection.ts";
+import { apiByKey, apiKeys } from "../../platform/wire/kafka/api_keys.ts";
+import { codecFor } from "../../platform/wire/kafka/codec.ts";
+import { encodeResponseFrame } from "../../platform/wire/kafka/frames.ts";
+import { decodeRequestHeader } from "../../platform/wire/kafka/headers.ts";
+import { DecodeError, Reader } from "../../platform/wire/reader.ts";
+import {
+  type ControllerApi,
+  type ControllerClient,
+  type ControllerState,
+} from "./controller_api.ts";
+import { controllerApis, unsupportedApiVersions } from "./controller_apis.ts";
+
+/** API key, version and correlation id. */
+const HEADER_MIN_BYTES = 8;
+const WILDCARD_HOSTS = ["", "0.0.0.0", "::"];
+
+export class ControllerListeners {
+  /** In the order of `listeners`. */
+  bound: readonly BoundListener[] = [];
+  readonly #controller: ControllerState;
+  readonly #server: RpcServer;
+  readonly #tls: ListenerTls;
+  readonly #sasl: SaslListeners;
+
+  constructor(
+    controller: ControllerState,
+    options: Pick<LoginsOptions, "findAccount"> & {
+      readonly onFatal: (error: unknown) => void;
+    },
+  ) {
+    const { host, config, texts, settings, jaas, trace } = controller.context;
+    const metrics = new BrokerMetrics();
+    this.#controller = controller;
+    this.#tls = new ListenerTls({
+      host,
+      config: () => config,
+      texts: () => texts,
+      trace,
+    });
+    this.#sasl = new SaslListeners({
+      host,
+      config: () => config,
+      texts,
+      listeners: settings.listeners,
+      jaas,
+      trace,
+      metrics,
+      findAccount: options.findAccount,
+      findToken: () => Promise.resolve(null),
+    });
+    this.#server = new RpcServer({
+      host,
+      limits: new BrokerLimits(new Configuration(texts, config)),
+      counts: metrics,
+      handler: (frame, connection) => this.#serve(frame, connection),
+      trace: (line) => trace(`Controller listener: ${line}`, { level: "warn" }),
+      onFatal: options.onFatal,
+    });
+  }
+
+  /** @throws {HostError} If a listener cannot be bound. @throws {ConfigError} Without keys. */
+  async bind(): Promise<void> {
+    const { settings } = this.#controller.context;
+    // The node's name is looked up only if `self` needs it.
+    const noName = () => Promise.resolve("");
+    this.bound = await bindListeners(
+      this.#server,
+      settings.listeners,
+      noName,
+      this.#tls,
+    );
+  }
+
+  /** This controller's advertised address on a listener. */
+  async self(
+    name = this.#controller.context.settings.listenerName,
+  ): Promise<Voter> {
+    const { host: { net }, settings, trace } = this.#controller.context;
+    const { host, port } = this.bound.find(({ listener }) =>
+      listener === name
+    )!;
+    return {
+      id: settings.nodeId,
+      host: WILDCARD_HOSTS.includes(host)
+        ? await ownNameOf(net, trace)()
+        : host,
+      port,
+    };
+  }
+
+  async close(): Promise<void> {
+    this.#tls.close();
+    await this.#server.close(0);
+  }
+
+  #serve(frame: Uint8Array, connection: ServerConnection): Outcome {
+    const client = (connection.attachment ??= this.#clientOf(
+      connection,
+    )) as ControllerClient;
+    const verdict = client.login?.judge(frame) ?? "serve";
+    if (verdict === "token") return answerBare(client.login!, frame);
+    if (verdict === "refuse") {
+      throw new FrameError("it sent another request during authentication");
+    }
+    if (frame.length < HEADER_MIN_BYTES) {
+      throw new FrameError(`a header of ${frame.length} bytes`);
+    }
+    const key = readInt16(frame, 0);
+    const api = controllerApis.get(key);
+    if (api === undefined) {
+      const name = apiByKey(key)?.name ?? `API ${key}`;
+      throw new FrameError(`a controller listener does not serve ${name}`);
+    }
+    return new PendingAnswer(this.#respond(api, frame, client), false);
+  }
+
+  async #respond(
+    api: ControllerApi,
+    frame: Uint8Array,
+    client: ControllerClient,
+  ): Promise<Answer> {
+    const version = readInt16(frame, 2);
+    const correlationId = new Reader(frame.subarray(4)).int32();
+    const encode = (version: number, body: unknown): Answer => ({
+      bytes: encodeResponseFrame(api.response, {
+        version,
+        correlationId,
+        body: body as never,
+      }),
+      release: () => {},
+    });
+    if (version < 0 || version > api.request.versions[1]) {
+      if (api.request.key === apiKeys.ApiVersions) {
+        return encode(0, unsupportedApiVersions());
+      }
+      throw new FrameError(`${api.request.name} has no version ${version}`);
+    }
+    const request = decodeRequest(api, version, frame);
+    const controller = this.#controller;
+    try {
+      return encode(
+        version,
+        await api.handle(request, { controller, version, client }),
+      );
+    } catch (error) {
+      if (error instanceof FrameError || error instanceof AssertionError) {
+        throw error;
+      }
+      const action = `serve ${api.request.name}`;
+      const failure = refusalOf(error, controller.context, action);
+      return encode(version, api.failure(failure));
+    }
+  }
+
+  #clientOf(connection: ServerConnection): ControllerClient {
+    const controller = this.#controller;
+    const login = this.#sasl.begin(connection);
+    const certified = this.#tls.principalOf(connection) ?? ANONYMOUS;
+    const identity = {
+      peerHost: connection.peerHost,
+      get principal() {
+        return login?.principal ?? certified;
+      },
+    };
+    const authorizer = new Authorizer({
+      get access() {
+        return controller.access;
+      },
+      trace: controller.context.trace,
+    }, identity);
+    return { connection, login, identity, authorizer };
+  }
+}
+
+function decodeRequest(
+  api: ControllerApi,
+  version: number,
+  frame: Uint8Array,
+): unknown {
+  try {
+    const reader = new Reader(frame);
+    decodeRequestHeader(reader);
+    return codecFor(api.request, version).decode(reader);
+  } catch (error) {
+    throw error instanceof DecodeError ? new FrameError(error.message) : error;
+  }
+}

@@ -1,0 +1,155 @@
+// A KRaft-style node apart from its broker: its controller, if it has that role, and its
+// client of the quorum.
+//
+//   const node = await KraftNode.open({ host, config, texts, jaas, trace, signal });
+//   const znodes = await node.connect(trace);    the broker's session
+//   await node.close();                          after the broker has stopped
+
+import { INFO, type Trace, WARN } from "../../platform/base/trace.ts";
+import { isSingleNode } from "../../platform/config/broker/kraft_settings.ts";
+import { BrokerLogger, logLevels } from "../../platform/config/log_levels.ts";
+import { ConfigError } from "../../platform/config/config_error.ts";
+import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
+import type { Program } from "../../platform/monitor/process_mbeans.ts";
+import { ServerLog } from "../../platform/monitor/server_log.ts";
+import type { LinkSecurity } from "../../platform/rpc/client.ts";
+import { exchange } from "../../platform/rpc/exchange.ts";
+import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
+import {
+  addRaftVoterRequest,
+  addRaftVoterResponse,
+} from "../../platform/wire/kafka/messages/add_raft_voter.ts";
+import { ZERO_UUID } from "../../platform/wire/kafka/schema.ts";
+import { Controller } from "./controller.ts";
+import { controllerSecurity } from "./controller_security.ts";
+import { readFormattedStorage, rejectKafkaMetadata } from "./format.ts";
+import type { NodeContext } from "./node_context.ts";
+import { QuorumClient } from "./quorum_client.ts";
+import { QuorumNet } from "./quorum_net.ts";
+import { storedClusterId } from "./storage.ts";
+
+const ADD_RAFT_VOTER = exchange(addRaftVoterRequest, addRaftVoterResponse);
+const JOIN_TIMEOUT_MS = 10_000;
+
+export class KraftNode {
+  readonly quorum: QuorumClient;
+  /** `null` on a node without the controller role. */
+  readonly controller: Controller | null;
+  readonly #context: NodeContext;
+  #started: Promise<void> | null = null;
+
+  private constructor(context: NodeContext, net: QuorumNet) {
+    const { host, config, settings } = context;
+    this.#context = context;
+    const controller = this.controller = settings.isController
+      ? new Controller(
+        context,
+        net,
+        readFormattedStorage(host.disk, config, context.adoption?.log),
+      )
+      : null;
+    this.quorum = new QuorumClient(
+      context,
+      net,
+      () => controller?.view ? controller : null,
+    );
+  }
+
+  /**
+   * Checks the node's storage and security settings. Opens no port and writes no file.
+   *
+   * @throws {ConfigError} If the node cannot start with them.
+   */
+  static async open(given: NodeContext): Promise<KraftNode> {
+    const { host, config, settings } = given;
+    const levels = logLevels(config["log.level"], BrokerLogger);
+    const trace = new ServerLog(host.clock, levels, given.trace)
+      .trace(BrokerLogger.controller, "info");
+    const context = { ...given, trace };
+    if (settings.isController && !given.adoption) {
+      rejectKafkaMetadata(host.disk, config);
+    }
+    const stored = storedClusterId(host.disk, config, settings.nodeId);
+    const configured = config["cluster.id"] || null;
+    if (stored !== null && configured !== null && stored !== configured) {
+      trace(
+        `cluster.id (${configured}) is ignored, because the storage already belongs to cluster ${stored}`,
+        WARN,
+      );
+    }
+    const security = await controllerSecurity(context).catch((error) => {
+      // A single node connects to no controller, so it needs no credentials.
+      if (!(error instanceof ConfigError && isSingleNode(config))) throw error;
+      return (() => Promise.reject(error)) satisfies LinkSecurity;
+    });
+    const net = new QuorumNet(context, security, stored ?? configured);
+    return new KraftNode(context, net);
+  }
+
+  /** Resolves when the controller cannot go on; never on a node without one. */
+  get failed(): Promise<Error> {
+    return this.controller?.failed ?? new Promise(() => {});
+  }
+
+  /** Starts the controller, if the node has one, and waits for the quorum's leader. */
+  startController(program?: Program): Promise<void> {
+    return this.#started ??= this.#start(program);
+  }
+
+  /** Starts the controller first, if there is one, then opens the broker's session. */
+  async connect(trace: Trace): Promise<ZnodeClient> {
+    await this.startController();
+    const znodes = await this.quorum.connect(trace);
+    try {
+      await this.#context.adoption?.join(znodes);
+    } catch (error) {
+      await znodes.close();
+      throw error;
+    }
+    return znodes;
+  }
+
+  async close(): Promise<void> {
+    await this.controller?.close();
+  }
+
+  async #start(program?: Program): Promise<void> {
+    const { controller } = this;
+    if (controller === null) return;
+    await controller.start(program);
+    const { config, settings: { nodeId }, trace } = this.#context;
+    if (controller.voters!.some(({ id }) => id === nodeId)) return;
+    const problem = config["controller.quorum.auto.join.enable"]
+      ? await this.#joinVoters(controller)
+      : "add it with kafka-metadata-quorum add-controller";
+    if (problem === null) trace(`Controller ${nodeId} is now a voter`, INFO);
+    else trace(`Controller ${nodeId} is not a voter: ${problem}`, WARN);
+  }
+
+  /** @returns Why that failed; `null` if it did not. */
+  async #joinVoters(controller: Controller): Promise<string | null> {
+    const { id, host, port } = await controller.listeners.self();
+    const name = this.#context.settings.listenerName;
+    try {
+      const { errorCode, errorMessage } = await this.quorum.forward(
+        ADD_RAFT_VOTER,
+        0,
+        {
+          clusterId: this.quorum.clusterId,
+          timeoutMs: JOIN_TIMEOUT_MS,
+          voterId: id,
+          voterDirectoryId: ZERO_UUID,
+          listeners: [{ name, host, port }],
+        },
+      );
+      const isVoter = errorCode === ErrorCode.NONE ||
+        errorCode === ErrorCode.DUPLICATE_VOTER;
+      return isVoter
+        ? null
+        : KafkaError.ofCode(errorCode, errorMessage).message;
+    } catch (error) {
+      if (error instanceof KafkaError) return error.message;
+      throw error;
+    }
+  }
+}

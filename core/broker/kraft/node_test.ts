@@ -1,0 +1,261 @@
+import {
+  deepEqual,
+  equal,
+  match,
+  notEqual,
+  ok,
+  rejects,
+} from "node:assert/strict";
+import { encodeUtf8 } from "../../platform/base/bytes.ts";
+import { sleep } from "../../platform/host/host.ts";
+import { readMetaProperties } from "../../log/directories/meta_properties.ts";
+import { writeFileUnsynced } from "../../log/replace_file.ts";
+import {
+  batchOf,
+  produceOne,
+  TestBroker,
+  until,
+} from "../../testing/fixtures/broker_fixture.ts";
+import {
+  type KraftWorld,
+  withKraftWorld,
+} from "../../testing/fixtures/kraft_world.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
+import { formatStorage } from "./format.ts";
+
+const BOTH = "broker,controller";
+const THREE = { 1: BOTH, 2: BOTH, 3: BOTH } as const;
+
+function createTopic(
+  world: KraftWorld,
+  id: number,
+  name: string,
+  replicas = 1,
+) {
+  return world.broker(id).cluster.createTopic({
+    name,
+    partitionCount: 1,
+    replicationFactor: replicas,
+  });
+}
+
+function topicsOf(world: KraftWorld, id: number): string[] {
+  return [...world.broker(id).cluster.image.topics.keys()].sort();
+}
+
+Deno.test("three combined nodes form one cluster, which outlives the quorum's leader", () =>
+  withKraftWorld(THREE, async (world) => {
+    world.settingsOf = () => ({ "cluster.id": "my-cluster" });
+    await world.start();
+    await world.untilSettled();
+    for (const id of world.ids) equal(world.broker(id).clusterId, "my-cluster");
+    await createTopic(world, 1, "before", 3);
+    const leader = world.leaderId()!;
+    const other = leader % 3 + 1;
+    world.kill(leader);
+    await world.untilSettled();
+    notEqual(world.leaderId(), leader);
+    await createTopic(world, other, "after", 2);
+    await world.start([leader]);
+    await world.untilSettled();
+    deepEqual(topicsOf(world, leader), ["after", "before"]);
+  }));
+
+Deno.test("dedicated controllers and brokers take any node ids", () =>
+  withKraftWorld({
+    0: "controller",
+    256: "controller",
+    2147483647: "controller",
+    1001: "broker",
+    1002: "broker",
+  }, async (world) => {
+    await world.start();
+    await world.untilSettled();
+    await createTopic(world, 1001, "t", 2);
+    const { clusterId } = world.broker(1002);
+    const identity = () =>
+      readMetaProperties(world.machine(256).host.disk, "/data");
+    await until(world.host, () => identity() !== null);
+    const { directoryId: _, ...stored } = identity()!;
+    deepEqual(stored, { brokerId: 256, clusterId, isKraft: true });
+    // Brokers keep their registration while the controllers restart one by one.
+    const { brokerEpoch } = world.broker(1001).cluster;
+    for (const id of [0, 256, 2147483647]) {
+      await world.stop(id);
+      await world.start([id]);
+    }
+    await createTopic(world, 1001, "u", 2);
+    equal(world.broker(1001).cluster.brokerEpoch, brokerEpoch);
+  }));
+
+Deno.test("a minority waits, logs why, and can be stopped", () =>
+  withKraftWorld(THREE, async (world) => {
+    const started = rejects(world.start([1]), /stopped/);
+    await sleep(world.host.clock, 120_000);
+    match(world.lines.join("\n"), /a majority of the controllers 1, 2, 3/);
+    ok(world.lines.length < 10);
+    await world.stop(1);
+    await started;
+    await world.start([1, 2]);
+    await world.untilSettled();
+  }));
+
+for (const quorum of ["voters", "bootstrap.servers"]) {
+  Deno.test(`a single node with ${quorum} takes over its embedded coordinator's data`, () =>
+    withKraftWorld({ 1: BOTH }, async (world) => {
+      const { host } = world.machine(1);
+      const before = await TestBroker.start(host, { "log.dirs": "/data/logs" });
+      await before.createTopic("t");
+      await produceOne(await before.connect(), "t", batchOf(["a"]));
+      await before.stop();
+      host.disk.rename("/data/coordinator", "/data/logs/coordinator");
+      world.settingsOf = () => ({
+        "log.dirs": "/data/logs",
+        "cluster.id": "ignored",
+        "controller.quorum.voters": "",
+        [`controller.quorum.${quorum}`]: `${
+          quorum === "voters" ? "1@" : ""
+        }unknown:9093`,
+      });
+      await world.start();
+      equal(world.broker(1).clusterId, before.broker.clusterId);
+      match(world.lines.join("\n"), /cluster.id \(ignored\) is ignored/);
+      world.kill(1);
+      await world.start();
+      const client = await world.connect(1);
+      await until(
+        world.host,
+        () =>
+          world.broker(1).cluster.image.topics.get("t")?.partitions[0]
+            .leader === 1,
+      );
+      equal((await produceOne(client, "t", batchOf(["b"]))).baseOffset, 1);
+    }));
+}
+
+Deno.test("a node of another cluster is rejected", () =>
+  withKraftWorld({ 1: BOTH, 2: "broker" }, async (world) => {
+    world.settingsOf = (id) => ({ "cluster.id": `cluster-${id}` });
+    await world.start([1]);
+    await rejects(
+      world.start([2]),
+      /controller 1 belongs to cluster cluster-1, not to cluster-2/,
+    );
+    equal(world.broker(1).cluster.image.brokers.size, 1);
+  }));
+
+Deno.test("the voters of a static quorum cannot be replaced in the settings", () =>
+  withKraftWorld(THREE, async (world) => {
+    world.settingsOf = () => ({ "controller.quorum.voters": "1@n1:9093" });
+    await world.start([1]);
+    await world.stop(1);
+    world.settingsOf = () => ({});
+    await rejects(
+      world.start([1]),
+      /expected the voters .* \(1\), got 1, 2, 3/,
+    );
+  }));
+
+Deno.test("a controller that lost its disk gets the metadata back", () =>
+  withKraftWorld(THREE, async (world) => {
+    await world.start();
+    await world.untilSettled();
+    await createTopic(world, 1, "t", 3);
+    await world.stop(3);
+    world.machine(3).host.disk.removeTree("/data");
+    await world.start([3]);
+    deepEqual(topicsOf(world, 3), ["t"]);
+  }));
+
+Deno.test("the brokers rebuild the metadata if every controller lost it", () =>
+  withKraftWorld(THREE, async (world) => {
+    await world.start();
+    await world.untilSettled();
+    const { topicId } = await createTopic(world, 1, "t", 3);
+    await sleep(world.host.clock, 1000);
+    for (const id of world.ids) world.kill(id);
+    for (const id of world.ids) {
+      world.machine(id).host.disk.removeTree("/data/coordinator");
+    }
+    await world.start();
+    await world.untilSettled();
+    equal(world.broker(2).cluster.image.topics.get("t")?.topicId, topicId);
+  }));
+
+Deno.test("a broker does not join a new cluster that has its cluster's id", () =>
+  withKraftWorld(
+    { 1: "controller", 2: "broker", 3: "broker" },
+    async (world) => {
+      world.settingsOf = () => ({ "cluster.id": "same" });
+      await world.start([1, 2]);
+      await createTopic(world, 2, "t");
+      await world.stop(2);
+      await world.stop(1);
+      world.machine(1).host.disk.removeTree("/data");
+      await world.start([1, 3]);
+      await rejects(world.start([2]), /another cluster with the id same/);
+      ok(world.machine(2).host.disk.stat("/data/t-0") !== null);
+    },
+  ));
+
+Deno.test("formatted storage gives the cluster its id, and is checked", () =>
+  withKraftWorld({ 1: BOTH, 2: "broker" }, async (world) => {
+    const format = (id: number, clusterId: string) =>
+      formatStorage(world.machine(id).host, world.load(id).config, {
+        clusterId,
+      });
+    deepEqual(await format(1, "formatted"), ["/data"]);
+    deepEqual(await format(1, "formatted"), []);
+    await rejects(format(1, "other"), /belongs to cluster formatted/);
+    await world.start();
+    equal(world.broker(2).clusterId, "formatted");
+    await world.stop(2);
+    world.settingsOf = () => ({ "node.id": 5 });
+    await rejects(world.start([2]), /belongs to node 2, not to 5/);
+  }));
+
+Deno.test("a controller does not start empty next to Kafka's metadata log", () =>
+  withKraftWorld({ 1: "controller" }, async (world) => {
+    const { disk } = world.machine(1).host;
+    const folder = "/data/__cluster_metadata-0";
+    disk.makeDirectory(folder);
+    writeFileUnsynced(disk, `${folder}/${"0".repeat(20)}.log`, encodeUtf8("x"));
+    await rejects(world.start(), /has no meta.properties/);
+    deepEqual(disk.list("/data"), ["__cluster_metadata-0"]);
+  }));
+
+for (const id of [1, 2, 3]) {
+  Deno.test(`combined node ${id}, whose controller's disk hangs, leaves the quorum and serves current metadata`, () =>
+    withKraftWorld(THREE, async (world) => {
+      await world.start();
+      await world.untilSettled();
+      const other = id % 3 + 1;
+      await world.broker(id).cluster.createTopic({
+        name: "t",
+        assignments: new Map([[0, [id, other, other % 3 + 1]]]),
+      });
+      const client = await world.connect(id);
+      const produce = async () =>
+        (await produceOne(client, "t", batchOf(["a"]))).errorCode;
+      equal(await produce(), ErrorCode.NONE);
+      const { brokerEpoch } = world.broker(id).cluster;
+      const partition = () =>
+        world.broker(id).cluster.image.topics.get("t")!.partitions[0];
+      const writers = world.machine(id).disk.writers!;
+      writers.hungPath = "/";
+      equal(await produce(), ErrorCode.KAFKA_STORAGE_ERROR);
+      await sleep(world.host.clock, 12_000);
+      equal(partition().leader, other);
+      equal(await produce(), ErrorCode.NOT_LEADER_OR_FOLLOWER);
+      match(
+        world.lines.join("\n"),
+        /Left the quorum .* its transaction log has taken/,
+      );
+      await createTopic(world, other, "during");
+      await until(world.host, () => topicsOf(world, id).includes("during"));
+      writers.resume();
+      await world.untilSettled();
+      await until(world.host, () => partition().isr.length === 3);
+      equal(world.broker(id).cluster.brokerEpoch, brokerEpoch);
+    }));
+}

@@ -1,0 +1,234 @@
+// A node's client of the controller quorum: the broker's session, and requests for the
+// quorum's leader. It starts with the configured controllers and learns the current voters.
+
+import type { Trace } from "../../platform/base/trace.ts";
+import { failureOf } from "../error_response.ts";
+import type { ControllerQuorum } from "../metadata_quorum.ts";
+import { lastingZnodes } from "../../client/zookeeper/lasting_znodes.ts";
+import { connectZnodes } from "../../client/zookeeper/networked_znodes.ts";
+import {
+  formatAddress,
+  type Voter,
+} from "../../platform/config/broker/kraft_settings.ts";
+import { ConfigError } from "../../platform/config/config_error.ts";
+import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
+import { QuorumConfig } from "../../ensemble/quorum/quorum_config.ts";
+import { CONFIG_PATH } from "../../ensemble/tree/znode_tree.ts";
+import { roleOf } from "../../ensemble/server/server_view.ts";
+import { type Connection, HostError, sleep } from "../../platform/host/host.ts";
+import type { Exchange } from "../../platform/rpc/exchange.ts";
+import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
+import type {
+  Infer,
+  InferInput,
+  MessageSchema,
+} from "../../platform/wire/kafka/schema.ts";
+import { Channel, votersOf } from "./channels.ts";
+import type { Controller } from "./controller.ts";
+import { controllerApis } from "./controller_apis.ts";
+import type { NodeContext } from "./node_context.ts";
+import { ANY_NODE, asHostError, type QuorumNet } from "./quorum_net.ts";
+import { WaitLog } from "./wait_log.ts";
+
+/** How long one attempt to open a session lasts. */
+const SESSION_ATTEMPT_MS = 2000;
+/** How long a forwarded request looks for the leader. */
+const FIND_LEADER_MS = 10_000;
+const REQUEST_TIMEOUT_MS = 25_000;
+const RETRY_MS = 100;
+/** The session's server list; each entry stands for "the next controller". */
+const SESSION_SERVERS = "controller,controller,controller";
+
+/** Responses after which another controller, or a later attempt, may succeed. */
+const RETRIED: readonly number[] = [
+  ErrorCode.NOT_CONTROLLER,
+  ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
+];
+
+export class QuorumClient implements ControllerQuorum {
+  readonly kind = "controllers";
+  readonly #context: NodeContext;
+  readonly #net: QuorumNet;
+  /** The controller in this process, once it runs. */
+  readonly #local: () => Controller | null;
+  /** The voters that a controller last reported. */
+  #reported: readonly Voter[] = [];
+  #nextIndex: number;
+
+  constructor(
+    context: NodeContext,
+    net: QuorumNet,
+    local: () => Controller | null,
+  ) {
+    this.#context = context;
+    this.#net = net;
+    this.#local = local;
+    this.#nextIndex = context.settings.nodeId;
+  }
+
+  get clusterId(): string | null {
+    return this.#net.clusterId;
+  }
+
+  /**
+   * Opens a session that is renewed when it ends. Waits until the quorum has a leader.
+   *
+   * @throws {ConfigError} If every controller rejects this node.
+   */
+  async connect(trace: Trace): Promise<ZnodeClient> {
+    const { host, signal } = this.#context;
+    const log = new WaitLog(this.#context, "Waiting for the controllers");
+    for (;;) {
+      signal.throwIfAborted();
+      try {
+        const open = () => this.#openSession();
+        return await lastingZnodes({ clock: host.clock, open, trace });
+      } catch (error) {
+        if (!(error instanceof HostError)) throw error;
+      }
+      const isRejected = this.#local() === null &&
+        this.#remoteControllers().every((each) =>
+          this.#net.problems.get(formatAddress(each))?.kind === "untrusted"
+        );
+      if (isRejected) {
+        throw new ConfigError(
+          `The controllers reject this node: ${this.#problemText()}`,
+        );
+      }
+      log.stillWaiting(() => this.#problemText());
+    }
+  }
+
+  async forward<Q extends MessageSchema, R extends MessageSchema>(
+    api: Exchange<Q, R>,
+    version: number,
+    request: InferInput<Q>,
+  ): Promise<InferInput<R>> {
+    const { clock } = this.#context.host;
+    const deadlineMs = clock.monotonicMs() + FIND_LEADER_MS;
+    do {
+      const controller = this.#local();
+      if (controller?.isReady && roleOf(controller.view!) === "leader") {
+        const served = controllerApis.get(api.key)!;
+        const call = { controller, version, client: null };
+        try {
+          return await served.handle(request, call) as InferInput<R>;
+        } catch (error) {
+          if (!RETRIED.includes(failureOf(error).errorCode)) throw error;
+        }
+      }
+      for (const address of this.#remoteControllers()) {
+        const response = await this.#send(address, api, version, request);
+        if (response !== null) return response as InferInput<R>;
+      }
+      await sleep(clock, RETRY_MS);
+    } while (clock.monotonicMs() < deadlineMs);
+    throw new KafkaError(
+      "REQUEST_TIMED_OUT",
+      "The controller quorum has no reachable leader.",
+    );
+  }
+
+  /** @returns `null` if that controller is unreachable or not the leader. */
+  async #send<Q extends MessageSchema, R extends MessageSchema>(
+    address: Voter,
+    api: Exchange<Q, R>,
+    version: number,
+    request: InferInput<Q>,
+  ): Promise<Infer<R> | null> {
+    let io: Connection | undefined;
+    try {
+      const connection = await this.#net.connectTo(address, SESSION_ATTEMPT_MS);
+      io = connection.io;
+      const response = await connection.send(api, version, request, {
+        timeoutMs: REQUEST_TIMEOUT_MS,
+      });
+      const { errorCode } = response as unknown as { errorCode: number };
+      return RETRIED.includes(errorCode) ? null : response;
+    } catch (error) {
+      if (asHostError(error, address) instanceof HostError) return null;
+      throw error;
+    } finally {
+      io?.close();
+    }
+  }
+
+  async #openSession(): Promise<ZnodeClient> {
+    const { host, config } = this.#context;
+    try {
+      const session = await connectZnodes({
+        host: {
+          ...host,
+          net: {
+            connect: (_, options) => this.#openChannel(options?.timeoutMs),
+          },
+        },
+        connect: SESSION_SERVERS,
+        timeoutMs: config["broker.session.timeout.ms"],
+        connectTimeoutMs: Math.max(
+          SESSION_ATTEMPT_MS,
+          config["broker.session.timeout.ms"] / 2,
+        ),
+      });
+      if (this.#context.settings.staticVoters === null) {
+        this.#followVoters(session);
+      }
+      return session;
+    } catch (error) {
+      if (!(error instanceof HostError)) throw error;
+      throw new HostError(
+        error.kind,
+        `Cannot open a session with the controllers: ${this.#problemText()}`,
+      );
+    }
+  }
+
+  /** The bootstrap servers may all be replaced while this node runs. */
+  #followVoters(session: ZnodeClient): void {
+    const watch = () => void read();
+    const read = () =>
+      session.get(CONFIG_PATH, watch).then(({ data }) => {
+        const members = QuorumConfig.read(data);
+        if (members !== null) this.#reported = votersOf(members);
+      }, () => {
+        // The next connection reads again.
+      });
+    session.onState((state) => state === "connected" && void read());
+    void read();
+  }
+
+  /** Prefers the local controller, and otherwise takes the others in turn. */
+  async #openChannel(timeoutMs?: number): Promise<Connection> {
+    const local = this.#local();
+    const remote = this.#remoteControllers();
+    if (
+      local !== null && (roleOf(local.view!) !== null || remote.length === 0)
+    ) return this.#net.connectLocally();
+    const target = remote[this.#nextIndex++ % remote.length];
+    const { io, controller } = await this.#net.open(
+      target,
+      Channel.session,
+      timeoutMs,
+    );
+    this.#net.clusterId ??= controller.clusterId;
+    this.#reported = controller.voters ?? [];
+    return io;
+  }
+
+  /** The other controllers. A static quorum is reached only at the configured addresses. */
+  #remoteControllers(): Voter[] {
+    const { nodeId, staticVoters, servers } = this.#context.settings;
+    const localVoters = this.#local()?.voters;
+    const known = staticVoters ?? localVoters ?? [
+      ...servers.map((address) => ({ ...address, id: ANY_NODE })),
+      ...this.#reported.map((voter) => ({ ...voter, id: ANY_NODE })),
+    ];
+    return [
+      ...new Map(known.map((each) => [formatAddress(each), each])).values(),
+    ].filter(({ id }) => id !== nodeId);
+  }
+
+  #problemText(): string {
+    return this.#net.problemText() || "the quorum has no leader";
+  }
+}

@@ -1,0 +1,201 @@
+// The network that the ensemble and its clients see on a KRaft-style node. Connections
+// are channels through controller listeners, or pipes to the node's own controller.
+
+import { isLoginFailure } from "../../client/sasl_authentication.ts";
+import {
+  formatAddress,
+  type Voter,
+} from "../../platform/config/broker/kraft_settings.ts";
+import { ConfigError } from "../../platform/config/config_error.ts";
+import {
+  type Address,
+  type Connection,
+  type ConnectOptions,
+  HostError,
+  type Listener,
+  type Net,
+} from "../../platform/host/host.ts";
+import type { LinkSecurity } from "../../platform/rpc/client.ts";
+import { FrameError } from "../../platform/rpc/frame_reader.ts";
+import {
+  type ErrorName,
+  KafkaError,
+} from "../../platform/wire/kafka/errors.ts";
+import type { OpenQuorumChannelResponse } from "../../platform/wire/kafka/messages/open_quorum_channel.ts";
+import { DecodeError } from "../../platform/wire/reader.ts";
+import { Channel, voterAt } from "./channels.ts";
+import {
+  ControllerConnection,
+  OPEN_QUORUM_CHANNEL,
+} from "./controller_connection.ts";
+import type { NodeContext } from "./node_context.ts";
+import { createPipe } from "./pipe.ts";
+
+/** For each step of opening a connection. */
+const CONNECT_TIMEOUT_MS = 5000;
+
+/** The id of a controller that is known only by its address. */
+export const ANY_NODE = -1;
+
+/** Errors that only a change of configuration or credentials resolves. */
+const REJECTIONS: readonly ErrorName[] = [
+  "CLUSTER_AUTHORIZATION_FAILED",
+  "INCONSISTENT_CLUSTER_ID",
+  "INVALID_VOTER_KEY",
+  "MISMATCHED_ENDPOINT_TYPE",
+];
+
+/** An open channel, and what its controller reported. */
+export interface OpenChannel {
+  readonly io: Connection;
+  readonly controller: OpenQuorumChannelResponse;
+}
+
+export class QuorumNet implements Net {
+  /** Sent with each channel request; `null` until this node knows it. */
+  clusterId: string | null;
+  /** Why the last channel to a controller could not be opened, by its address. */
+  readonly problems = new Map<string, HostError>();
+  readonly #context: NodeContext;
+  readonly #security: LinkSecurity;
+  readonly #acceptors = new Map<number, (io: Connection) => void>();
+
+  constructor(
+    context: NodeContext,
+    security: LinkSecurity,
+    clusterId: string | null,
+  ) {
+    this.#context = context;
+    this.#security = security;
+    this.clusterId = clusterId;
+  }
+
+  ownName(): Promise<string> {
+    return this.#context.host.net.ownName();
+  }
+
+  /** Accepts a channel; the port of `address` is its number. */
+  listen(
+    address: Address,
+    accept: (io: Connection) => void,
+  ): Promise<Listener> {
+    this.#acceptors.set(address.port, accept);
+    const close = () => {
+      if (this.#acceptors.get(address.port) !== accept) return;
+      this.#acceptors.delete(address.port);
+    };
+    return Promise.resolve({ address, close });
+  }
+
+  /** Connects to an address of the ensemble. */
+  async connect(
+    address: Address,
+    options?: ConnectOptions,
+  ): Promise<Connection> {
+    const voter = voterAt(address);
+    return (await this.open(voter, address.port, options?.timeoutMs)).io;
+  }
+
+  /** Whether the local controller accepts a channel now. Only the leader accepts replication. */
+  accepts(channel: number): boolean {
+    return this.#acceptors.has(channel);
+  }
+
+  /** Gives an incoming channel to the local controller. */
+  accept(channel: number, io: Connection): void {
+    const accept = this.#acceptors.get(channel);
+    if (accept === undefined) io.close();
+    else accept(io);
+  }
+
+  /** Opens a session channel to the local controller, without the network. */
+  connectLocally(): Connection {
+    const [client, server] = createPipe();
+    this.accept(Channel.session, server);
+    return client;
+  }
+
+  /** @throws {HostError} `untrusted` if the controller rejects this node. */
+  async open(
+    target: Voter,
+    channel: number,
+    timeoutMs = CONNECT_TIMEOUT_MS,
+  ): Promise<OpenChannel> {
+    const address = formatAddress(target);
+    try {
+      const opened = await this.#open(target, channel, timeoutMs);
+      this.problems.delete(address);
+      return opened;
+    } catch (error) {
+      if (error instanceof HostError) this.problems.set(address, error);
+      throw error;
+    }
+  }
+
+  /** The messages of `problems`, as one line. */
+  problemText(): string {
+    return [...this.problems.values()].map(({ message }) => message).sort()
+      .join("; ");
+  }
+
+  async #open(
+    target: Voter,
+    channel: number,
+    timeoutMs: number,
+  ): Promise<OpenChannel> {
+    const connection = await this.connectTo(target, timeoutMs);
+    try {
+      const controller = await connection.send(OPEN_QUORUM_CHANNEL, 0, {
+        clusterId: this.clusterId,
+        nodeId: target.id,
+        channel,
+      });
+      if (controller.errorCode === 0) return { io: connection.io, controller };
+      const { errorName, message } = KafkaError.ofCode(
+        controller.errorCode,
+        controller.errorMessage,
+      );
+      throw new KafkaError(errorName, `${connection.address}: ${message}`);
+    } catch (error) {
+      connection.io.close();
+      throw asHostError(error, target);
+    }
+  }
+
+  /** Opens a connection for Kafka requests. @throws {HostError} As `open`. */
+  async connectTo(
+    address: Address,
+    timeoutMs = CONNECT_TIMEOUT_MS,
+  ): Promise<ControllerConnection> {
+    try {
+      return await ControllerConnection.open(address, {
+        host: this.#context.host,
+        security: this.#security,
+        timeoutMs: Math.min(timeoutMs, CONNECT_TIMEOUT_MS),
+      });
+    } catch (error) {
+      throw asHostError(error, address);
+    }
+  }
+}
+
+/** The ensemble and its clients retry after a `HostError`, and fail on any other. */
+export function asHostError(error: unknown, address: Address): unknown {
+  if (error instanceof KafkaError) {
+    const isRejection = REJECTIONS.includes(error.errorName) ||
+      isLoginFailure(error as unknown);
+    return new HostError(isRejection ? "untrusted" : "refused", error.message);
+  }
+  if (
+    error instanceof FrameError || error instanceof DecodeError ||
+    error instanceof ConfigError
+  ) {
+    return new HostError(
+      "untrusted",
+      `Cannot use the controller at ${
+        formatAddress(address)
+      }: ${error.message}`,
+    );
+  }
+  return error;
+}

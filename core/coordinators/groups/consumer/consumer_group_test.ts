@@ -1,0 +1,83 @@
+// What a group of the newer protocol lets others do with its offsets, and who has an
+// instance id in it.
+
+import { strictEqual } from "node:assert/strict";
+import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
+import type { Committer } from "../group.ts";
+import { ConsumerGroup } from "./consumer_group.ts";
+import { newMember } from "./consumer_member.ts";
+
+const CLASSIC = { sessionTimeoutMs: 10_000, supportedProtocols: [] };
+
+/** A group in which `m` speaks the newer protocol, and `c` the classic one. */
+function newGroup(): ConsumerGroup {
+  const group = new ConsumerGroup("g");
+  const member = { ...newMember("m"), memberEpoch: 3, instanceId: "i" };
+  group.putMember(member);
+  group.putMember({ ...newMember("c"), memberEpoch: 3, classic: CLASSIC });
+  return group;
+}
+
+const STRANGER: Committer = {
+  memberId: "",
+  groupInstanceId: null,
+  generationIdOrMemberEpoch: -1,
+  apiVersion: 9,
+};
+const MEMBER = { ...STRANGER, memberId: "m", generationIdOrMemberEpoch: 3 };
+
+Deno.test("checkCommit() takes members in their epoch, and producers that do not say for whom", () => {
+  const unknown = ErrorCode.UNKNOWN_MEMBER_ID;
+  const inTransaction = { isTransactional: true, apiVersion: 3 };
+  const cases: [Committer, number][] = [
+    [MEMBER, 0],
+    [{ ...MEMBER, apiVersion: 8 }, ErrorCode.UNSUPPORTED_VERSION],
+    [{ ...MEMBER, ...inTransaction }, 0],
+    [
+      { ...MEMBER, generationIdOrMemberEpoch: 2 },
+      ErrorCode.STALE_MEMBER_EPOCH,
+    ],
+    [{ ...MEMBER, memberId: "c", apiVersion: 8 }, 0],
+    [
+      { ...MEMBER, memberId: "c", generationIdOrMemberEpoch: 4 },
+      ErrorCode.ILLEGAL_GENERATION,
+    ],
+    [STRANGER, unknown],
+    [{ ...STRANGER, ...inTransaction }, 0],
+    [{ ...STRANGER, ...inTransaction, groupInstanceId: "i" }, unknown],
+    [{ ...STRANGER, ...inTransaction, memberId: "x" }, unknown],
+    [{ ...STRANGER, ...inTransaction, generationIdOrMemberEpoch: 0 }, unknown],
+  ];
+  for (const [by, code] of cases) {
+    strictEqual(newGroup().checkCommit(by), code, JSON.stringify(by));
+  }
+  const empty = new ConsumerGroup("g");
+  strictEqual(empty.checkCommit(STRANGER), 0, "a tool");
+  strictEqual(empty.checkCommit(MEMBER), unknown);
+});
+
+Deno.test("checkFetch() holds who says that it is a member to its epoch", () => {
+  const cases: [memberId: string | null, memberEpoch: number, code: number][] =
+    [
+      [null, -1, 0],
+      ["m", 3, 0],
+      ["m", 2, ErrorCode.STALE_MEMBER_EPOCH],
+      ["m", -1, ErrorCode.STALE_MEMBER_EPOCH],
+      [null, 0, ErrorCode.UNKNOWN_MEMBER_ID],
+      ["x", 3, ErrorCode.UNKNOWN_MEMBER_ID],
+    ];
+  for (const [memberId, memberEpoch, code] of cases) {
+    const reader = { memberId, memberEpoch };
+    strictEqual(newGroup().checkFetch(reader), code, JSON.stringify(reader));
+  }
+});
+
+Deno.test("an instance id is its last member's, until that gives it up", () => {
+  const group = newGroup();
+  const next = { ...newMember("n"), instanceId: "i" };
+  group.putMember(next);
+  group.removeMember("m");
+  strictEqual(group.staticMember("i"), next);
+  group.putMember({ ...next, instanceId: null });
+  strictEqual(group.staticMember("i"), null);
+});

@@ -1,0 +1,293 @@
+// The group coordinator of one broker: a shard for each partition of
+// `__consumer_offsets` that it leads. A group belongs to the partition that its
+// id hashes to, and so to the broker that leads that.
+//
+//   lead(log)        this broker leads a partition now: its groups are loaded
+//   resign(n)        it does not any more: their members are sent away
+//   shardOf(group)   where a request about a group is decided
+//
+// Source: Kafka documentation, "Consumer Offset Tracking".
+
+import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
+import {
+  compressionById,
+  type CompressionName,
+} from "../../platform/compress/codecs.ts";
+import type { Host } from "../../platform/host/host.ts";
+import { JobTurn } from "../../platform/host/job_turns.ts";
+import type { ShardLog } from "../shards/shard_log.ts";
+import { Shards } from "../shards/shards.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
+import { classicTimeout, rebalanceClassic } from "./classic/take_step.ts";
+import { ClassicGroup } from "./classic/classic_group.ts";
+import { appendInParts } from "./append_in_parts.ts";
+import {
+  type GroupConfig,
+  groupConfigOf,
+} from "../../platform/config/group/group_config.ts";
+import { ConsumerGroups } from "./consumer/consumer_groups.ts";
+import type { TopicsView } from "./consumer/topics_view.ts";
+import type { CoordinatorRecord } from "./coordinator_record.ts";
+import { expireOffsets } from "./expire_offsets.ts";
+import { groupContent, type GroupShard } from "./group_content.ts";
+import { OffsetCleaner, type SaveOffsets } from "./offset_cleaner.ts";
+import { ShareGroups } from "./share/share_groups.ts";
+import type { ShareStateAdmin } from "./share/share_offsets.ts";
+import type { ShardState } from "./shard_state.ts";
+import { type ChangedTopics, TopicDeletions } from "./topic_deletions.ts";
+
+/** Groups whose offsets are checked for expiry in one step. */
+const GROUPS_PER_STEP = 20;
+
+/** The topic that groups are kept in. */
+export const OFFSETS_TOPIC = "__consumer_offsets";
+
+/** What the coordinator asks of its broker. */
+export interface GroupCoordinatorOptions {
+  readonly host: Host;
+  /** The configuration now in force. */
+  readonly config: () => BrokerConfig;
+  /** How many partitions `__consumer_offsets` has; those it would get where it is missing. */
+  readonly partitionCount: () => number;
+  /** The cluster's topics now. */
+  readonly topics: () => TopicsView;
+  /** The settings that groups override now; none if omitted. */
+  readonly groupOverrides?: () => Parameters<typeof groupConfigOf>[1];
+  /** Whether there is a topic of a name now, also where nothing more is known of it. */
+  readonly hasTopic: (name: string) => boolean;
+  /** Saves the offsets of deleted topics before their tombstones are written. */
+  readonly saveOffsets?: SaveOffsets;
+  /** Names of the undeleted topics of which a shard may still lack offsets. */
+  readonly restoringIn?: (shard: GroupShard) => readonly string[];
+  /** Reaches the share coordinators. */
+  readonly shareState: ShareStateAdmin;
+  readonly trace: (line: string) => void;
+}
+
+export class GroupCoordinator {
+  readonly host: Host;
+  /** The KIP-848 consumer groups. */
+  readonly consumer: ConsumerGroups;
+  readonly share: ShareGroups;
+  readonly #options: GroupCoordinatorOptions;
+  readonly #shards: Shards<ShardState, CoordinatorRecord>;
+  readonly #deletions: TopicDeletions;
+  readonly #cleaner: OffsetCleaner;
+  #cancelExpiry: (() => void) | null = null;
+  #isClosed = false;
+
+  constructor(options: GroupCoordinatorOptions) {
+    this.host = options.host;
+    this.#options = options;
+    const { host, config, partitionCount, topics, trace } = options;
+    this.#deletions = new TopicDeletions({
+      hasTopic: options.hasTopic,
+      onDeleted: (shard) => this.#cleaner.add(shard),
+    });
+    this.#cleaner = new OffsetCleaner({
+      clock: host.clock,
+      deletions: this.#deletions,
+      saveOffsets: options.saveOffsets,
+      trace,
+    });
+    this.#shards = new Shards({
+      host,
+      content: groupContent(() => this.#compression()),
+      partitionCount,
+      loadBufferBytes: () => this.config["offsets.load.buffer.size"],
+      onLoaded: (shard) => this.#begin(shard),
+      trace,
+    });
+    this.consumer = new ConsumerGroups({
+      host,
+      config,
+      groupConfig: (groupId) => this.groupConfig(groupId),
+      view: topics,
+      shardOf: (groupId) => this.shardOf(groupId),
+      rebalanceClassic: (shard, group) => {
+        group.beginSessions(shard.now());
+        rebalanceClassic(this, shard, group);
+      },
+      trace,
+    });
+    this.share = new ShareGroups({
+      clock: host.clock,
+      config,
+      groupConfig: (groupId) => this.groupConfig(groupId),
+      view: topics,
+      shardOf: (groupId) => this.shardOf(groupId),
+      admin: options.shareState,
+      trace,
+    });
+  }
+
+  get config(): BrokerConfig {
+    return this.#options.config();
+  }
+
+  /** The effective settings of a group. */
+  groupConfig(groupId: string): GroupConfig {
+    return groupConfigOf(
+      this.config,
+      this.#options.groupOverrides?.() ?? {},
+      groupId,
+    );
+  }
+
+  /** Those of the partitions that this broker leads. */
+  shards(): Iterable<GroupShard> {
+    return this.#shards.all();
+  }
+
+  /** The partition of `__consumer_offsets` that looks after a group. */
+  partitionOf(groupId: string): number {
+    return this.#shards.partitionOf(groupId);
+  }
+
+  /**
+   * The shard of a group, ready to decide.
+   *
+   * @throws {KafkaError} NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS,
+   * COORDINATOR_NOT_AVAILABLE.
+   */
+  shardOf(groupId: string): GroupShard {
+    const shard = this.#shards.shardOf(groupId);
+    this.#deletions.mark(shard);
+    return shard;
+  }
+
+  /**
+   * Checks that a shard has the right offsets of these topics, or of all for `null`.
+   *
+   * @throws {KafkaError} COORDINATOR_LOAD_IN_PROGRESS while the offsets of an undeleted
+   * topic are restored, or those of a deleted topic cannot be marked.
+   */
+  checkOffsetsReadable(
+    shard: GroupShard,
+    topics: readonly { readonly name: string }[] | null,
+  ): void {
+    const unreadable = new Set([
+      ...this.#deletions.unmarkedIn(shard)?.keys() ?? [],
+      ...this.#options.restoringIn?.(shard) ?? [],
+    ]);
+    if (unreadable.size === 0) return;
+    if (topics === null || topics.some(({ name }) => unreadable.has(name))) {
+      throw new KafkaError("COORDINATOR_LOAD_IN_PROGRESS");
+    }
+  }
+
+  /** Whether a shard still has offsets of a deleted topic among its current ones. */
+  hasUnmarkedDeletions(shard: GroupShard): boolean {
+    return this.#deletions.unmarkedIn(shard) !== undefined;
+  }
+
+  /** Looks at a partition's shard, if this broker has it, ready or not. */
+  findShard(partition: number): GroupShard | undefined {
+    return this.#shards.find(partition);
+  }
+
+  /** Takes over a partition; its groups are loaded from its log. */
+  lead(log: ShardLog): Promise<void> {
+    this.#scheduleExpiry();
+    this.#deletions.lead(log);
+    return this.#shards.lead(log);
+  }
+
+  /**
+   * Gives up a partition. Requests that wait for its groups are redirected to the new
+   * coordinator.
+   */
+  resign(partition: number): void {
+    this.#shards.resign(partition);
+    this.#deletions.reset(partition);
+  }
+
+  /** Topics were deleted or created. The offsets of deleted ones are hidden at once. */
+  topicsChanged(changed: ChangedTopics): void {
+    this.#deletions.topicsChanged(this.#shards.all(), changed);
+  }
+
+  /**
+   * The transaction of a producer has ended in a partition: its marker is in the log,
+   * as durable as the topic asks for. A second call changes nothing.
+   */
+  endTransaction(
+    partition: number,
+    producerId: number,
+    isCommit: boolean,
+  ): void {
+    this.findShard(partition)?.endTransaction(producerId, isCommit);
+  }
+
+  /** Settles when the offsets of deleted topics are removed, or wait for a retry; `null` if idle. */
+  get cleaning(): Promise<void> | null {
+    return this.#cleaner.running;
+  }
+
+  /** Gives up everything. */
+  close(): void {
+    this.#isClosed = true;
+    this.#cancelExpiry?.();
+    this.#cleaner.close();
+    this.#shards.close();
+  }
+
+  /**
+   * Members that the log knows have the time of a session to come back. Where there are
+   * more of them than there may be now, they join again, and the last are rejected.
+   */
+  #begin(shard: GroupShard): void {
+    this.#deletions.loaded(shard);
+    const now = shard.now();
+    const sizeMax = this.config["group.max.size"];
+    for (const group of [...shard.state.groups.values()]) {
+      if (!(group instanceof ClassicGroup)) continue;
+      group.beginSessions(now);
+      if (group.members.size > sizeMax) rebalanceClassic(this, shard, group);
+      else classicTimeout(this, shard, group.groupId);
+    }
+    this.consumer.begin(shard);
+    this.share.begin(shard);
+  }
+
+  #compression(): CompressionName {
+    const id = this.config["offsets.topic.compression.codec"];
+    return compressionById(id)?.name ?? "none";
+  }
+
+  #scheduleExpiry(): void {
+    if (this.#cancelExpiry !== null || this.#isClosed) return;
+    const { clock } = this.host;
+    const intervalMs = this.config["offsets.retention.check.interval.ms"];
+    this.#cancelExpiry = clock.after(intervalMs, async () => {
+      await this.#expire();
+      this.#cancelExpiry = null;
+      this.#scheduleExpiry();
+    });
+  }
+
+  async #expire(): Promise<void> {
+    const retentionMs = this.config["offsets.retention.minutes"] * 60_000;
+    const turn = new JobTurn(this.host.clock);
+    for (const shard of [...this.#shards.all()]) {
+      const { state } = shard;
+      const groupIds = [...state.groups.keys()];
+      try {
+        while (groupIds.length > 0 && shard.isActive) {
+          const groups = groupIds.splice(0, GROUPS_PER_STEP)
+            .flatMap((groupId) => state.groups.get(groupId) ?? []);
+          appendInParts(
+            shard,
+            expireOffsets(state, shard.now(), retentionMs, groups),
+          );
+          if (turn.isOver()) await turn.next();
+        }
+      } catch (error) {
+        if (!(error instanceof KafkaError)) throw error;
+        this.#options.trace(
+          `Cannot expire offsets of ${OFFSETS_TOPIC}-${shard.partition}: ${error.message}`,
+        );
+      }
+    }
+  }
+}

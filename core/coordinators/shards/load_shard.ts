@@ -1,0 +1,144 @@
+// Reads a partition of an internal topic into the state of a shard.
+//
+// The log is read up to the log end offset, not only to the high watermark, because the
+// leader will commit everything it has. The broker serves other requests between batches.
+// Transactional records take effect at their commit marker.
+
+import type { Clock } from "../../platform/host/host.ts";
+import { KIB } from "../../platform/base/units.ts";
+import { JobTurn } from "../../platform/host/job_turns.ts";
+import { sleep } from "../../platform/host/host.ts";
+import {
+  batchIsControl,
+  batchIsTransactional,
+  batchSize,
+  decodeBatch,
+  readBatchHeader,
+} from "../../platform/record/record_batch.ts";
+import { DecodeError } from "../../platform/wire/reader.ts";
+import { LoadQueue } from "./load_queue.ts";
+import type { InTransaction, ShardContent } from "./shard_content.ts";
+import type { ShardLog } from "./shard_log.ts";
+
+export interface LoadOptions {
+  readonly clock: Clock;
+  /** Where to begin. */
+  readonly fromOffset: number;
+  /** Bytes read between two pauses. */
+  readonly bufferBytes: number;
+  /** False once the state is no longer needed. */
+  readonly isWanted: () => boolean;
+  /** Notified of records that make no sense; they are skipped. */
+  readonly report: (line: string) => void;
+}
+
+export interface LoadResult {
+  readonly recordCount: number;
+  /** Where the log ended when the last of it was read. */
+  readonly endOffset: number;
+}
+
+/** What of a content a replay needs. */
+type ReplayedContent<S, R> = Pick<
+  ShardContent<S, R>,
+  "decode" | "apply" | "endTransaction"
+>;
+
+/** Keeps a read short, because a broker may load many shards at the same time. */
+const READ_BYTES_MAX = 128 * KIB;
+/** Size field, batch length: what has to be there to know a batch's size. */
+const BATCH_START_BYTES = 12;
+/** Second field of a control record's key: 1 commits, 0 aborts. */
+const CONTROL_COMMIT = 1;
+
+/**
+ * Replays the log.
+ *
+ * @throws {KafkaError} As `PartitionLog.read`; CORRUPT_MESSAGE.
+ */
+export async function loadShard<S, R>(
+  { log, name }: Pick<ShardLog, "log" | "name">,
+  content: ReplayedContent<S, R>,
+  state: S,
+  options: LoadOptions,
+): Promise<LoadResult> {
+  const report = (line: string) => options.report(`${name}: ${line}`);
+  let recordCount = 0;
+  let offset = options.fromOffset;
+  let unpausedBytes = 0;
+  const queue = LoadQueue.of(options.clock);
+  const hasMore = (): boolean =>
+    options.isWanted() && offset < log.logEndOffset;
+  while (hasMore()) {
+    const waiting = queue.enter();
+    if (waiting !== null) await waiting;
+    try {
+      if (!hasMore()) break;
+      const turn = new JobTurn(options.clock);
+      const { source } = log.read(offset, {
+        maxBytes: Math.min(options.bufferBytes, READ_BYTES_MAX),
+        minOneBatch: true,
+        upToOffset: log.logEndOffset,
+      });
+      if (source.sizeBytes === 0) {
+        // What is left between here and the end was cleaned away.
+        offset = log.logEndOffset;
+        break;
+      }
+      const bytes = new Uint8Array(source.sizeBytes);
+      source.readInto(bytes);
+      for (let at = 0; bytes.length - at >= BATCH_START_BYTES;) {
+        const sizeBytes = batchSize(bytes, at);
+        if (sizeBytes > bytes.length - at) break;
+        recordCount += replayBatch(bytes, at, content, state, report);
+        offset = readBatchHeader(bytes, at).lastOffset + 1;
+        at += sizeBytes;
+        if (turn.isOver()) await turn.next();
+        if (!options.isWanted()) break;
+      }
+    } finally {
+      queue.leave();
+    }
+    unpausedBytes += READ_BYTES_MAX;
+    if (offset < log.logEndOffset && unpausedBytes >= options.bufferBytes) {
+      unpausedBytes = 0;
+      await sleep(options.clock, 0);
+    }
+  }
+  return { recordCount, endOffset: offset };
+}
+
+/** Applies the records of one batch; gives how many there were. */
+function replayBatch<S, R>(
+  bytes: Uint8Array,
+  position: number,
+  content: ReplayedContent<S, R>,
+  state: S,
+  report: (line: string) => void,
+): number {
+  const records = decodeBatch(bytes, position);
+  const { producerId, producerEpoch } = readBatchHeader(bytes, position);
+  if (batchIsControl(bytes, position)) {
+    for (const { key } of records) {
+      if (key === null || key.length < 4) continue;
+      const isCommit = key[3] === CONTROL_COMMIT;
+      content.endTransaction?.(state, producerId, isCommit);
+    }
+    return records.length;
+  }
+  const transaction: InTransaction | null =
+    batchIsTransactional(bytes, position)
+      ? { producerId, producerEpoch }
+      : null;
+  for (const { key, value, offset } of records) {
+    if (key === null) continue;
+    try {
+      const record = content.decode(key, value);
+      if (record !== null) content.apply(state, record, transaction);
+    } catch (error) {
+      if (!(error instanceof DecodeError)) throw error;
+      report(`the record at offset ${offset} is skipped: ${error.message}`);
+    }
+  }
+  return records.length;
+}

@@ -1,0 +1,167 @@
+// The transaction coordinator's background work: it aborts transactions that exceed
+// their timeout, and expires inactive transactional ids.
+
+import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
+import type { Clock } from "../../platform/host/host.ts";
+import { JobTurn } from "../../platform/host/job_turns.ts";
+import type { EndMarking } from "./end_marking.ts";
+import type { TransactionShard } from "./transaction_content.ts";
+import { recordOf, type TransactionRecord } from "./transaction_record.ts";
+import { isIdle, type TransactionStates } from "./transaction_state.ts";
+import { NEEDS_PRODUCER_ID, timeOut } from "./transition.ts";
+
+/** Transactional ids that are checked in one step, and expired with one batch. */
+const IDS_PER_STEP = 100;
+
+export interface HousekeepingOptions {
+  readonly clock: Clock;
+  readonly config: () => BrokerConfig;
+  readonly shards: () => Iterable<TransactionShard>;
+  readonly nextProducerId: () => number | Promise<number>;
+  readonly marking: EndMarking;
+  readonly trace: (line: string) => void;
+}
+
+export class Housekeeping {
+  readonly #options: HousekeepingOptions;
+  #cancels: Map<string, () => void> | null = null;
+  #isStopped = false;
+
+  constructor(options: HousekeepingOptions) {
+    this.#options = options;
+  }
+
+  /** From now on, until `stop`; does nothing where it has begun. */
+  start(): void {
+    if (this.#cancels !== null || this.#isStopped) return;
+    this.#cancels = new Map();
+    this.#repeat(
+      "transaction.abort.timed.out.transaction.cleanup.interval.ms",
+      (shard, ids) => this.#abortTimedOut(shard, ids),
+    );
+    this.#repeat(
+      "transaction.remove.expired.transaction.cleanup.interval.ms",
+      (shard, ids) => this.#forgetSilent(shard, ids),
+    );
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    for (const cancel of this.#cancels?.values() ?? []) cancel();
+    this.#cancels = null;
+  }
+
+  #repeat(
+    interval:
+      | "transaction.abort.timed.out.transaction.cleanup.interval.ms"
+      | "transaction.remove.expired.transaction.cleanup.interval.ms",
+    run: (shard: TransactionShard, transactionalIds: string[]) => void,
+  ): void {
+    const { clock, config } = this.#options;
+    const cancel = clock.after(config()[interval], async () => {
+      const turn = new JobTurn(clock);
+      for (const shard of [...this.#options.shards()]) {
+        const ids = Array.from(
+          shard.state.values(),
+          (each) => each.transactionalId,
+        );
+        while (ids.length > 0 && shard.isActive && !this.#isStopped) {
+          run(shard, ids.splice(0, IDS_PER_STEP));
+          if (turn.isOver()) await turn.next();
+        }
+      }
+      if (!this.#isStopped) this.#repeat(interval, run);
+    });
+    this.#cancels?.set(interval, cancel);
+  }
+
+  #abortTimedOut(shard: TransactionShard, transactionalIds: string[]): void {
+    const nowMs = shard.now().wallMs;
+    for (const transactionalId of transactionalIds) {
+      try {
+        this.#abortIfTimedOut(shard, transactionalId, nowMs, null);
+      } catch (error) {
+        this.#report(
+          shard,
+          `abort the transaction of "${transactionalId}"`,
+          error,
+        );
+      }
+    }
+  }
+
+  #abortIfTimedOut(
+    shard: TransactionShard,
+    transactionalId: string,
+    nowMs: number,
+    freshProducerId: number | null,
+  ): void {
+    const state = shard.state.get(transactionalId);
+    if (state === undefined) return;
+    const next = timeOut(state, nowMs, freshProducerId);
+    if (next === null) return;
+    if (next === NEEDS_PRODUCER_ID) {
+      void this.#abortWithFreshId(shard, transactionalId, nowMs);
+      return;
+    }
+    shard.append([recordOf(next)]);
+    const openMs = nowMs - state.startTimeMs;
+    this.#options.trace(
+      `The transaction of "${transactionalId}" is aborted: it was open for ${openMs} ms, its producer asked for ${state.timeoutMs} ms`,
+    );
+    void this.#options.marking.begin(shard, next);
+  }
+
+  /** The epochs of the present producer id run out with this abort. */
+  async #abortWithFreshId(
+    shard: TransactionShard,
+    transactionalId: string,
+    nowMs: number,
+  ): Promise<void> {
+    try {
+      const fresh = await this.#options.nextProducerId();
+      this.#abortIfTimedOut(shard, transactionalId, nowMs, fresh);
+    } catch (error) {
+      this.#report(
+        shard,
+        `abort the transaction of "${transactionalId}"`,
+        error,
+      );
+    }
+  }
+
+  #forgetSilent(shard: TransactionShard, transactionalIds: string[]): void {
+    const silentMs = this.#options.config()["transactional.id.expiration.ms"];
+    const { wallMs } = shard.now();
+    try {
+      shard.append(silentIds(shard.state, transactionalIds, wallMs - silentMs));
+    } catch (error) {
+      this.#report(shard, "expire idle transactional ids", error);
+    }
+  }
+
+  /** The next round tries again. */
+  #report(shard: TransactionShard, what: string, error: unknown): void {
+    const reason = error instanceof Error ? error.message : String(error);
+    this.#options.trace(
+      `Cannot ${what} (partition ${shard.partition}): ${reason}`,
+    );
+  }
+}
+
+/** Tombstones for what has been silent since before a time. */
+function silentIds(
+  states: TransactionStates,
+  transactionalIds: readonly string[],
+  beforeMs: number,
+): TransactionRecord[] {
+  const silent: TransactionRecord[] = [];
+  for (const transactionalId of transactionalIds) {
+    const state = states.get(transactionalId);
+    if (state === undefined || !isIdle(state)) continue;
+    if (state.updateTimeMs <= beforeMs) {
+      silent.push({ transactionalId, state: null });
+    }
+  }
+  return silent;
+}

@@ -1,0 +1,171 @@
+// Compares the tables with what Kafka itself prints.
+
+import { deepEqual, equal, ok } from "node:assert/strict";
+import { brokerConfig } from "./broker/broker_config.ts";
+import {
+  adminConfig,
+  consumerConfig,
+  producerConfig,
+} from "./client/client_config.ts";
+import { defaults, defaultValue } from "./table.ts";
+import { type ConfigRow } from "./row.ts";
+import { topicConfig } from "./topic/topic_config.ts";
+import { formatValue } from "./value.ts";
+import { clientRowsPem } from "./client/client_config_pem.ts";
+
+interface KafkaRow {
+  readonly name: string;
+  readonly type: string;
+  readonly default?: string | null;
+  readonly importance: string;
+}
+
+const FILE = new URL(
+  "../../../testdata/config/kafka-3.9-defaults.json",
+  import.meta.url,
+);
+const kafka: { readonly [scope: string]: readonly KafkaRow[] } = JSON.parse(
+  Deno.readTextFileSync(FILE),
+);
+
+const tables = {
+  broker: brokerConfig,
+  topic: topicConfig,
+  producer: producerConfig,
+  consumer: consumerConfig,
+  admin: adminConfig,
+};
+
+// Where kq means to differ from Kafka.
+const OWN_DEFAULTS: { readonly [key: string]: string } = {
+  listeners: "PLAINTEXT://127.0.0.1:9092",
+  // As from Kafka 4 on.
+  "group.coordinator.rebalance.protocols": "classic,consumer",
+  "group.share.partition.max.record.locks": "2000",
+};
+
+// Kafka 3.9 has four of them (its authorizer's two, group.consumer.migration.policy, log.initial.task.delay.ms) and does not show them. The others are kq's own, or librdkafka's.
+const NOT_SHOWN_THERE = [
+  "allow.everyone.if.no.acl.found",
+  "cluster.id",
+  "controller.quorum.auto.join.enable",
+  "controller.fast.failover.enable",
+  "controller.fast.failover.timeout.ms",
+  "unclean.recovery.timeout.ms",
+  "security.strict",
+  "fault.injection.enable",
+  "follower.replication.throttled.rate",
+  "group.consumer.migration.policy",
+  "confluent.basic.auth.user.info",
+  "confluent.key.schema.validation",
+  "confluent.key.subject.name.strategy",
+  "confluent.schema.registry.url",
+  "confluent.value.schema.validation",
+  "confluent.value.subject.name.strategy",
+  "schema.registry.listeners",
+  "http.console",
+  "http.host.names",
+  "http.listeners",
+  "jmx.advertised.host",
+  "jmx.host",
+  "jmx.password.file",
+  "jmx.port",
+  "jmx.ssl",
+  "log.format",
+  "log.level",
+  "otel.sample.every",
+  "otel.slow.ms",
+  "http.metrics.open",
+  "leader.replication.throttled.rate",
+  "log.initial.task.delay.ms",
+  "log.dir.stall.timeout.ms",
+  "log.dirs.min.free.bytes",
+  "log.trash.retention.ms",
+  "metadata.recovery.timeout.ms",
+  "mirror.promoted.offsets",
+  "mirror.source",
+  "mirror.state",
+  "new.replicas.enable",
+  "replica.alter.log.dirs.io.max.bytes.per.second",
+  ...Object.keys(clientRowsPem),
+  "sasl.mechanisms",
+  "sasl.oauthbearer.client.id",
+  "sasl.oauthbearer.client.secret",
+  "sasl.oauthbearer.jwt.validator.class",
+  "sasl.oauthbearer.method",
+  "sasl.oauthbearer.scope",
+  "sasl.password",
+  "sasl.username",
+  "remote.log.reader.cache.bytes",
+  "remote.log.storage.url",
+  "super.users",
+  // Kafka 4.4 has these.
+  "cordoned.log.dirs",
+  "group.consumer.assignment.interval.ms",
+  "group.consumer.assignor.offload.enable",
+  "group.coordinator.cached.buffer.max.bytes",
+  "remote.log.manager.follower.thread.pool.size",
+  "group.streams.assignment.interval.ms",
+  "group.streams.assignor.offload.enable",
+  "follower.fetch.last.tiered.offset.enable",
+  "log.remote.copy.lag.bytes",
+  "log.remote.copy.lag.ms",
+  "max.decompressed.message.bytes",
+  "remote.copy.lag.bytes",
+  "remote.copy.lag.ms",
+  "remote.list.offsets.request.timeout.ms",
+];
+
+// Share groups have more settings in Kafka 4.4 than in 3.9.
+const SHARE_SETTING = /^(group\.share|share|errors\.deadletterqueue)\./;
+
+// Clients of Kafka have to name a class here; kq's take bytes.
+const OPTIONAL_HERE = /^(key|value)\.(de)?serializer$/;
+
+for (const [scope, table] of Object.entries(tables)) {
+  Deno.test(`the ${scope} table has Kafka's keys, types and defaults`, () => {
+    deepEqual(
+      table.keys.filter((key) => !NOT_SHOWN_THERE.includes(key))
+        .filter((key) =>
+          !SHARE_SETTING.test(key) ||
+          kafka[scope].some(({ name }) => name === key)
+        ),
+      kafka[scope].map((row) => row.name).sort(),
+    );
+    for (const row of kafka[scope]) {
+      const own: ConfigRow = table.row(row.name)!;
+      equal(own.type, row.type, row.name);
+      equal(own.importance, row.importance, row.name);
+      const expected = OWN_DEFAULTS[row.name] ?? row.default;
+      if (expected === undefined) {
+        ok(OPTIONAL_HERE.test(row.name), row.name);
+        continue;
+      }
+      const text = formatValue(own, defaultValue(own));
+      equal(text, expected?.replaceAll(", ", ",") ?? null, row.name);
+    }
+  });
+
+  Deno.test(`every ${scope} key says what it does, on one line`, () => {
+    for (const key of table.keys) {
+      const { doc } = table.row(key)!;
+      ok(/^[A-Z].*\.$/.test(doc) && !doc.includes("\n"), `${key}: ${doc}`);
+    }
+  });
+}
+
+Deno.test("a topic's synonyms are keys of the broker with the same type", () => {
+  for (const key of topicConfig.keys) {
+    for (const name of topicConfig.row(key)!.synonyms ?? []) {
+      ok(brokerConfig.row(name) !== undefined, `${key}: ${name}`);
+    }
+  }
+});
+
+Deno.test("defaults() knows types by key", () => {
+  const config = defaults(brokerConfig);
+  const segmentBytes: number = config["log.segment.bytes"];
+  const directories: string | null = config["log.dirs"];
+  const policy: readonly string[] = config["log.cleanup.policy"];
+  deepEqual([segmentBytes, directories, policy], [2 ** 30, null, ["delete"]]);
+});

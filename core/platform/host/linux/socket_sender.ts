@@ -1,0 +1,184 @@
+// The main thread's side of the send thread (`send_thread.ts`).
+//
+// With many connections and small requests, the kernel's `send` is a quarter of the main
+// thread's work. While there are many such sends and a core is spare, another thread does
+// them. It starts when it is first needed, and ends when it is idle.
+
+import { MINUTE_MS } from "../../base/units.ts";
+import type { startWorker, WorkerThread } from "../deno/worker.ts";
+import { type Clock, HostError } from "../host.ts";
+import { withoutBulkScheduling } from "./batch_scheduling.ts";
+import {
+  DESCRIPTOR,
+  fieldsOf,
+  FINISHED,
+  IS_ASLEEP,
+  SendRing,
+  SENT_BYTES,
+  SIZE_BYTES,
+  SLOT_BYTES,
+  SLOT_COUNT,
+  slotOf,
+  SUBMITTED,
+  WANTS_REPORT,
+} from "./send_ring.ts";
+
+const IDLE_MS = 10_000;
+const RESTART_BACKOFF_MS = MINUTE_MS;
+
+/** Gets the result of one send. */
+export interface SendOwner {
+  /** @param rest What the socket did not take; `"unknown"` if the thread has died. */
+  onSent(rest: Uint8Array | null | "unknown"): void;
+}
+
+export interface SenderOptions {
+  readonly clock: Clock;
+  readonly start: typeof startWorker;
+  /** Counts a send. @returns Whether the thread should do it. */
+  readonly isWorthIt: () => boolean;
+}
+
+export class SocketSender {
+  readonly #options: SenderOptions;
+  #thread: WorkerThread<SharedArrayBuffer> | null = null;
+  /** `null` unless the thread is ready. */
+  #ring: SendRing | null = null;
+  #owners: (SendOwner | null)[] = [];
+  /** Counts of sends; they wrap around. */
+  #submitted = 0;
+  #collected = 0;
+  #isReportWanted = false;
+  #noStartBeforeMs = -Infinity;
+  #stopIdleTimer: (() => void) | null = null;
+
+  constructor(options: SenderOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Copies the bytes for the thread. The descriptor must stay open, and get no other
+   * write, until the owner has the result.
+   *
+   * @returns False if the caller has to send them.
+   */
+  submit(descriptor: number, bytes: Uint8Array, owner: SendOwner): boolean {
+    if (bytes.length > SLOT_BYTES || !this.#options.isWorthIt()) return false;
+    const ring = this.#ring;
+    if (ring === null) return this.#start(), false;
+    if (this.#isFull) this.collect();
+    if (this.#isFull) return false;
+    const { control } = ring;
+    const slot = slotOf(this.#submitted);
+    ring.slots[slot].set(bytes);
+    control[fieldsOf(slot) + DESCRIPTOR] = descriptor;
+    control[fieldsOf(slot) + SIZE_BYTES] = bytes.length;
+    this.#owners[slot] = owner;
+    Atomics.store(
+      control,
+      SUBMITTED,
+      this.#submitted = this.#submitted + 1 | 0,
+    );
+    if (Atomics.exchange(control, IS_ASLEEP, 0) !== 0) {
+      Atomics.notify(control, SUBMITTED);
+    }
+    return true;
+  }
+
+  /** Gives the owners of finished sends their results. An incomplete send is reported without this. */
+  collect(): void {
+    if (this.#ring === null) return;
+    const { control, slots } = this.#ring;
+    const finished = Atomics.load(control, FINISHED);
+    while ((finished - this.#collected | 0) > 0) {
+      const slot = slotOf(this.#collected);
+      const sentBytes = control[fieldsOf(slot) + SENT_BYTES];
+      const sizeBytes = control[fieldsOf(slot) + SIZE_BYTES];
+      this.#takeOldest().onSent(
+        sentBytes === sizeBytes
+          ? null
+          : slots[slot].slice(sentBytes, sizeBytes),
+      );
+    }
+  }
+
+  /** Makes sure that the owners of all sends so far get their results soon. */
+  requestReport(): void {
+    if (this.#ring === null) return;
+    Atomics.store(this.#ring.control, WANTS_REPORT, 1);
+    this.collect();
+    this.#isReportWanted = this.#collected !== this.#submitted;
+  }
+
+  /** Ends the thread, unless it has sends in progress. It starts again when it is needed. */
+  stopIfIdle(): void {
+    this.collect();
+    if (this.#collected === this.#submitted) this.#stop();
+  }
+
+  get #isFull(): boolean {
+    return (this.#submitted - this.#collected | 0) === SLOT_COUNT;
+  }
+
+  #takeOldest(): SendOwner {
+    const slot = slotOf(this.#collected);
+    const owner = this.#owners[slot]!;
+    this.#owners[slot] = null;
+    this.#collected = this.#collected + 1 | 0;
+    return owner;
+  }
+
+  #start(): void {
+    const { clock, start } = this.#options;
+    if (this.#thread !== null || clock.monotonicMs() < this.#noStartBeforeMs) {
+      return;
+    }
+    const ring = new SendRing();
+    this.#owners = new Array(SLOT_COUNT).fill(null);
+    this.#submitted = this.#collected = 0;
+    try {
+      this.#thread = withoutBulkScheduling(() =>
+        start<SharedArrayBuffer, null>(
+          "core/platform/host/linux/send_thread.ts",
+          {
+            onMessage: () => {
+              this.#ring = ring;
+              if (this.#isReportWanted) this.requestReport();
+              else this.collect();
+            },
+            onDeath: () => this.#died(),
+          },
+        )
+      );
+    } catch (error) {
+      if (!(error instanceof HostError)) throw error;
+      return this.#died();
+    }
+    this.#thread.post(ring.memory);
+    this.#watchIdle();
+  }
+
+  #watchIdle(): void {
+    const submitted = this.#submitted;
+    this.#stopIdleTimer = this.#options.clock.after(IDLE_MS, () => {
+      if (this.#submitted === submitted) this.stopIfIdle();
+      if (this.#thread !== null) this.#watchIdle();
+    });
+  }
+
+  #died(): void {
+    this.collect();
+    this.#stop();
+    this.#noStartBeforeMs = this.#options.clock.monotonicMs() +
+      RESTART_BACKOFF_MS;
+    while (this.#collected !== this.#submitted) {
+      this.#takeOldest().onSent("unknown");
+    }
+  }
+
+  #stop(): void {
+    this.#stopIdleTimer?.();
+    this.#thread?.terminate();
+    this.#stopIdleTimer = this.#thread = this.#ring = null;
+  }
+}

@@ -1,0 +1,86 @@
+import { deepEqual, equal, ok, throws } from "node:assert/strict";
+import fc from "fast-check";
+import { systemHost } from "../host/system_host.ts";
+import {
+  ODD_TEXT,
+  smallTable,
+  textOf,
+} from "../../testing/fixtures/monitor_fixture.ts";
+import { samplesOf } from "../../testing/fixtures/samples.ts";
+import { strimzi } from "./kafka_names.ts";
+import { fits, MalformedNameError, parseName } from "./object_name.ts";
+import { Pace } from "./pace.ts";
+import { mbeanSeries, metricsAnswer, metricsText } from "./prometheus.ts";
+
+const pace = new Pace(systemHost.clock);
+
+Deno.test("patterns find what they find in Java", async () => {
+  const counts = {
+    "": 4,
+    "*:*": 4,
+    "kafka.*:*,name=Size": 3,
+    "kafka.log:name=Size": 0,
+    "*:type=*": 1,
+    "*:topic=?,*": 1,
+    "kafka.log:topic=bb,name=Size,type=Log": 1,
+    "*:constructor=*,*": 0,
+  };
+  for (const [pattern, count] of Object.entries(counts)) {
+    equal(
+      (await smallTable().query(parseName(pattern), pace)).length,
+      count,
+      pattern,
+    );
+  }
+  for (
+    const text of ["a", "a:", "a:b", "a:b=c,", "a:b=c,b=d", 'a:b="c', "a:b=c=d"]
+  ) {
+    throws(() => parseName(text), MalformedNameError, text);
+  }
+});
+
+Deno.test("fits() agrees with a regular expression, also where that would never end", () => {
+  const over = (letters: string) =>
+    fc.string({ unit: fc.constantFrom(...letters), maxLength: 6 });
+  fc.assert(
+    fc.property(
+      over("ab*?"),
+      over("ab*"),
+      (pattern, text) =>
+        fits(pattern, text) ===
+          new RegExp(`^${pattern.replaceAll("?", ".").replaceAll("*", ".*")}$`)
+            .test(text),
+    ),
+    { numRuns: 2000 },
+  );
+  equal(fits(`${"*a".repeat(100)}b`, "a".repeat(249)), false);
+});
+
+Deno.test("whatever a client is called, it has one MBean by its name, and one sample", () =>
+  fc.assert(
+    fc.asyncProperty(
+      fc.string({ unit: fc.constantFrom(...ODD_TEXT) }),
+      async (text) => {
+        const table = smallTable([text]);
+        const [{ name }] = await table.query(parseName("kafka.log:*"), pace);
+        equal(table.find(parseName(name))?.name, name);
+        const lines = await textOf(
+          metricsAnswer(
+            metricsText(mbeanSeries(table.rows, strimzi.naming)),
+            pace,
+          ),
+        );
+        deepEqual([...samplesOf(lines).values()], [text.length]);
+      },
+    ),
+  ));
+
+Deno.test("of an answer that is not read, no more is made", async () => {
+  const table = smallTable(
+    Array.from({ length: 10_000 }, (_, index) => `t${index}`),
+  );
+  const [series] = mbeanSeries(table.rows, strimzi.naming);
+  let readCount = 0;
+  await metricsText([{ ...series, read: () => readCount++ }])(pace).next();
+  ok(readCount > 0 && readCount < 2000, `${readCount} were read`);
+});

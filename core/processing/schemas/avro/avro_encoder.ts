@@ -1,0 +1,267 @@
+// Checks a JSON or JavaScript value against an Avro type, and converts it to the datum that avsc
+// encodes.
+
+import { encodeLatin1 } from "../../../platform/base/bytes.ts";
+import { SchemaMismatchError, shortened, within } from "../errors.ts";
+import { isJsonMap, type JsonMap } from "../exact_json.ts";
+import { VALUE_DEPTH_MAX } from "../limits.ts";
+import {
+  memberLookup,
+  mismatch,
+  toBoolean,
+  toBytes,
+  toDouble,
+  toInteger,
+  toText,
+} from "../scalars.ts";
+import type { JsonStyle } from "../schema.ts";
+import {
+  type AvroField,
+  type AvroType,
+  fieldsOf,
+  isLabeledUnion,
+  kindOf,
+  shortNameOf,
+  symbolsOf,
+} from "./avro_types.ts";
+import {
+  decimalBytes,
+  decimalTypeOf,
+  parseTime,
+  timeTypeOf,
+} from "./logical_types.ts";
+
+/** `default` is the JSON of a field's default, where bytes are Latin-1 and unions have no label. */
+type Form = JsonStyle | "default";
+
+const INT = { name: "int", bits: 32, isSigned: true } as const;
+const LONG = { name: "long", bits: 64, isSigned: true } as const;
+/** Unions and defaults can multiply the work for a small value. */
+const STEPS_MAX = 5_000_000;
+
+export class AvroEncoder {
+  readonly #fields = new Map<AvroType, readonly AvroField[]>();
+  #steps = 0;
+
+  encode(type: AvroType, value: unknown, form: Form): Uint8Array {
+    this.#steps = 0;
+    const bytes = type.toBuffer(this.#datum(type, value, form, 0));
+    return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
+  }
+
+  #datum(type: AvroType, value: unknown, form: Form, depth: number): unknown {
+    if (depth > VALUE_DEPTH_MAX || ++this.#steps > STEPS_MAX) {
+      throw new SchemaMismatchError(
+        "the value is too deeply nested or too large",
+      );
+    }
+    const style = form === "sql" ? form : "plain";
+    switch (kindOf(type)) {
+      case "null":
+        if (value !== null) throw mismatch("null", value);
+        return null;
+      case "boolean":
+        return toBoolean(value, style);
+      case "int":
+        return Number(integerOf(type, value, form));
+      case "long":
+        return integerOf(type, value, form);
+      case "float":
+      case "double":
+        return toDouble(value, style);
+      case "string":
+        return toText(value, style);
+      case "bytes":
+      case "fixed":
+        return Buffer.from(bytesOf(type, value, form));
+      case "enum": {
+        const symbols = symbolsOf(type);
+        const index = symbols.indexOf(value as string);
+        if (index >= 0) return type.symbols[index];
+        throw mismatch(`one of ${shortened(symbols.join(", "))}`, value);
+      }
+      case "array":
+        if (!Array.isArray(value)) throw mismatch("an array", value);
+        return value.map((item, index) =>
+          this.#member(index, type.itemsType, item, form, depth)
+        );
+      case "map":
+        if (!isJsonMap(value)) throw mismatch("an object", value);
+        return Object.fromEntries(
+          (value instanceof Map ? [...value] : Object.entries(value)).map((
+            [key, item],
+          ) => [key, this.#member(key, type.valuesType, item, form, depth)]),
+        );
+      case "record":
+        if (!isJsonMap(value)) throw mismatch(`a record ${type.name}`, value);
+        return this.#record(type, value, form, depth);
+      case "union":
+        return form === "sql"
+          ? this.#sqlUnion(type, value, depth)
+          : this.#union(type, value, form, depth);
+    }
+  }
+
+  #member(
+    step: string | number,
+    type: AvroType,
+    value: unknown,
+    form: Form,
+    depth: number,
+  ): unknown {
+    try {
+      return this.#datum(type, value, form, depth + 1);
+    } catch (error) {
+      throw within(error, step);
+    }
+  }
+
+  #record(type: AvroType, value: JsonMap, form: Form, depth: number): JsonMap {
+    let fields = this.#fields.get(type);
+    if (fields === undefined) this.#fields.set(type, fields = fieldsOf(type));
+    const lookUp = memberLookup(value, form === "sql" ? form : "plain");
+    const datum: Record<string, unknown> = {};
+    const given = fields.map(({ name }) => lookUp(name));
+    if (form === "plain") rejectUnknown(type, fields, value, given);
+    for (const [index, field] of fields.entries()) {
+      const { name, key } = field;
+      // In SQL, a missing value is a NULL, which takes precedence over the default.
+      const usesDefault = given[index] === undefined &&
+        field.default !== undefined &&
+        !(form === "sql" && isNullable(field.type));
+      if (usesDefault) {
+        datum[key] = this.#member(
+          name,
+          field.type,
+          field.default,
+          "default",
+          depth,
+        );
+      } else if (given[index] !== undefined || isNullable(field.type)) {
+        datum[key] = this.#member(
+          name,
+          field.type,
+          given[index] ?? null,
+          form,
+          depth,
+        );
+      } else {
+        throw new SchemaMismatchError(
+          `is ${form === "sql" ? "NULL" : "missing"} and has no default`,
+        ).within(name);
+      }
+    }
+    return datum;
+  }
+
+  /** Accepts `{"branch": value}`, or a bare value, which goes to the first branch that fits. */
+  #union(type: AvroType, value: unknown, form: Form, depth: number): unknown {
+    if (value === null && isNullable(type)) return null;
+    const branches = type.types.filter((branch) => kindOf(branch) !== "null");
+    const bare = branches.map((branch) => [branch, value] as const)
+      // "12" is a string, if the union has strings and numbers.
+      .sort(([a], [b]) => rank(a, value) - rank(b, value));
+    const labeled = form === "default" ? [] : labeledBranches(branches, value);
+    // The order in which the decoder's own output is never ambiguous.
+    const attempts = isLabeledUnion(type)
+      ? [...labeled, ...bare]
+      : [...bare, ...labeled];
+    let firstError: unknown;
+    for (const [branch, inner] of attempts) {
+      try {
+        return { [branch.branchName]: this.#datum(branch, inner, form, depth) };
+      } catch (error) {
+        if (this.#steps > STEPS_MAX) throw error;
+        firstError ??= error;
+      }
+    }
+    if (branches.length === 1 || labeled.length > 0) throw firstError;
+    const names = type.types.map(shortNameOf).join(", ");
+    throw mismatch(`one of ${shortened(names)}`, value);
+  }
+
+  /** In SQL, a union of several types is a struct in which one field has a value. */
+  #sqlUnion(type: AvroType, value: unknown, depth: number): unknown {
+    const lookUp = isLabeledUnion(type) && isJsonMap(value)
+      ? memberLookup(value, "sql")
+      : () => value ?? undefined;
+    for (const branch of type.types) {
+      const inner = lookUp(shortNameOf(branch));
+      if (inner === undefined || kindOf(branch) === "null") continue;
+      return { [branch.branchName]: this.#datum(branch, inner, "sql", depth) };
+    }
+    if (isNullable(type)) return null;
+    throw new SchemaMismatchError("is NULL, but the union has no null");
+  }
+}
+
+function rank(branch: AvroType, value: unknown): number {
+  return typeof value === "string" && kindOf(branch) !== "string" &&
+      kindOf(branch) !== "enum"
+    ? 1
+    : 0;
+}
+
+function labeledBranches(
+  branches: readonly AvroType[],
+  value: unknown,
+): (readonly [AvroType, unknown])[] {
+  const entries = isJsonMap(value) ? Object.entries(value) : [];
+  if (entries.length !== 1) return [];
+  const [[label, inner]] = entries;
+  const branch = branches.find(({ branchName }) => branchName === label) ??
+    branches.find((each) => shortNameOf(each) === label);
+  return branch === undefined ? [] : [[branch, inner]];
+}
+
+/** A misspelled optional field would otherwise be dropped silently. */
+function rejectUnknown(
+  type: AvroType,
+  fields: readonly AvroField[],
+  value: JsonMap,
+  given: readonly unknown[],
+): void {
+  const names = Object.keys(value);
+  if (names.length === given.filter((each) => each !== undefined).length) {
+    return;
+  }
+  const unknown = names.find((name) =>
+    value[name] !== undefined && !fields.some((field) => field.name === name)
+  );
+  if (unknown === undefined) return;
+  throw new SchemaMismatchError(`is not a field of ${type.name}`)
+    .within(unknown);
+}
+
+function isNullable(type: AvroType): boolean {
+  return kindOf(type) === "null" ||
+    (kindOf(type) === "union" && type.types.some(isNullable));
+}
+
+function integerOf(type: AvroType, value: unknown, form: Form): bigint {
+  const isText = typeof value === "string";
+  const time = form === "plain" && (isText || value instanceof Date)
+    ? timeTypeOf(type)
+    : null;
+  if (time !== null && isText) value = parseTime(value as string, time);
+  else if (time?.form === "timestamp") {
+    value = parseTime((value as Date).toJSON() ?? "", time);
+  } else if (isText && form === "default") throw mismatch("a number", value);
+  const integer = kindOf(type) === "int" ? INT : LONG;
+  return toInteger(value, integer, form === "sql" ? form : "plain");
+}
+
+function bytesOf(type: AvroType, value: unknown, form: Form): Uint8Array {
+  const sizeBytes = kindOf(type) === "fixed" ? type.size : undefined;
+  const decimal = decimalTypeOf(type);
+  if (decimal !== null && form !== "default") {
+    return decimalBytes(value, decimal, sizeBytes, form);
+  }
+  const bytes = form === "default"
+    ? encodeLatin1(toText(value, "plain"))
+    : toBytes(value);
+  if (bytes.length === (sizeBytes ?? bytes.length)) return bytes;
+  throw new SchemaMismatchError(
+    `expected ${sizeBytes} bytes, got ${bytes.length}`,
+  );
+}

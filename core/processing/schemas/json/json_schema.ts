@@ -1,0 +1,140 @@
+// A JSON Schema, checked by ajv.
+
+import type { Ajv, ValidateFunction } from "ajv";
+import { SchemaMismatchError } from "../errors.ts";
+import { decodeUtf8, encodeUtf8 } from "../../../platform/base/bytes.ts";
+import { exactJsonText, isJsonMap, jsonDepth } from "../exact_json.ts";
+import libraries from "../libraries.cjs";
+import {
+  type Incompatibility,
+  type ParseOptions,
+  parseSchemaJson,
+  type Schema,
+  type SchemaSource,
+  type ValidatorOptions,
+} from "../schema.ts";
+import { VALUE_DEPTH_MAX } from "../limits.ts";
+import { BoundedWork, useHashedUniqueItems } from "./bounded_work.ts";
+import { jsonIncompatibilities } from "./json_compatibility.ts";
+import {
+  aliasReferences,
+  useDecimalMultipleOf,
+  withoutIdleNullable,
+} from "./standard_keywords.ts";
+
+export class JsonSchema implements Schema {
+  readonly kind = "JSON";
+  readonly json: unknown;
+  readonly references: ReadonlyMap<string, unknown>;
+
+  constructor(
+    { text, references }: SchemaSource,
+    { isStrict = false }: ParseOptions = {},
+  ) {
+    this.json = parseSchemaJson(text, Number);
+    this.references = new Map(
+      [...references].map((
+        [name, other],
+      ) => [name, parseSchemaJson(other, Number)]),
+    );
+    if (isStrict) this.#compile();
+  }
+
+  #compile(work?: BoundedWork): ValidateFunction {
+    const declared = isJsonMap(this.json) ? String(this.json.$schema) : "";
+    const draft = /draft-04|2019-09|2020-12/.exec(declared)?.[0] ?? "draft-07";
+    const Ajv = libraries.ajv[draft as keyof typeof libraries.ajv]();
+    const ajv = new Ajv({
+      strict: false,
+      validateFormats: false,
+      unicodeRegExp: false,
+      logger: false,
+      inlineRefs: false,
+      // Both keep the time to compile a wide schema linear.
+      allErrors: work === undefined,
+      code: { optimize: false, ...work && { regExp: work.regExp } },
+      validateSchema: work === undefined,
+    });
+    useHashedUniqueItems(ajv as Ajv, work);
+    useDecimalMultipleOf(ajv, work);
+    // After draft 4, `id` is an unknown keyword, and those are allowed.
+    if (draft !== "draft-04") ajv.removeKeyword("id");
+    work?.install(ajv as Ajv);
+    // The draft is chosen above, whichever spelling of its address the schema uses.
+    const bare = (json: unknown) =>
+      withoutIdleNullable(
+        isJsonMap(json)
+          ? { ...json, $schema: undefined, $async: undefined }
+          : json,
+      ) as object;
+    for (const [name, json] of this.references) ajv.addSchema(bare(json), name);
+    aliasReferences(ajv, [...this.references.keys()], [
+      this.json,
+      ...this.references.values(),
+    ]);
+    return ajv.compile(bare(this.json));
+  }
+
+  decoder(): (payload: Uint8Array) => string {
+    return decodeUtf8;
+  }
+
+  encoder(): (value: unknown) => Uint8Array {
+    const validate = this.#compile();
+    return (value) => {
+      const text = exactJsonText(value);
+      check(validate, JSON.parse(text));
+      return encodeUtf8(text);
+    };
+  }
+
+  validator(options: ValidatorOptions): (payload: Uint8Array) => void {
+    const work = new BoundedWork(options);
+    const validate = this.#compile(work);
+    return (payload) => {
+      work.begin(payload.length);
+      try {
+        const text = decodeUtf8(payload);
+        if (jsonDepth(text) > VALUE_DEPTH_MAX) {
+          throw new SchemaMismatchError(
+            `the value is nested more than ${VALUE_DEPTH_MAX} levels deep`,
+          );
+        }
+        check(validate, JSON.parse(text));
+      } catch (error) {
+        if (error instanceof SchemaMismatchError) throw error;
+        throw new SchemaMismatchError(
+          error instanceof RangeError
+            ? "the schema refers to itself in a loop"
+            : "it is not JSON in UTF-8",
+        );
+      }
+    };
+  }
+
+  recordName(): string {
+    return isJsonMap(this.json) ? String(this.json.title ?? "") : "";
+  }
+
+  incompatibilities(writer: Schema): Incompatibility[] {
+    return jsonIncompatibilities(this, writer as JsonSchema);
+  }
+
+  normalForm(): string {
+    return exactJsonText(this.json, true);
+  }
+}
+
+/** @throws {SchemaMismatchError} With the path of the first invalid field. */
+function check(validate: ValidateFunction, value: unknown): void {
+  if (validate(value)) return;
+  const [{ instancePath, message, params }] = validate.errors!;
+  const steps = [
+    ...instancePath.split("/").slice(1),
+    params.additionalProperty ?? params.missingProperty,
+  ].filter(Boolean);
+  throw steps.reduceRight(
+    (error, step) => error.within(step),
+    new SchemaMismatchError(String(message)),
+  );
+}

@@ -1,0 +1,149 @@
+// A client of any schema registry with Confluent's REST API.
+
+import { type Clock, HostError } from "../../../platform/host/host.ts";
+import type { AskHttp } from "../../../platform/host/http.ts";
+import { SchemaError } from "../errors.ts";
+import { jsonObject } from "../exact_json.ts";
+import { bodyText } from "../../../platform/http/body_text.ts";
+import {
+  type Registry,
+  REGISTRY_TYPE,
+  type SchemaJson,
+  type SchemaVersion,
+} from "./registry.ts";
+import { RegistryError } from "./registry_rules.ts";
+
+const TIMEOUT_MS = 10_000;
+
+const pathOf = (subject: string) => `subjects/${encodeURIComponent(subject)}`;
+
+export class HttpRegistry implements Registry {
+  readonly #url: URL;
+  readonly #ask: AskHttp;
+  readonly #clock: Clock;
+
+  constructor(url: URL, ask: AskHttp, clock: Clock) {
+    this.#url = new URL(url.href.replace(/\/*$/, "/"));
+    this.#ask = ask;
+    this.#clock = clock;
+  }
+
+  byId(id: number): Promise<SchemaJson | null> {
+    return this.#find("GET", `schemas/ids/${id}`);
+  }
+
+  version(
+    subject: string,
+    version: number | "latest",
+  ): Promise<SchemaVersion | null> {
+    // Others may refer to a version that is deleted.
+    return this.#find(
+      "GET",
+      `${pathOf(subject)}/versions/${version}${
+        version === "latest" ? "" : "?deleted=true"
+      }`,
+    );
+  }
+
+  async ids(subject: string): Promise<number[]> {
+    const numbers =
+      await this.#find<number[]>("GET", `${pathOf(subject)}/versions`) ?? [];
+    const versions = await Promise.all(
+      numbers.map((number) => this.version(subject, number)),
+    );
+    return versions.flatMap((version) => version?.id ?? []);
+  }
+
+  async subjects(id: number): Promise<string[]> {
+    const uses = await this.#find<{ subject: string }[]>(
+      "GET",
+      `schemas/ids/${id}/versions`,
+    );
+    return uses?.map(({ subject }) => subject) ?? [];
+  }
+
+  async register(subject: string, schema: SchemaJson): Promise<number> {
+    // Who may only read finds what others have registered.
+    const known =
+      await this.#find<SchemaVersion>("POST", pathOf(subject), schema) ??
+        await this.#find<SchemaVersion>(
+          "POST",
+          `${pathOf(subject)}/versions`,
+          schema,
+        );
+    if (typeof known?.id === "number") return known.id;
+    throw new HostError(
+      "other",
+      `${this.#url.origin} gave no id for a schema of ${subject}`,
+    );
+  }
+
+  remove(subject: string): Promise<unknown> {
+    return this.#find("DELETE", pathOf(subject));
+  }
+
+  /** @returns `null` if the subject, version or schema does not exist. */
+  #find<T>(method: string, path: string, body?: unknown): Promise<T | null> {
+    return this.request<T>(method, path, body).catch((error) => {
+      if (!(error instanceof RegistryError)) throw error;
+      if (String(error.code).startsWith("404")) return null;
+      const message =
+        `${this.#url.origin} rejected ${method} /${path}: ${error.message}`;
+      // A posted schema is invalid or incompatible, and a retry does not help.
+      throw method === "POST"
+        ? new SchemaError(message)
+        : new HostError("other", message);
+    });
+  }
+
+  /** @throws {RegistryError} For the registry's own errors 404xx, 409 and 422xx. */
+  async request<T>(
+    method: string,
+    path: string,
+    body: unknown = null,
+  ): Promise<T> {
+    const late = new AbortController();
+    const cancel = this.#clock.after(TIMEOUT_MS, () => late.abort());
+    try {
+      const answer = await this.#ask({
+        method,
+        url: new URL(path, this.#url),
+        headers: {
+          "content-type": REGISTRY_TYPE,
+          accept: `${REGISTRY_TYPE}, application/json`,
+        },
+        body: body === null ? null : JSON.stringify(body),
+        signal: late.signal,
+      });
+      const text = await bodyText(answer.body);
+      if (answer.status === 200 && /^\d+\s*$/.test(text)) {
+        return Number(text) as T;
+      }
+      const json = jsonObject(text);
+      if (answer.status === 200 && json !== null) return json as T;
+      // A plain 404 is a wrong address, and says nothing of a schema.
+      const code = Number(json?.error_code);
+      if (
+        answer.status === 404
+          ? code > 40400
+          : code > 0 && [409, 422].includes(answer.status)
+      ) {
+        throw new RegistryError(code, String(json?.message));
+      }
+      const reason = json?.message ??
+        "the response is not from a schema registry";
+      throw new HostError(
+        "other",
+        `${this.#url.origin} answered ${method} /${path} with ${answer.status}: ${reason}`,
+      );
+    } catch (error) {
+      if (!late.signal.aborted) throw error;
+      throw new HostError(
+        "other",
+        `${this.#url.origin} did not respond to ${method} /${path} within ${TIMEOUT_MS} ms`,
+      );
+    } finally {
+      cancel();
+    }
+  }
+}

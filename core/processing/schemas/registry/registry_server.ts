@@ -1,0 +1,146 @@
+// The registry's REST API over HTTP: routing, authorization and error responses.
+
+import type { Address } from "../../../platform/host/host.ts";
+import type { HttpExchange, HttpServer } from "../../../platform/host/http.ts";
+import { serveHttp } from "../../../platform/host/node/http.ts";
+import type { TlsServer } from "../../../platform/host/tls/tls.ts";
+import { bodyText, TooLongError } from "../../../platform/http/body_text.ts";
+import { siteViolation } from "../../../platform/http/site_guard.ts";
+import { SchemaError } from "../errors.ts";
+import { jsonObject } from "../exact_json.ts";
+import { unqualified } from "./api_requests.ts";
+import { type ApiRoute, BareSchema, findRoute } from "./api_routes.ts";
+import type { LogRegistry } from "./log_registry.ts";
+import { REGISTRY_TYPE, SCHEMAS_TOPIC } from "./registry.ts";
+import { RegistryError } from "./registry_rules.ts";
+
+/** The authenticated sender of a request. */
+export interface RegistryUser {
+  /** Fails with the `errorName` TOPIC_AUTHORIZATION_FAILED if the ACLs deny it. */
+  require(operation: "WRITE", topic: string): Promise<void> | void;
+}
+
+export interface RegistryServerOptions {
+  readonly address: Address;
+  readonly tls: Pick<TlsServer, "identity" | "versions"> | null;
+  /** DNS names that clients may use in the Host header. */
+  readonly hostNames: () => readonly string[];
+  readonly registry: () => LogRegistry | Promise<LogRegistry>;
+  /** Runs `serve` as the request's user. `null` allows every request. */
+  readonly authenticate:
+    | ((
+      exchange: HttpExchange,
+      serve: (user: RegistryUser) => Promise<void>,
+    ) => Promise<void>)
+    | null;
+}
+
+const ANYONE: RegistryUser = { require: () => {} };
+
+/** @throws {HostError} If the address cannot be bound. */
+export function serveRegistry(
+  { address, tls, hostNames, registry, authenticate }: RegistryServerOptions,
+): Promise<HttpServer> {
+  const respond = async (exchange: HttpExchange) => {
+    const serve = async (user: RegistryUser) => {
+      const { method, path } = exchange;
+      // Health checks and management tools probe the root.
+      if (method === "GET" && path === "/") {
+        return await send(exchange, 200, "{}");
+      }
+      const found = findRoute(method, path);
+      if (found === null) {
+        throw new RegistryError(40400, `there is no ${method} ${path}`);
+      }
+      const json = await callRoute(found, await registry(), exchange, user);
+      if (json !== undefined) await send(exchange, 200, JSON.stringify(json));
+    };
+    try {
+      const violation = siteViolation(exchange, {
+        host: address.host,
+        names: hostNames(),
+        usesTls: tls !== null,
+      });
+      if (violation !== null) throw new RegistryError(40300, violation);
+      await (authenticate?.(exchange, serve) ?? serve(ANYONE));
+    } catch (error) {
+      const code = errorCodeOf(error);
+      const body = { error_code: code, message: (error as Error).message };
+      await send(exchange, Math.floor(code / 100), JSON.stringify(body));
+    }
+  };
+  return serveHttp(address, respond, tls);
+}
+
+/**
+ * Authorizes and handles one request.
+ *
+ * @returns The JSON of the response, or `undefined` if the response was already sent.
+ * @throws {RegistryError}
+ */
+export async function callRoute(
+  { route: [method, , permission, handle], parts }: {
+    readonly route: ApiRoute;
+    readonly parts: readonly string[];
+  },
+  registry: LogRegistry,
+  exchange: HttpExchange,
+  user: RegistryUser,
+): Promise<unknown> {
+  // A topic's writers may change its subjects. All other changes require Write on `_schemas`.
+  if (permission !== "read") {
+    const topic = permission === "subject"
+      ? /^([\w.-]+)-(key|value)$/.exec(unqualified(parts[0]))?.[1]
+      : undefined;
+    await user.require("WRITE", topic ?? SCHEMAS_TOPIC);
+  }
+  const body = method === "POST" || method === "PUT"
+    ? jsonObject(await bodyText(exchange.body))
+    : {};
+  if (body === null) {
+    throw new RegistryError(40000, "the request body is not a JSON object");
+  }
+  const query = new URLSearchParams(exchange.query);
+  const result = await registry.withState((state) =>
+    handle({ registry, state, query, body }, ...parts)
+  ).catch((error) => {
+    if (error?.errorName?.endsWith("TOO_LARGE")) {
+      throw new RegistryError(
+        42209,
+        `the schema does not fit in one record of ${SCHEMAS_TOPIC}; split it with references`,
+      );
+    }
+    throw error instanceof SchemaError
+      ? new RegistryError(42201, error.message)
+      : error;
+  });
+  if (!(result instanceof BareSchema)) return result;
+  await send(exchange, 200, result.text, REGISTRY_TYPE);
+}
+
+function errorCodeOf(error: unknown): number {
+  const { code, errorName = "" } = error as {
+    code?: unknown;
+    errorName?: string;
+  };
+  if (typeof code === "number" && code >= 40000) return code;
+  if (error instanceof URIError) return 40000;
+  if (error instanceof TooLongError) return 41300;
+  return errorName.endsWith("AUTHORIZATION_FAILED") ? 40301 : 50001;
+}
+
+async function send(
+  exchange: HttpExchange,
+  status: number,
+  text: string,
+  type = exchange.header("accept")?.includes(REGISTRY_TYPE)
+    ? REGISTRY_TYPE
+    : "application/json",
+): Promise<void> {
+  exchange.begin(status, {
+    "content-type": type,
+    ...status === 401 && { "www-authenticate": 'Basic realm="kq"' },
+  });
+  await exchange.write(text);
+  exchange.end();
+}

@@ -1,0 +1,110 @@
+// Registry serdes, with the clients' calls and in a topology.
+
+import { deepEqual, equal, rejects, throws } from "node:assert/strict";
+import { denoHost } from "../../../platform/host/deno_host.ts";
+import { TopicRegistry } from "../../sql/registry/topic_registry.ts";
+import { serdes, streamsBuilder, testDriver } from "../../streams/mod.ts";
+import { MemoryCluster } from "../../../testing/fixtures/sql_world.ts";
+import { schemaRegistry } from "./serdes.ts";
+
+const record = (...fields: object[]) => ({ type: "record", name: "R", fields });
+const ID = { name: "id", type: "long" };
+
+function registries() {
+  const stored = new TopicRegistry(
+    new MemoryCluster(),
+    denoHost().clock,
+    "BACKWARD",
+  );
+  return { stored, connect: () => schemaRegistry(stored) };
+}
+
+Deno.test("another client reads what a serde wrote, with every digit", async () => {
+  const { connect } = registries();
+  const decimal = {
+    type: "bytes",
+    logicalType: "decimal",
+    precision: 30,
+    scale: 2,
+  };
+  const cases = [
+    [
+      {
+        schema: record(ID, { name: "a", type: decimal }, {
+          name: "b",
+          type: decimal,
+        }),
+      },
+      { id: 2n ** 63n - 1n, a: 1.1, b: "12345678901234567890.12" },
+    ],
+    [
+      {
+        type: "PROTOBUF",
+        schema: 'syntax = "proto3"; message A {} message B { int64 id = 1; }',
+        message: "B",
+      },
+      { id: "9223372036854775807" },
+    ],
+    [{ type: "JSON", schema: { properties: { id: { type: "integer" } } } }, {
+      id: 2n ** 63n - 1n,
+    }],
+  ] as const;
+  for (const [index, [options, value]] of cases.entries()) {
+    const serde = connect().serde(options);
+    const bytes = await serde.serialize(`t${index}`, value);
+    deepEqual(await connect().serde().deserialize(bytes), value);
+    await rejects(
+      serde.serialize(`t${index}`, { ...value, id: "x" }),
+      /\bid\b/,
+    );
+    equal(await serde.serialize("t", null), null);
+  }
+});
+
+Deno.test("a serde resolves older Avro records to its own schema", async () => {
+  const { connect } = registries();
+  const old = await connect().serde({ schema: record(ID) }).serialize("t", {
+    id: 1,
+  });
+  const schema = record(ID, { name: "note", type: "string", default: "none" });
+  deepEqual(await connect().serde({ schema }).deserialize(old), {
+    id: 1,
+    note: "none",
+  });
+});
+
+Deno.test("unknown ids, subjects and options are clear errors, and are not cached", async () => {
+  const { stored, connect } = registries();
+  const serde = connect().serde();
+  const bytes = Uint8Array.of(0, 0, 0, 0, 1, 2);
+  await rejects(serde.deserialize(bytes), /no schema 1/);
+  await rejects(serde.deserialize(Uint8Array.of(1)), /schema id/);
+  await rejects(serde.serialize("t", 1), /subject t-value does not exist/);
+  await rejects(serde.serialize("t", undefined), TypeError);
+  await stored.register("t-value", { schema: '"int"' });
+  equal(await serde.deserialize(bytes), 1);
+  deepEqual(await serde.serialize("t", 1), bytes);
+  throws(() => connect().serde({ shema: "" } as never), /options.shema/);
+  throws(() => connect().serde(record(ID) as never), /options.type/);
+});
+
+Deno.test("a topology reads, repartitions, stores and writes with registry serdes", async () => {
+  const { stored, connect } = registries();
+  const value = connect().serde<{ id: number }>({ schema: record(ID) });
+  const builder = streamsBuilder({ key: serdes.string, value });
+  builder.stream("in").groupBy(() => "all")
+    .reduce((a, b) => ({ id: a.id + b.id }), { store: "sums" })
+    .toStream().to("out");
+  const driver = testDriver(builder.build());
+  await driver.prepare();
+  const raw = { key: serdes.string, value: serdes.bytes };
+  const writer = connect().serde({ schema: record(ID) });
+  for (const id of [2, 3]) {
+    driver.input("in", raw).send("k", (await writer.serialize("in", { id }))!);
+  }
+  const last = driver.output("out", raw).read().at(-1)!;
+  deepEqual(await connect().serde().deserialize(last.value), { id: 5 });
+  equal((await stored.ids("out-value")).length, 1);
+  deepEqual(value.encode({ id: 5 }, ""), last.value);
+  throws(() => value.encode({ id: 5 }, "other"), /not prepared/);
+});

@@ -1,0 +1,184 @@
+// Runs persistent queries as stream applications. One that fails is restarted with
+// increasing backoff.
+
+import { nextBackoffMs } from "../../../platform/base/backoff.ts";
+import type { Admin } from "../../../client/admin.ts";
+import {
+  createStreams,
+  type StreamsHost,
+} from "../../streams/runtime/streams.ts";
+import { applicationConfig } from "../plan/settings.ts";
+import { buildTopology } from "../topology/build.ts";
+import {
+  groupOfQuery,
+  type Job,
+  type QueryFailure,
+  removeDatabases,
+  type Runner,
+} from "./world.ts";
+
+const PAUSE_MS = { first: 500, max: 60_000 };
+
+export interface ApplicationOptions {
+  readonly host: StreamsHost;
+  readonly admin: Admin;
+  readonly config: ReadonlyMap<string, string>;
+  readonly serviceId: string;
+  readonly directory: string;
+  note(line: string): void;
+}
+
+interface Life {
+  isOver: boolean;
+  /** Ends what it is at. */
+  interrupt(): void;
+  failure: QueryFailure | null;
+  ended?: Promise<void>;
+}
+
+export class Applications implements Runner {
+  readonly #options: ApplicationOptions;
+  readonly #lives = new Map<string, Life>();
+
+  constructor(options: ApplicationOptions) {
+    this.#options = options;
+  }
+
+  start(job: Job): Promise<void> {
+    const life: Life = { isOver: false, interrupt() {}, failure: null };
+    life.ended = this.#live(job, life);
+    this.#lives.set(job.id, life);
+    return Promise.resolve();
+  }
+
+  async #live(job: Job, life: Life): Promise<void> {
+    const { host: { clock }, note } = this.#options;
+    for (
+      let pauseMs = PAUSE_MS.first;
+      !life.isOver;
+      pauseMs = nextBackoffMs(pauseMs, PAUSE_MS.max)
+    ) {
+      const beganMs = clock.monotonicMs();
+      try {
+        await this.#run(job, life);
+      } catch (error) {
+        if (life.isOver) return;
+        if (clock.monotonicMs() - beganMs > PAUSE_MS.max) {
+          pauseMs = PAUSE_MS.first;
+        }
+        life.failure = {
+          message: (error as Error).message,
+          atMs: clock.wallMs(),
+        };
+        note(`${job.id} restarts in ${pauseMs} ms: ${life.failure.message}`);
+        const pause = Promise.withResolvers<void>();
+        life.interrupt = pause.resolve;
+        await pause.promise.then(clock.after(pauseMs, pause.resolve));
+      }
+    }
+  }
+
+  async #run(job: Job, life: Life): Promise<void> {
+    const { host, config, directory } = this.#options;
+    const topology = buildTopology(await job.prepare(), job.scope);
+    await this.#commitStarts(job);
+    if (life.isOver) return;
+    const streams = createStreams(
+      host,
+      topology,
+      new Map([
+        ...config,
+        ...applicationConfig(job.settings),
+        ["auto.offset.reset", "earliest"],
+        ["state.dir", directory],
+        ["application.id", this.#groupOf(job.id)],
+      ]),
+      {
+        beforeRecords: job.beforeRecords,
+        onWarning: (line) => this.#options.note(`${job.id}: ${line}`),
+      },
+    );
+    life.interrupt = () => void streams.close();
+    await streams.start();
+    life.failure = null;
+    await streams.ended;
+    if (streams.failure !== null) throw streams.failure;
+  }
+
+  /** Where another server's instance has joined between, this fails once: that one has set them. */
+  async #commitStarts({ id, starts }: Job): Promise<void> {
+    for (const [topic, offsets] of Object.entries(starts)) {
+      const known = await this.committed(id, topic);
+      const missing = offsets.flatMap((offset, partition) =>
+        offset === 0 || partition in known ? [] : [{ topic, partition, offset }]
+      );
+      if (missing.length === 0) continue;
+      for (
+        const { error } of await this.#options.admin.alterGroupOffsets(
+          this.#groupOf(id),
+          missing,
+        )
+      ) {
+        if (error !== null) throw error;
+      }
+    }
+  }
+
+  async committed(id: string, topic: string): Promise<number[]> {
+    const [{ value, error }] = await this.#options.admin.listGroupOffsets([{
+      group: this.#groupOf(id),
+      partitions: null,
+    }]);
+    if (error !== null) throw error;
+    const offsets: number[] = [];
+    for (const own of value!) {
+      if (own.topic === topic && own.offset >= 0) {
+        offsets[own.partition] = own.offset;
+      }
+    }
+    return offsets;
+  }
+
+  async stop(id: string): Promise<void> {
+    const life = this.#lives.get(id);
+    if (life === undefined) return;
+    life.isOver = true;
+    life.interrupt();
+    await life.ended;
+    this.#lives.delete(id);
+  }
+
+  async clean(id: string): Promise<void> {
+    const { admin, host, directory, note } = this.#options;
+    const group = this.#groupOf(id);
+    try {
+      if (host.databases !== null) {
+        removeDatabases(host.databases, `${directory}/${group}`);
+      }
+      const [{ error }] = await admin.deleteGroups([group]);
+      // The last server that stops it does the rest.
+      if (
+        error !== null && "errorName" in error &&
+        error.errorName === "NON_EMPTY_GROUP"
+      ) return;
+      const topics = (await admin.listTopics()).map(({ name }) => name).filter((
+        name,
+      ) => name.startsWith(`${group}-`));
+      if (topics.length > 0) await admin.deleteTopics(topics);
+    } catch (error) {
+      note(
+        `topics or state of ${group} are left over: ${
+          (error as Error).message
+        }`,
+      );
+    }
+  }
+
+  failureOf(id: string): QueryFailure | null {
+    return this.#lives.get(id)?.failure ?? null;
+  }
+
+  #groupOf(id: string): string {
+    return groupOfQuery(this.#options.serviceId, id);
+  }
+}

@@ -1,0 +1,206 @@
+// The stores behind pull queries: the last record of each key of a table, on disk. A
+// store is filled from the table's topic on first use, and catches up to the topic's
+// end before each response, so that every server can serve all keys.
+
+import {
+  bytesEqual,
+  concatBytes,
+  encodeHex,
+} from "../../../platform/base/bytes.ts";
+import { Serial } from "../../../platform/base/serial.ts";
+import type { Database, EntryChange } from "../../../platform/host/database.ts";
+import { type Input, inputOf, TopicTail } from "../cluster/cluster.ts";
+import { leaveOut } from "../engine/misfits.ts";
+import type { TopicRecord } from "../engine/record_reader.ts";
+import { splitWindowedKey } from "../engine/windowed_keys.ts";
+import type { Scope } from "../plan/scope.ts";
+import { HEADERS_TYPE, type Source } from "../plan/source.ts";
+import type { Schemas } from "../registry/schemas.ts";
+import { NEUTRAL } from "../topology/joins.ts";
+import { KeyForm, keyFormOf } from "../topology/keys.ts";
+import { rowSerde } from "../topology/row_serde.ts";
+import { BYTES, DOUBLE, type Row } from "../../values/sql_type.ts";
+import { removeDatabases, type ServerWorld } from "./world.ts";
+
+const PAGE_COUNT = 1000;
+
+/** Key, value, time, offset, headers. */
+const KEPT = rowSerde([BYTES, BYTES, DOUBLE, DOUBLE, HEADERS_TYPE]);
+
+export class TableStores {
+  readonly #world: ServerWorld;
+  readonly #schemas: Schemas;
+  readonly #stores = new Map<Source, TableStore>();
+  #count = 0;
+
+  constructor(world: ServerWorld, schemas: Schemas) {
+    this.#world = world;
+    this.#schemas = schemas;
+  }
+
+  /**
+   * @param keys Those that are wanted; `null` for all.
+   * @param offline Gets the partitions whose latest changes could not be read.
+   */
+  async read(
+    source: Source,
+    keys: readonly Row[] | null,
+    scope: Scope,
+    offline: Set<string>,
+  ): Promise<Input> {
+    const { directory, databases } = this.#world;
+    if (this.#count === 0) removeDatabases(databases, `${directory}/tables`);
+    const store = this.#stores.get(source) ??
+      new TableStore(
+        source,
+        this.#world,
+        `${directory}/tables/${this.#count++}.sqlite`,
+      );
+    this.#stores.set(source, store);
+    for (const name of await store.catchUp(this.#schemas, scope)) {
+      offline.add(name);
+    }
+    return inputOf(store.records(keys));
+  }
+
+  /** Removes the stores of all other sources. */
+  async keep(sources: readonly Source[]): Promise<void> {
+    for (const [source, store] of this.#stores) {
+      if (sources.includes(source)) continue;
+      this.#stores.delete(source);
+      await store.remove();
+    }
+  }
+}
+
+class TableStore {
+  readonly #tail: TopicTail;
+  readonly #database: Database;
+  readonly #turns = new Serial();
+  readonly #form: KeyForm;
+  /** One spelling for each key, whatever blanks or schema it was written with. */
+  readonly #plain: KeyForm;
+  readonly #partitions = new Set<number>();
+  #waiting: Promise<ReadonlySet<string>> | null = null;
+
+  constructor(
+    readonly source: Source,
+    readonly world: ServerWorld,
+    readonly path: string,
+  ) {
+    this.#tail = new TopicTail(world.cluster, source.topic);
+    this.#database = world.databases.open(path);
+    this.#form = keyFormOf(source);
+    this.#plain = source.key.format.name === "KAFKA"
+      ? this.#form
+      : new KeyForm(source.keys, { ...NEUTRAL, isBare: false }, source.window);
+  }
+
+  /** All who ask while one reading is in progress share the next. Returns the offline partitions. */
+  catchUp(schemas: Schemas, scope: Scope): Promise<ReadonlySet<string>> {
+    return this.#waiting ??= this.#turns.run(async () => {
+      this.#waiting = null;
+      const offline = new Set<string>();
+      for await (const records of this.#tail.news(offline)) {
+        await schemas.forRecords([this.source], this.source.topic, records);
+        for (
+          const [partition, own] of Map.groupBy(
+            records,
+            (record) => record.partition,
+          )
+        ) {
+          this.#partitions.add(partition);
+          this.#database.write(
+            `p${partition}`,
+            own.flatMap((record) => this.#changeOf(record, scope)),
+          );
+        }
+        this.#database.commit();
+      }
+      return offline;
+    });
+  }
+
+  #changeOf(record: TopicRecord, scope: Scope): EntryChange[] {
+    const { key, value, timestampMs, offset, headers } = record;
+    if (key === null) return [];
+    try {
+      const kept = value &&
+        KEPT.encode([
+          key,
+          value,
+          timestampMs,
+          offset,
+          headers.map((header) => [header.key, header.value]),
+        ], "");
+      return [[this.#plain.recode(key, this.#form), kept]];
+    } catch (error) {
+      leaveOut(error, { ...record, topic: this.source.topic }, scope);
+      return [];
+    }
+  }
+
+  *records(keys: readonly Row[] | null): Generator<TopicRecord[]> {
+    const partitions = [...this.#partitions].sort((a, b) => a - b);
+    const wanted = keys &&
+      new Map(
+        keys.map((key) => this.#plain.encode(key)).map((
+          key,
+        ) => [encodeHex(key), key]),
+      );
+    for (const key of wanted?.values() ?? [null]) {
+      for (const partition of partitions) yield* this.#pages(partition, key);
+    }
+  }
+
+  /** Of one key with all its windows, or of all keys. */
+  *#pages(partition: number, key: Uint8Array | null): Generator<TopicRecord[]> {
+    const { window } = this.source;
+    const isOwn = (stored: Uint8Array) =>
+      key === null ||
+      bytesEqual(
+        key,
+        window === null ? stored : splitWindowedKey(stored, window).key,
+      );
+    // The times of windows begin with a zero.
+    const to = key && concatBytes([key, Uint8Array.of(1)]);
+    for (let from = key;;) {
+      const page = this.#database.range(`p${partition}`, {
+        from,
+        to,
+        isDescending: false,
+        countMax: PAGE_COUNT,
+      });
+      yield page.filter(([stored]) => isOwn(stored)).map(([, kept]) =>
+        recordOf(kept, partition)
+      );
+      if (page.length < PAGE_COUNT) return;
+      from = concatBytes([page.at(-1)![0], Uint8Array.of(0)]);
+    }
+  }
+
+  remove(): Promise<void> {
+    return this.#turns.run(() => {
+      this.#database.close();
+      this.world.databases.remove(this.path);
+    });
+  }
+}
+
+function recordOf(kept: Uint8Array, partition: number): TopicRecord {
+  const [key, value, timestampMs, offset, pairs] = KEPT.decode(kept, "") as [
+    Uint8Array,
+    Uint8Array,
+    number,
+    number,
+    [string, Uint8Array][],
+  ];
+  return {
+    key,
+    value,
+    timestampMs,
+    offset,
+    partition,
+    headers: pairs.map(([key, value]) => ({ key, value })),
+  };
+}

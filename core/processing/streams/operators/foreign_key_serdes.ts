@@ -1,0 +1,111 @@
+// What the two sides of a foreign-key join write to each other.
+//
+//   question: 01 (81: no hash), instruction, hash of the left value, primary key,
+//             int32 its partition
+//   answer:   00 (80: no hash), hash, right value if there is one
+//   stored:   int32 size, foreign key, primary key → the question
+//
+// Source: KIP-213, KIP-775; what Kafka Streams writes, since version 3.1.
+
+import { concatBytes } from "../../../platform/base/bytes.ts";
+import { readInt32, writeInt32 } from "../../../platform/base/big_endian.ts";
+import type { Serde } from "../serde.ts";
+
+const HASH_BYTES = 16;
+const PARTITION_BYTES = 4;
+const NO_HASH = 0x80;
+const QUESTION_VERSION = 1;
+const NO_BYTES = new Uint8Array(0);
+
+/** What the right side is to do with a question. */
+export const Instruction = {
+  /** Forget the key; no response. */
+  FORGET: 0,
+  /** Forget the key, and respond that there is nothing. */
+  FORGET_AND_ANSWER: 1,
+  /** Respond in any case. */
+  ANSWER: 2,
+  /** Respond if there is a value. */
+  ANSWER_MATCH: 3,
+} as const;
+
+/** A left row asks for the right one of its foreign key. */
+export interface Question<K> {
+  readonly instruction: number;
+  /** Of the left value; `null` if it was deleted. */
+  readonly hash: Uint8Array | null;
+  readonly primaryKey: K;
+  /** Where the response goes; `null` in subscriptions of old versions. */
+  readonly partition: number | null;
+}
+
+/** The response for the value with this hash. */
+export interface Answer<W> {
+  readonly hash: Uint8Array | null;
+  readonly value: W | null;
+  readonly partition: number | null;
+}
+
+export function questionSerde<K>(key: Serde<K>): Serde<Question<K>> {
+  return {
+    prepare: key.prepare?.bind(key),
+    encode({ instruction, hash, primaryKey, partition }, topic) {
+      const flags = QUESTION_VERSION | (hash === null ? NO_HASH : 0);
+      const partitionBytes = new Uint8Array(PARTITION_BYTES);
+      writeInt32(partitionBytes, 0, partition ?? -1);
+      return concatBytes([
+        Uint8Array.of(flags, instruction),
+        hash ?? NO_BYTES,
+        key.encode(primaryKey, topic),
+        partitionBytes,
+      ]);
+    },
+    decode(bytes, topic) {
+      const version = bytes[0] & ~NO_HASH;
+      if (version > QUESTION_VERSION) {
+        throw new TypeError(
+          `expected version 0 or 1 of a subscription, got ${version}`,
+        );
+      }
+      const hasHash = (bytes[0] & NO_HASH) === 0;
+      const start = 2 + (hasHash ? HASH_BYTES : 0);
+      const end = bytes.length - (version === 0 ? 0 : PARTITION_BYTES);
+      return {
+        instruction: bytes[1],
+        hash: hasHash ? bytes.subarray(2, start) : null,
+        primaryKey: key.decode(bytes.subarray(start, end), topic),
+        partition: version === 0 ? null : readInt32(bytes, end),
+      };
+    },
+  };
+}
+
+export function answerSerde<W>(value: Serde<W>): Serde<Answer<W>> {
+  return {
+    prepare: value.prepare?.bind(value),
+    encode: (answer, topic) =>
+      concatBytes([
+        Uint8Array.of(answer.hash === null ? NO_HASH : 0),
+        answer.hash ?? NO_BYTES,
+        answer.value === null ? NO_BYTES : value.encode(answer.value, topic),
+      ]),
+    decode(bytes, topic) {
+      const hasHash = (bytes[0] & NO_HASH) === 0;
+      const start = 1 + (hasHash ? HASH_BYTES : 0);
+      return {
+        hash: hasHash ? bytes.subarray(1, start) : null,
+        value: bytes.length > start
+          ? value.decode(bytes.subarray(start), topic)
+          : null,
+        partition: null,
+      };
+    },
+  };
+}
+
+/** The first bytes of all keys that ask for a foreign key. */
+export function foreignPrefix(foreignKey: Uint8Array): Uint8Array {
+  const size = new Uint8Array(4);
+  writeInt32(size, 0, foreignKey.length);
+  return concatBytes([size, foreignKey]);
+}

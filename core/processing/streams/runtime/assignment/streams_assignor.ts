@@ -1,0 +1,278 @@
+// The assignor of a stream application: the instances report their tasks to the leader,
+// which creates the internal topics, assigns the tasks and sends the result to all
+// members.
+//
+// Source: KIP-429, KIP-441; Apache Kafka 3.9.1, StreamsPartitionAssignor.
+
+import type { Admin } from "../../../../client/admin.ts";
+import type {
+  AssignmentPlan,
+  AssignmentTask,
+  GivenAssignment,
+  GroupAssignor,
+} from "../../../../client/group/assignor.ts";
+import { OffsetAt } from "../../../../client/list_offsets.ts";
+import { partitionKey } from "../../../../client/metadata.ts";
+import type { TopologyPlan } from "../../topology/plan.ts";
+import {
+  AssignmentError,
+  decodeInstanceInfo,
+  decodeTaskAssignment,
+  encodeInstanceInfo,
+  GROUP_VERSION_MAX,
+  type HostPartitions,
+  OffsetSum,
+  type TaskAssignment,
+} from "./group_messages.ts";
+import { ensureTopics, policyProblems } from "../internal_topics.ts";
+import { refusal, RefusedWork, toldTo } from "./leader_assignment.ts";
+import {
+  comparePlaces,
+  shareOut,
+  type StreamsMember,
+} from "./member_shares.ts";
+import { hostsOf, partiesOf, type Party } from "./parties.ts";
+import { type Instance, placeTasks, RUNNING } from "./placement.ts";
+import type { StreamsSettings } from "../settings.ts";
+import type { TaskName } from "../task_name.ts";
+import {
+  type Place,
+  planWork,
+  TopicsError,
+  type WorkPlan,
+} from "../work_plan.ts";
+
+/** What an instance has been given to do. */
+export interface GivenWork {
+  readonly active: ReadonlyMap<TaskName, readonly Place[]>;
+  readonly standby: TaskAssignment["standby"];
+  readonly hosts: readonly HostPartitions[];
+  /** When to ask for another round, by the wall clock; `null` for never. */
+  readonly nextRebalanceMs: number | null;
+}
+
+export interface StreamsAssignorParts {
+  readonly plan: TopologyPlan;
+  readonly settings: StreamsSettings;
+  /** Of this instance: 16 bytes, as base64url. */
+  readonly processId: string;
+  readonly admin: () => Admin;
+  readonly wallMs: () => number;
+  /** How far the states are that this instance has. */
+  readonly offsetSums: () => ReadonlyMap<TaskName, number>;
+  readonly onWarning: (message: string) => void;
+  readonly onWork: (work: GivenWork) => void;
+  /** Notified of what keeps the whole application from working. */
+  readonly onProblem: (error: Error) => void;
+}
+
+export class StreamsAssignor implements GroupAssignor {
+  readonly name = "stream";
+  readonly isCooperative = true;
+  readonly #parts: StreamsAssignorParts;
+  #version = GROUP_VERSION_MAX;
+  #uniqueField = 0;
+  /** Why this member, as the leader, has told everybody to stop. */
+  #problem: Error | null = null;
+  /** True from when all instances are to end. */
+  #isShuttingDown = false;
+
+  constructor(parts: StreamsAssignorParts) {
+    this.#parts = parts;
+  }
+
+  /** Asks all instances to end, in the next round. */
+  requestShutdown(): void {
+    this.#isShuttingDown = true;
+  }
+
+  userData(): Uint8Array {
+    const { settings, processId, offsetSums } = this.#parts;
+    this.#uniqueField = (this.#uniqueField + 1) % 128;
+    return encodeInstanceInfo({
+      version: this.#version,
+      latestVersion: GROUP_VERSION_MAX,
+      processId,
+      endpoint: settings.config["application.server"],
+      offsetSums: offsetSums(),
+      uniqueField: this.#uniqueField,
+      errorCode: this.#isShuttingDown
+        ? AssignmentError.shutdown
+        : AssignmentError.none,
+      tags: new Map(),
+    });
+  }
+
+  async assign(task: AssignmentTask): Promise<AssignmentPlan> {
+    const members = task.members.map((member): StreamsMember => ({
+      member,
+      info: decodeInstanceInfo(member.userData ?? new Uint8Array(0)),
+    }));
+    const { shutdown } = AssignmentError;
+    if (members.some(({ info }) => info.errorCode === shutdown)) {
+      return refusal(members, shutdown);
+    }
+    this.#problem = null;
+    try {
+      return await this.#share(task, members);
+    } catch (error) {
+      this.#problem = error as Error;
+      const isMissing = error instanceof TopicsError &&
+        error.missing.length > 0;
+      return refusal(
+        members,
+        isMissing ? AssignmentError.missingTopics : AssignmentError.failed,
+      );
+    }
+  }
+
+  onAssignment({ partitions, userData }: GivenAssignment): void {
+    if (userData === null) return;
+    const told = decodeTaskAssignment(userData);
+    if (told.errorCode !== AssignmentError.none) {
+      return this.#parts.onProblem(
+        this.#problem ?? new RefusedWork(told.errorCode),
+      );
+    }
+    // All speak the lowest version that is there, and the highest that all know.
+    const version = Math.min(told.commonVersion, GROUP_VERSION_MAX);
+    const isOtherVersion = version !== this.#version;
+    this.#version = version;
+    const places = [...partitions].sort(comparePlaces);
+    const active = new Map<TaskName, Place[]>();
+    places.forEach((place, index) => {
+      const task = told.active[index];
+      const list = active.get(task);
+      if (list === undefined) active.set(task, [place]);
+      else list.push(place);
+    });
+    this.#parts.onWork({
+      active,
+      standby: told.standby,
+      hosts: told.hosts,
+      nextRebalanceMs: isOtherVersion ? 0 : told.nextRebalanceMs,
+    });
+  }
+
+  async #share(
+    task: AssignmentTask,
+    members: readonly StreamsMember[],
+  ): Promise<AssignmentPlan> {
+    const { plan, settings, wallMs } = this.#parts;
+    const work = planWork(plan, settings.applicationId, task.partitionCounts);
+    const made = await this.#ensureTopics(work);
+    const parties = partiesOf(members);
+    const placement = placeTasks(
+      await this.#instances(work, parties, made),
+      {
+        stateful: namesOf(work, (count) => count > 0),
+        stateless: namesOf(work, (count) => count === 0),
+      },
+      {
+        standbyCount: settings.config["num.standby.replicas"],
+        acceptableLag: settings.config["acceptable.recovery.lag"],
+        warmupsMax: settings.config["max.warmup.replicas"],
+      },
+    );
+    const owners = new Map(
+      members.flatMap(({ member }) =>
+        member.ownedPartitions.map((place) => [
+          partitionKey(place),
+          member.memberId,
+        ])
+      ),
+    );
+    const tasks = new Map(work.tasks.map((each) => [each.name, each]));
+    const shares = new Map(parties.flatMap(({ id, members }) => [
+      ...shareOut(members, placement.shares.get(id)!, { tasks, owners }),
+    ]));
+    const probingMs = placement.needsProbing
+      ? wallMs() + settings.config["probing.rebalance.interval.ms"]
+      : null;
+    const counts = new Map(task.partitionCounts);
+    for (const { name, partitionCount } of work.internalTopics) {
+      if (counts.has(name)) counts.set(name, partitionCount);
+    }
+    return {
+      partitions: new Map(
+        [...shares].map(([id, { partitions }]) => [id, [...partitions]]),
+      ),
+      userData: toldTo(members, shares, {
+        ...hostsOf(parties, placement, work),
+        probingMs,
+      }),
+      partitionCounts: counts,
+    };
+  }
+
+  /** @returns Those that were made. */
+  async #ensureTopics(
+    { internalTopics }: WorkPlan,
+  ): Promise<ReadonlySet<string>> {
+    const { settings, admin, onWarning } = this.#parts;
+    const defaults = {
+      replicationFactor: settings.config["replication.factor"],
+      config: settings.topicConfig,
+    };
+    const made = await ensureTopics(admin(), internalTopics, defaults);
+    const old = internalTopics.filter(({ name }) => !made.has(name));
+    // Nobody waits for this, and the application needs no right to it.
+    policyProblems(admin(), old, defaults).then(
+      (problems) => problems.forEach((line) => onWarning(line)),
+      () => {},
+    );
+    return made;
+  }
+
+  /** How far each instance's states are behind. */
+  async #instances(
+    work: WorkPlan,
+    parties: readonly Party[],
+    made: ReadonlySet<string>,
+  ): Promise<Instance[]> {
+    const stateful = work.tasks.filter(({ changelogs }) =>
+      changelogs.length > 0
+    );
+    const asked = stateful.flatMap(({ changelogs }) => changelogs)
+      .filter(({ topic }) => !made.has(topic));
+    // An application that starts has nothing to compare.
+    const isNew = parties.every(({ members }) =>
+      members.every(({ info }) => info.offsetSums.size === 0)
+    );
+    const ends = new Map<string, number>();
+    if (asked.length > 0 && !isNew) {
+      const found = await this.#parts.admin().listOffsets(
+        asked.map((place) => ({ ...place, timestampMs: OffsetAt.latest })),
+      );
+      for (const { topic, partition, error, value } of found) {
+        if (error !== null) throw error;
+        ends.set(partitionKey({ topic, partition }), value!.offset);
+      }
+    }
+    return parties.map(({ id, members }) => {
+      const sums = new Map(members.flatMap(({ info }) => [...info.offsetSums]));
+      return {
+        id,
+        capacity: members.length,
+        lags: new Map(stateful.map(({ name, changelogs }) => {
+          const end = changelogs.reduce(
+            (sum, place) => sum + (ends.get(partitionKey(place)) ?? 0),
+            0,
+          );
+          const sum = sums.get(name) ?? 0;
+          if (sum === OffsetSum.running) return [name, RUNNING];
+          // More than there is: the topic is another one by now.
+          return [name, sum < 0 || sum > end ? end : end - sum];
+        })),
+      };
+    });
+  }
+}
+
+function namesOf(
+  { tasks }: WorkPlan,
+  fits: (changelogCount: number) => boolean,
+): TaskName[] {
+  return tasks.filter(({ changelogs }) => fits(changelogs.length))
+    .map(({ name }) => name);
+}

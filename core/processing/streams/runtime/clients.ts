@@ -1,0 +1,89 @@
+// The clients of an instance, from one start until its next restart.
+
+import { Admin } from "../../../client/admin.ts";
+import type { GroupAssignor } from "../../../client/group/assignor.ts";
+import { type Consumer, createConsumer } from "../../../client/consumer.ts";
+import { Cluster } from "../../../client/cluster.ts";
+import { readConsumerSettings } from "../../../client/consumer/consumer_settings.ts";
+import { GroupConsumer } from "../../../client/group_consumer.ts";
+import { RecordInPlace } from "../../../platform/record/record_in_place.ts";
+import { createProducer, type Producer } from "../../../client/producer.ts";
+import type { ClientHost } from "../../../platform/host/host.ts";
+import type { InstanceState } from "../state/instance_state.ts";
+import { leaveByName, uuidText } from "./assignment/member_name.ts";
+import type { StreamsSettings } from "./settings.ts";
+
+const CLOSE_TIMEOUT_MS = 10_000;
+
+export interface ClientsParts {
+  readonly host: ClientHost;
+  readonly settings: StreamsSettings;
+  readonly instance: InstanceState;
+  /** As `claimName` gave it. */
+  readonly memberName: string | null;
+}
+
+export class Clients {
+  readonly consumer: GroupConsumer;
+  readonly restoreConsumer: Consumer;
+  readonly producer: Producer;
+  readonly admin: Admin;
+  readonly #parts: ClientsParts;
+
+  constructor(parts: ClientsParts, assignor: GroupAssignor) {
+    const { host, settings, instance, memberName } = parts;
+    const consumer = new Map(settings.consumer);
+    if (memberName !== null) consumer.set("group.instance.id", memberName);
+    const producer = new Map(settings.producer);
+    if (settings.isExactlyOnce) {
+      const id = `${settings.applicationId}-${uuidText(instance.id)}-1`;
+      producer.set("transactional.id", id);
+    }
+    this.#parts = parts;
+    const reading = {
+      ...readConsumerSettings(consumer),
+      readRecord: RecordInPlace.read,
+    };
+    this.consumer = new GroupConsumer(
+      new Cluster(host, reading.client),
+      reading,
+      [assignor],
+    );
+    this.restoreConsumer = createConsumer(host, settings.restoreConsumer);
+    this.producer = createProducer(host, producer);
+    this.admin = new Admin(this.consumer.cluster);
+  }
+
+  /** Tells the producer of topics ahead: one by one, each costs it a pause. */
+  async lookUp(topics: readonly string[]): Promise<void> {
+    const { producer } = this;
+    const { cluster } = producer;
+    try {
+      await cluster.fetchMetadata(topics, { deadlineMs: cluster.deadline() });
+      // It keeps those that it is asked for, and would create the others.
+      const there = topics.filter((topic) =>
+        cluster.metadata.topics.get(topic)?.error === null
+      );
+      await Promise.all(there.map((topic) => producer.partitionsFor(topic)));
+    } catch {
+      // It asks again with their first records.
+    }
+  }
+
+  /** Has the others take over at once, but where the application named this member. */
+  async leave(): Promise<void> {
+    const { settings, memberName } = this.#parts;
+    if (memberName !== null) {
+      await leaveByName(this.admin, settings, memberName);
+    }
+  }
+
+  /** Aborts an open transaction, and ends all connections. */
+  async close(): Promise<void> {
+    this.restoreConsumer.close();
+    await Promise.allSettled([
+      this.producer.close({ timeoutMs: CLOSE_TIMEOUT_MS }),
+      this.consumer.close({ timeoutMs: CLOSE_TIMEOUT_MS }),
+    ]);
+  }
+}

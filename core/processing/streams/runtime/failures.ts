@@ -1,0 +1,51 @@
+// The failures from which an instance recovers by restarting itself.
+//
+// Source: KIP-447, KIP-572 (task.timeout.ms).
+
+import { ClusterUnreachableError } from "../../../client/client_error.ts";
+import {
+  AbortableTransactionError,
+  FatalTransactionError,
+} from "../../../client/transactions/transaction_errors.ts";
+import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
+
+/** The group has done without this instance: it has to begin again. */
+export class LostPlace extends Error {
+  override readonly name = "LostPlace";
+  constructor() {
+    super("The group has reassigned the tasks of this instance");
+  }
+}
+
+/** The group has moved on, or the coordinator has ended the transaction. */
+const OF_LOST_PLACE: ReadonlySet<string> = new Set([
+  "UNKNOWN_MEMBER_ID",
+  "ILLEGAL_GENERATION",
+  "REBALANCE_IN_PROGRESS",
+  "PRODUCER_FENCED",
+  "INVALID_PRODUCER_EPOCH",
+  "INVALID_PRODUCER_ID_MAPPING",
+  "UNKNOWN_PRODUCER_ID",
+  "OUT_OF_ORDER_SEQUENCE_NUMBER",
+  "INVALID_TXN_STATE",
+  "TRANSACTION_ABORTABLE",
+]);
+
+export function isLossOfPlace(error: Error): boolean {
+  const cause = rootOf(error);
+  return cause instanceof LostPlace ||
+    cause instanceof KafkaError && OF_LOST_PLACE.has(cause.errorName);
+}
+
+/** Whether the cluster, or a part of it, is unreachable. */
+export function isOutage(error: Error): boolean {
+  const cause = rootOf(error);
+  return cause instanceof ClusterUnreachableError ||
+    cause instanceof KafkaError && cause.retriable;
+}
+
+function rootOf(error: Error): Error {
+  const isWrapped = error instanceof AbortableTransactionError ||
+    error instanceof FatalTransactionError;
+  return isWrapped ? rootOf(error.cause) : error;
+}

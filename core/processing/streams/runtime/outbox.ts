@@ -1,0 +1,130 @@
+// Sends the output of tasks to the cluster, and tracks each changelog's offset and the
+// first record that could not be written.
+
+import type { Producer } from "../../../client/producer.ts";
+import type { DeliveryCallback } from "../../../client/producer/producer_record.ts";
+import type { RecordHeader } from "../message.ts";
+
+/** The end of a partition, as far as it was written here. */
+interface Written {
+  readonly topic: string;
+  readonly partition: number;
+  nextOffset: number;
+  readonly callback: DeliveryCallback;
+}
+
+export class Outbox {
+  readonly #producer: Producer;
+  readonly #written = new Map<string, Written[]>();
+  readonly #onRecord: DeliveryCallback = (error) => {
+    if (error !== null) this.#failure ??= error;
+  };
+  #failure: Error | null = null;
+  #pause: Promise<void> | null = null;
+  /** What waits to be told the number of a topic's partitions, in its order. */
+  readonly #asking = new Map<string, ((count: number) => void)[]>();
+  #answered: Promise<unknown> = Promise.resolve();
+
+  constructor(producer: Producer) {
+    this.#producer = producer;
+  }
+
+  /** Why a record was not written; `null` if all is well. */
+  get failure(): Error | null {
+    return this.#failure;
+  }
+
+  /** False if it is better to wait before more is written. */
+  get hasRoom(): boolean {
+    return this.#pause === null;
+  }
+
+  /** What to wait for before more is written; `null` for nothing. */
+  takePause(): Promise<void> | null {
+    const pause = this.#pause;
+    this.#pause = null;
+    return pause;
+  }
+
+  emit(
+    topic: string,
+    partition: number | null,
+    key: Uint8Array | null,
+    value: Uint8Array | null,
+    timestampMs: number,
+    headers: readonly RecordHeader[],
+  ): void {
+    const callback = partition === null
+      ? this.#onRecord
+      : this.#writtenTo(topic, partition).callback;
+    const pause = this.#producer.sendNoWait({
+      topic,
+      partition: partition ?? undefined,
+      timestampMs,
+      key,
+      value,
+      headers,
+    }, callback);
+    if (pause !== undefined) this.#pause = pause;
+  }
+
+  /** As `TaskHost.withPartitionCount`. */
+  withPartitionCount(topic: string, use: (count: number) => void): void {
+    const waiting = this.#asking.get(topic);
+    if (waiting !== undefined) return void waiting.push(use);
+    const known = this.#producer.cluster.metadata.topics.get(topic);
+    if (known?.partitions.length) return use(known.partitions.length);
+    this.#pause = this.#ask(topic, [use]);
+    this.#answered = Promise.all([this.#answered, this.#pause]).then(() => {});
+  }
+
+  /**
+   * Waits until all that was given is written.
+   *
+   * @throws Why a record was not.
+   */
+  async flush(): Promise<void> {
+    await this.#answered;
+    await this.#producer.flush();
+    if (this.#failure !== null) throw this.#failure;
+  }
+
+  /** The offset after the last record that was written; `null` if none was. */
+  nextOffset(topic: string, partition: number): number | null {
+    const offset = this.#written.get(topic)?.[partition]?.nextOffset ?? -1;
+    return offset < 0 ? null : offset;
+  }
+
+  async #ask(topic: string, uses: ((count: number) => void)[]): Promise<void> {
+    this.#asking.set(topic, uses);
+    try {
+      const { length } = await this.#producer.partitionsFor(topic);
+      for (const use of uses) use(length);
+    } catch (error) {
+      this.#failure ??= error as Error;
+    }
+    this.#asking.delete(topic);
+  }
+
+  #writtenTo(topic: string, partition: number): Written {
+    let partitions = this.#written.get(topic);
+    if (partitions === undefined) {
+      partitions = [];
+      this.#written.set(topic, partitions);
+    }
+    return partitions[partition] ??= this.#newWritten(topic, partition);
+  }
+
+  #newWritten(topic: string, partition: number): Written {
+    const written: Written = {
+      topic,
+      partition,
+      nextOffset: -1,
+      callback: (error, metadata) => {
+        if (error !== null) this.#failure ??= error;
+        else written.nextOffset = metadata!.offset + 1;
+      },
+    };
+    return written;
+  }
+}

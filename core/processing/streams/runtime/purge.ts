@@ -1,0 +1,48 @@
+// Purges fully processed records from repartition topics: no other consumer reads them,
+// and nothing else deletes them.
+//
+// Source: KIP-204; Kafka documentation, "repartition.purge.interval.ms".
+
+import type { Admin } from "../../../client/admin.ts";
+import type { OffsetToCommit } from "../../../client/group/group_offsets.ts";
+import { partitionKey } from "../../../client/metadata.ts";
+import { internalTopicName, type TopologyPlan } from "../topology/plan.ts";
+import type { StreamsSettings } from "./settings.ts";
+
+export class Purge {
+  readonly #admin: Admin;
+  readonly #topics: readonly string[];
+  readonly #intervalMs: number;
+  readonly #done = new Map<string, OffsetToCommit>();
+  #dueMs = 0;
+
+  constructor(admin: Admin, plan: TopologyPlan, settings: StreamsSettings) {
+    this.#admin = admin;
+    this.#topics = [...plan.repartitions.keys()].map((name) =>
+      internalTopicName(settings.applicationId, name)
+    );
+    this.#intervalMs = settings.config["repartition.purge.interval.ms"];
+  }
+
+  /** Notes what the group has committed. */
+  note(offsets: readonly OffsetToCommit[]): void {
+    for (const offset of offsets) {
+      if (!this.#topics.includes(offset.topic)) continue;
+      this.#done.set(partitionKey(offset), offset);
+    }
+  }
+
+  /** Deletes in the background, when it is time. */
+  run(nowMs: number): void {
+    if (nowMs < this.#dueMs || this.#done.size === 0) return;
+    this.#dueMs = nowMs + this.#intervalMs;
+    const places = [...this.#done.values()].map((place) => ({
+      ...place,
+      beforeOffset: place.offset,
+    }));
+    this.#done.clear();
+    this.#admin.deleteRecords(places).catch(() => {
+      // The next time deletes them, too.
+    });
+  }
+}

@@ -1,0 +1,141 @@
+// The settings of a stream application, under Kafka's setting names.
+//
+// Other settings are passed to its clients; with the prefix `consumer.`,
+// `main.consumer.`, `restore.consumer.` or `producer.`, only to those. Settings with
+// the prefix `topic.` apply to the application's internal topics.
+//
+// Source: Kafka documentation, "Configuration: Kafka Streams Configs"; Apache Kafka
+// 3.9.1, StreamsConfig (what it gives its clients).
+
+import {
+  configMap,
+  type ConfigTexts,
+} from "../../../client/client_settings.ts";
+import { ConfigError } from "../../../platform/config/config_error.ts";
+import {
+  type StreamsConfig,
+  streamsConfig,
+} from "../../../platform/config/client/streams_config.ts";
+import { readConfig } from "../../../platform/config/table.ts";
+
+/** With exactly_once_v2, where `commit.interval.ms` says nothing. */
+const EXACTLY_ONCE_COMMIT_MS = 100;
+/** See commit_times.ts. */
+const FIRST_COMMIT_MS = 5;
+/** Java fetches up to 50 MiB from each broker. */
+const FETCHES = { "max.poll.records": "1000", "fetch.max.bytes": "8388608" };
+/** The names of groups and topics take no others. */
+const APPLICATION_ID = /^[\w.-]{1,150}$/;
+
+export interface StreamsSettings {
+  readonly applicationId: string;
+  readonly clientId: string;
+  readonly isExactlyOnce: boolean;
+  readonly commitIntervalMs: number;
+  readonly firstCommitMs: number;
+  readonly config: StreamsConfig;
+  /** What internal topics are created with, besides what their kind asks for. */
+  readonly topicConfig: Readonly<Record<string, string>>;
+  readonly consumer: ReadonlyMap<string, string>;
+  readonly restoreConsumer: ReadonlyMap<string, string>;
+  readonly globalConsumer: ReadonlyMap<string, string>;
+  /** Without the transactional id, which goes by the instance. */
+  readonly producer: ReadonlyMap<string, string>;
+}
+
+/** @throws {ConfigError} */
+export function readStreamsSettings(texts: ConfigTexts): StreamsSettings {
+  const given = configMap(texts);
+  const config = readConfig(streamsConfig, given);
+  const applicationId = config["application.id"];
+  if (!APPLICATION_ID.test(applicationId)) {
+    throw new ConfigError(
+      `application.id: expected letters, digits, ".", "_" and "-", got ` +
+        `"${applicationId}"`,
+      { key: "application.id" },
+    );
+  }
+  const isExactlyOnce = config["processing.guarantee"] === "exactly_once_v2";
+  const clientId = config["client.id"] || applicationId;
+  const shared = [...given].filter(([key]) =>
+    !OWN_KEYS.has(key) && !PREFIX.test(key)
+  );
+  const forClient = (
+    role: string,
+    defaults: Record<string, string>,
+    prefixes: readonly string[],
+    fixed: Record<string, string>,
+  ) =>
+    new Map([
+      ["client.id", `${clientId}-${role}`],
+      ["bootstrap.servers", config["bootstrap.servers"].join(",")],
+      ...Object.entries(defaults),
+      ...shared,
+      ...prefixes.flatMap((prefix) => [...withPrefix(given, prefix)]),
+      ...Object.entries(fixed),
+    ]);
+  const reading = {
+    "enable.auto.commit": "false",
+    "allow.auto.create.topics": "false",
+    ...isExactlyOnce ? { "isolation.level": "read_committed" } : {},
+  };
+  const ofState = (role: "restore" | "global") =>
+    forClient(`${role}-consumer`, FETCHES, ["consumer.", `${role}.consumer.`], {
+      ...reading,
+      "auto.offset.reset": "earliest",
+    });
+  return {
+    applicationId,
+    clientId,
+    isExactlyOnce,
+    commitIntervalMs: given.has("commit.interval.ms") || !isExactlyOnce
+      ? config["commit.interval.ms"]
+      : EXACTLY_ONCE_COMMIT_MS,
+    firstCommitMs: given.has("commit.interval.ms")
+      ? config["commit.interval.ms"]
+      : FIRST_COMMIT_MS,
+    config,
+    topicConfig: Object.fromEntries(withPrefix(given, "topic.")),
+    consumer: forClient(
+      "consumer",
+      {
+        "auto.offset.reset": "earliest",
+        // A task that begins, or has room again, waits for the fetch in progress.
+        "fetch.max.wait.ms": "100",
+        ...FETCHES,
+      },
+      ["consumer.", "main.consumer."],
+      {
+        "group.id": applicationId,
+        "group.protocol": "classic",
+        ...reading,
+      },
+    ),
+    restoreConsumer: ofState("restore"),
+    globalConsumer: ofState("global"),
+    producer: forClient(
+      "producer",
+      {
+        "linger.ms": "100",
+        // Four times Java's: a tenth less CPU time where there are many records.
+        "batch.size": "65536",
+        ...(isExactlyOnce ? { "transaction.timeout.ms": "10000" } : {}),
+      },
+      ["producer."],
+      { "partitioner.ignore.keys": "false" },
+    ),
+  };
+}
+
+const PREFIX =
+  /^(consumer|main\.consumer|restore\.consumer|producer|topic|admin|global\.consumer)\./;
+const OWN_KEYS: ReadonlySet<string> = new Set(streamsConfig.keys);
+
+function* withPrefix(
+  texts: ReadonlyMap<string, string>,
+  prefix: string,
+): IterableIterator<[string, string]> {
+  for (const [key, value] of texts) {
+    if (key.startsWith(prefix)) yield [key.slice(prefix.length), value];
+  }
+}

@@ -1,0 +1,227 @@
+// The state of running instances: its files, its moves, its limits, and questions to it.
+
+import {
+  deepStrictEqual,
+  match,
+  ok,
+  strictEqual,
+  throws,
+} from "node:assert/strict";
+import { encodeUtf8 } from "../../../platform/base/bytes.ts";
+import { createAdmin } from "../../../client/admin.ts";
+import { createProducer } from "../../../client/producer.ts";
+import { until } from "../../../testing/fixtures/broker_fixture.ts";
+import {
+  metricOf,
+  StreamsInstance,
+  withWords,
+} from "../../../testing/fixtures/streams_fixture.ts";
+import {
+  type KeyValueStore,
+  serdes,
+  streamsBuilder,
+  type WindowStore,
+} from "../mod.ts";
+
+const TEXT = { key: serdes.string, value: serdes.string };
+const KEYS = [..."abcdefgh"];
+
+Deno.test("a task with much state moves only when its copy has warmed up", () =>
+  withWords(async (scene, world) => {
+    const instance = new StreamsInstance(world, "app1", 1);
+    const config = { "acceptable.recovery.lag": "5" };
+    await scene.feed(200);
+    instance.start(config);
+    await scene.expectCounted();
+    let waitedFor = 0;
+    const other = new StreamsInstance(world, "app2", 2).start(config, {
+      onRestore: (_store, _done, end) => void (waitedFor += end),
+    });
+    const words = ["all", "a0", "a1", "a2", "b0", "b1", "b2", "b3", "b4"];
+    await until(
+      world.zk.host,
+      () =>
+        other.state === "RUNNING" &&
+        words.some((word) => other.ownerOf("counts", word).here),
+    );
+    ok(metricOf(other, "task", "restore-total") > 20);
+    ok(waitedFor <= 5, `${waitedFor}`);
+    await scene.feed(20);
+    await scene.expectCounted();
+    await Promise.all([other.close(), instance.streams!.close()]);
+  }));
+
+Deno.test("what is committed behind a dead instance's open transaction is restored", () =>
+  withWords(async (scene, world) => {
+    const instance = new StreamsInstance(world, "app1", 1);
+    const first = instance.create();
+    await first.start();
+    const dead = createProducer(world.zk.host, {
+      "bootstrap.servers": world.bootstrap,
+      "transactional.id": "dead",
+      "transaction.timeout.ms": "15000",
+    });
+    await dead.initTransactions();
+    dead.beginTransaction();
+    await dead.send({
+      topic: "app-counts-changelog",
+      key: "all",
+      value: "wrong",
+    });
+    await scene.feed(10);
+    await scene.expectCounted();
+    await first.close();
+    const second = new StreamsInstance(world, "app2", 2).start();
+    await scene.feed(10);
+    await scene.expectCounted();
+    await Promise.all([second.close(), dead.close()]);
+  }));
+
+Deno.test("files of another format, application or layout are made anew", () =>
+  withWords(async (scene, world) => {
+    const instance = new StreamsInstance(world, "app1", 1);
+    await scene.feed(10);
+    instance.start();
+    await scene.expectCounted();
+    await instance.streams!.close();
+    ["format", "application", "store counts"].forEach((mark, task) => {
+      const file = instance.databases.open(
+        `/tmp/kafka-streams/app/kq/1/1_${task}.db`,
+      );
+      file.write("marks", [[encodeUtf8(mark), encodeUtf8("other")]]);
+      file.write("store counts", [[encodeUtf8("all"), encodeUtf8("wrong")]]);
+      file.commit();
+      file.close();
+    });
+    instance.start();
+    await scene.feed(10);
+    await scene.expectCounted();
+    strictEqual(instance.warnings.length, 3);
+    match(
+      instance.warnings.sort()[1],
+      /1_1.db does not fit: its application is "other", not "app"; it is recreated/,
+    );
+    await instance.streams!.close();
+  }));
+
+Deno.test("a changelog that is no longer compacted is told of", () =>
+  withWords(async (scene, world) => {
+    const instance = new StreamsInstance(world, "app1", 1);
+    const admin = createAdmin(world.zk.host, {
+      "bootstrap.servers": world.bootstrap,
+    });
+    await admin.createTopics([{
+      name: "app-counts-changelog",
+      partitionCount: 3,
+    }]);
+    admin.close();
+    instance.start();
+    await scene.feed(1);
+    await scene.expectCounted();
+    match(
+      instance.warnings[0],
+      /cleanup.policy=delete.*set it back to compact/,
+    );
+    await instance.streams!.close();
+  }));
+
+Deno.test("questions reach the windows of all tasks", () =>
+  withWords(async (scene, world) => {
+    const instance = new StreamsInstance(world, "app1", 1);
+    const builder = streamsBuilder(TEXT);
+    builder.stream("lines").groupByKey().windowedBy({ sizeMs: 10, graceMs: 0 })
+      .count({ store: "seen" });
+    const streams = await instance.run(builder.build());
+    const seen = streams.store<WindowStore<string, number>>("seen");
+    for (const timestampMs of [25, 5]) {
+      await scene.send(
+        ...KEYS.map((key) => ({ topic: "lines", key, value: "", timestampMs })),
+      );
+    }
+    await until(
+      world.zk.host,
+      () => metricOf(streams, "thread", "process-total") === 16,
+    );
+    for (const key of KEYS) {
+      deepStrictEqual(seen.windows(key, 0, 99), [{
+        startMs: 20,
+        value: 1,
+        timestampMs: 25,
+      }]);
+    }
+    deepStrictEqual([...seen.all(0, 99)].map(([key]) => key).sort(), KEYS);
+    strictEqual(metricOf(streams, "task", "dropped-records-total"), 8);
+    strictEqual(metricOf(streams, "topic", "bytes-consumed-total"), 16);
+    throws(() => seen.put("a", 1, 0), /read-only outside of processors/);
+    await streams.close();
+    throws(() => seen.get("a", 20), /NOT_RUNNING/);
+  }));
+
+Deno.test("all tasks of an instance share one limit of their caches", () =>
+  withWords(async (scene, world) => {
+    const instance = new StreamsInstance(world, "app1", 1);
+    const builder = streamsBuilder(TEXT);
+    builder.stream("lines").groupByKey().count();
+    const streams = await instance.run(builder.build(), {
+      "statestore.cache.max.bytes": "3000",
+    });
+    await scene.send(
+      ...Array.from(
+        { length: 200 },
+        (_, i) => ({ topic: "lines", key: `${i}`, value: "" }),
+      ),
+    );
+    await until(
+      world.zk.host,
+      () => metricOf(streams, "state", "put-total") === 200,
+    );
+    const bytes = metricOf(streams, "task", "cache-size-bytes-total");
+    ok(bytes > 2000 && bytes <= 3000, `${bytes}`);
+    await streams.close();
+  }));
+
+Deno.test("a global table is read once, and a bad record in it is not passed over", () =>
+  withWords(async (scene, world) => {
+    const instance = new StreamsInstance(world, "app1", 1);
+    const builder = streamsBuilder(TEXT);
+    let readCount = 0;
+    builder.globalTable("counts", {
+      store: "all",
+      timestamp: () => ++readCount,
+    });
+    builder.stream("lines").forEach(() => {});
+    const topology = builder.build();
+    await scene.send(
+      ...KEYS.map((key) => ({ topic: "counts", key, value: key })),
+    );
+    await (await instance.run(topology)).close();
+    const streams = await instance.run(topology);
+    strictEqual(
+      streams.store<KeyValueStore<string, string>>("all").get("c"),
+      "c",
+    );
+    strictEqual(readCount, KEYS.length);
+    await scene.send({
+      topic: "counts",
+      partition: 2,
+      key: Uint8Array.of(0xff),
+      value: "",
+    });
+    await streams.ended;
+    match(streams.failure!.message, /at counts-2, offset/);
+  }));
+
+Deno.test("a topology of global tables alone runs", () =>
+  withWords(async (scene, world) => {
+    const instance = new StreamsInstance(world, "app1", 1);
+    const builder = streamsBuilder(TEXT);
+    builder.globalTable("counts", { store: "all" });
+    await scene.send({ topic: "counts", key: "a", value: "b" });
+    const streams = await instance.run(builder.build());
+    strictEqual(
+      streams.store<KeyValueStore<string, string>>("all").get("a"),
+      "b",
+    );
+    await streams.close();
+    strictEqual(streams.failure, null);
+  }));

@@ -1,0 +1,63 @@
+// A read-only view that combines the same-named stores of several tasks. Each key is in
+// one of them.
+
+import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
+
+type Functions = Record<string, (...given: unknown[]) => unknown>;
+type Answers = readonly (() => unknown)[];
+
+function firstFound(answers: Answers): unknown {
+  for (const answer of answers) {
+    const found = answer();
+    if (found !== null) return found;
+  }
+  return null;
+}
+
+function listed(answers: Answers): unknown[] {
+  return answers.flatMap((answer) => answer());
+}
+
+/** Read as it is asked for: a store may be larger than the memory. */
+function* chained(answers: Answers): IterableIterator<unknown> {
+  for (const answer of answers) yield* answer() as Iterable<unknown>;
+}
+
+/** How the answers of the tasks become one. */
+const READS = {
+  get: firstFound,
+  entry: firstFound,
+  entryAsOf: firstFound,
+  windows: listed,
+  sessions: listed,
+  range: chained,
+  entries: chained,
+  all: chained,
+  ended: chained,
+};
+const CHANGES = ["put", "putIfAbsent", "delete"];
+
+/** @param storesNow Gives at least one; asked at each call, as tasks come and go. */
+export function storeView<S>(
+  name: string,
+  storesNow: () => readonly object[],
+): S {
+  const view: Functions = {};
+  const [first] = storesNow();
+  for (const [read, join] of Object.entries(READS)) {
+    if (!(read in first)) continue;
+    view[read] = (...given) =>
+      join(
+        storesNow().map((store) => () => (store as Functions)[read](...given)),
+      );
+  }
+  for (const change of CHANGES) {
+    view[change] = () => {
+      throw new KafkaError(
+        "INVALID_REQUEST",
+        `Store ${name} is read-only outside of processors`,
+      );
+    };
+  }
+  return view as S;
+}

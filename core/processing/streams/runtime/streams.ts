@@ -1,0 +1,290 @@
+// A stream application as programs run it.
+//
+//   createStreams(host, topology, config, hooks) → start() → … → close()
+//
+// Its states are those of Kafka Streams. An instance that loses its tasks to others
+// recovers by itself: it restarts with the state that it has on disk.
+//
+// Source: Kafka Streams developer guide, "Running Streams Applications", "Interactive
+// Queries"; KIP-671 (uncaught exceptions).
+
+import { createAdmin } from "../../../client/admin.ts";
+import type { ConfigTexts } from "../../../client/client_settings.ts";
+import type { Databases } from "../../../platform/host/database.ts";
+import { type ClientHost, sleep } from "../../../platform/host/host.ts";
+import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
+import { InstanceMeters } from "../metrics/instance_meters.ts";
+import type { StreamsMetric } from "../metrics/meters.ts";
+import { MemoryDatabases } from "../state/memory_databases.ts";
+import { InstanceState } from "../state/instance_state.ts";
+import type { TopologyPlan } from "../topology/plan.ts";
+import { isLossOfPlace, isOutage } from "./failures.ts";
+import type { Decision, Hooks, StreamsState } from "./hooks.ts";
+import { claimName } from "./assignment/member_name.ts";
+import { storeView } from "./store_view.ts";
+import { type StoreOwner, StoreQueries } from "./store_queries.ts";
+import { readStreamsSettings, type StreamsSettings } from "./settings.ts";
+import { RefusedWork } from "./assignment/leader_assignment.ts";
+import { Worker } from "./worker.ts";
+
+export type { Decision, Hooks, StreamsState };
+
+/** What an application needs of the world. */
+export interface StreamsHost extends ClientHost {
+  /** `null` if there are none: state is then restored from the changelogs at each start. */
+  readonly databases: Databases | null;
+}
+
+/** A topology that is ready to run. */
+export interface Runnable {
+  readonly plan: TopologyPlan;
+}
+
+const RESTART_PAUSE_MS = 200;
+
+/**
+ * Creates an instance of an application.
+ *
+ * @param config Kafka settings: `application.id` and `bootstrap.servers` at least.
+ * @throws {ConfigError} If the configuration is wrong.
+ */
+export function createStreams(
+  host: StreamsHost,
+  topology: Runnable,
+  config: ConfigTexts,
+  hooks: Hooks = {},
+): Streams {
+  return new Streams(host, topology.plan, readStreamsSettings(config), hooks);
+}
+
+export class Streams {
+  readonly #host: StreamsHost;
+  readonly #plan: TopologyPlan;
+  readonly #settings: StreamsSettings;
+  readonly #hooks: Hooks;
+  readonly #meters: InstanceMeters;
+  /** `undefined` until the brokers were asked. */
+  #memberName: string | null | undefined;
+  #stopClaim = () => {};
+  #waitUntilMs = -Infinity;
+  #state: StreamsState = "CREATED";
+  #worker: Worker | null = null;
+  #ended: Promise<void> | null = null;
+  #failure: Error | null = null;
+  #onRunning: (() => void) | null = null;
+
+  constructor(
+    host: StreamsHost,
+    plan: TopologyPlan,
+    settings: StreamsSettings,
+    hooks: Hooks,
+  ) {
+    this.#host = host;
+    this.#plan = plan;
+    this.#settings = settings;
+    this.#hooks = hooks;
+    this.#meters = new InstanceMeters(settings.clientId, host.clock.wallMs());
+  }
+
+  get state(): StreamsState {
+    return this.#state;
+  }
+
+  /** The error that stopped the instance; `null` if there is none. */
+  get failure(): Error | null {
+    return this.#failure;
+  }
+
+  /** Resolves when it has stopped, whatever the reason. */
+  get ended(): Promise<void> {
+    return this.#ended ?? Promise.resolve();
+  }
+
+  /**
+   * Starts processing, and resolves when all tasks of this instance are running.
+   *
+   * @throws The error that prevents the start.
+   */
+  async start(): Promise<void> {
+    if (this.#state !== "CREATED") {
+      throw new Error(
+        `This application was started before: it is ${this.#state}`,
+      );
+    }
+    this.#set("REBALANCING");
+    const running = new Promise<void>((done) => this.#onRunning = done);
+    this.#ended = this.#live();
+    await Promise.race([running, this.#ended]);
+    if (this.#failure !== null) throw this.#failure;
+  }
+
+  /** Commits the processed records and stops. */
+  async close(): Promise<void> {
+    if (this.#state === "CREATED") return this.#set("NOT_RUNNING");
+    if (this.#state === "REBALANCING" || this.#state === "RUNNING") {
+      this.#set("PENDING_SHUTDOWN");
+      this.#stopClaim();
+      this.#worker?.stop();
+    }
+    await this.#ended;
+  }
+
+  /**
+   * The local part of a store.
+   *
+   * @throws {KafkaError} If none of its tasks runs here at the moment.
+   */
+  store<S>(name: string): S {
+    return storeView(name, () => this.#queries().stores(name));
+  }
+
+  /** The instance's metrics, under their Kafka Streams names. */
+  metrics(): StreamsMetric[] {
+    const tasks = this.#worker?.tasks.all.map(({ engine }) => engine) ?? [];
+    return this.#meters.readWith(this.#host.clock.wallMs(), tasks);
+  }
+
+  /** The instance that owns a key, if instances set `application.server`. */
+  ownerOf(store: string, key: unknown): StoreOwner {
+    return this.#queries().ownerOf(store, key);
+  }
+
+  #queries(): StoreQueries {
+    if (this.#worker === null) {
+      throw new KafkaError(
+        "INVALID_REQUEST",
+        `The application is ${this.#state}: its stores can be read while it runs`,
+      );
+    }
+    return new StoreQueries(this.#plan, this.#settings, this.#worker);
+  }
+
+  async #live(): Promise<void> {
+    const { applicationId, config } = this.#settings;
+    const memory = new MemoryDatabases();
+    let instance: InstanceState | null = null;
+    try {
+      instance = new InstanceState({
+        databases: this.#host.databases ?? memory,
+        directory: config["state.dir"],
+        applicationId,
+        onWarning: (message) => this.#warn(message),
+        randomBytes: (count) => this.#host.randomBytes(count),
+      });
+      while (await this.#work(instance)) {
+        await sleep(this.#host.clock, RESTART_PAUSE_MS);
+      }
+      this.#set(this.#failure === null ? "NOT_RUNNING" : "ERROR");
+    } catch (error) {
+      this.#failure = error as Error;
+      this.#set("ERROR");
+    } finally {
+      this.#worker = null;
+      instance?.close();
+    }
+  }
+
+  /** One life. @returns Whether another one follows. */
+  async #work(instance: InstanceState): Promise<boolean> {
+    if (this.#state === "PENDING_SHUTDOWN") return false;
+    let decision: Decision | undefined;
+    const decide = (error: Error) => decision ??= this.#decide(error);
+    try {
+      if (this.#memberName === undefined) await this.#claimName(instance);
+      if (this.state === "PENDING_SHUTDOWN") return false;
+      // Others would only fail with the same record where all are to stop.
+      this.#worker = this.#newWorker(
+        instance,
+        (error) => decide(error) === "stop",
+      );
+      await this.#worker.run();
+      return false;
+    } catch (error) {
+      const failure = error as Error;
+      // Another life ends at once where the application is being closed.
+      if (decide(failure) === "restart") {
+        this.#warn(`${failure.message}; resuming from the last commit`);
+        return true;
+      }
+      this.#failure = failure;
+      this.#set("PENDING_ERROR");
+      if (decide(failure) === "stopAll") {
+        await this.#newWorker(instance, () => true).stopAll().catch(() => {
+          // The others hear nothing where the cluster cannot be reached.
+        });
+      }
+      return false;
+    }
+  }
+
+  async #claimName(instance: InstanceState): Promise<void> {
+    const admin = createAdmin(this.#host, this.#settings.consumer);
+    this.#stopClaim = () => admin.close();
+    try {
+      this.#memberName = await claimName(
+        admin,
+        this.#settings,
+        this.#plan,
+        instance,
+      );
+    } catch (error) {
+      if (this.#state !== "PENDING_SHUTDOWN") throw error;
+    } finally {
+      admin.close();
+    }
+  }
+
+  #decide(error: Error): Decision {
+    if (isLossOfPlace(error) || isOutage(error) && this.#mayWait()) {
+      return "restart";
+    }
+    if (error instanceof RefusedWork && error.isShutdown) return "stop";
+    this.#meters.failureCount++;
+    return this.#hooks.onError?.(error) ?? "stop";
+  }
+
+  /** An application that has worked waits for its cluster, for `task.timeout.ms`. */
+  #mayWait(): boolean {
+    const nowMs = this.#host.clock.monotonicMs();
+    if (this.#worker?.hasCommitted) {
+      this.#waitUntilMs = nowMs + this.#settings.config["task.timeout.ms"];
+    }
+    return nowMs < this.#waitUntilMs && this.#state !== "PENDING_SHUTDOWN";
+  }
+
+  #warn(message: string): void {
+    this.#hooks.onWarning?.(message);
+  }
+
+  #newWorker(
+    instance: InstanceState,
+    leavesAfter: (error: Error) => boolean,
+  ): Worker {
+    return new Worker({
+      host: this.#host,
+      settings: this.#settings,
+      plan: this.#plan,
+      instance,
+      memberName: this.#memberName ?? null,
+      meters: this.#meters,
+      onWarning: (message) => this.#warn(message),
+      leavesAfter,
+      beforeRecords: this.#hooks.beforeRecords,
+      onBadRecord: this.#hooks.onBadRecord,
+      onRestore: (...progress) => this.#hooks.onRestore?.(...progress),
+      onState: (state) => {
+        const isEnding = this.#state.startsWith("PENDING");
+        if (!isEnding) this.#set(state);
+      },
+    });
+  }
+
+  #set(state: StreamsState): void {
+    const before = this.#state;
+    if (state === before) return;
+    this.#state = state;
+    this.#meters.isAlive = state === "RUNNING" || state === "REBALANCING";
+    this.#hooks.onState?.(state, before);
+    if (state === "RUNNING") this.#onRunning?.();
+  }
+}

@@ -1,0 +1,176 @@
+// Prepares a task to run: fetches the group's committed offsets and the changelog end
+// offsets, and restores the stores up to them.
+
+import type { Admin } from "../../../client/admin.ts";
+import type { GroupConsumer } from "../../../client/group_consumer.ts";
+import type { CommittedOffset } from "../../../client/group/group_offsets.ts";
+import { OffsetAt } from "../../../client/list_offsets.ts";
+import { partitionKey } from "../../../client/metadata.ts";
+import type { TopologyPlan } from "../topology/plan.ts";
+import { topicIds } from "./internal_topics.ts";
+import type { LocalTask } from "./local_task.ts";
+import { resetOf } from "./resets.ts";
+import type { Restorer } from "./restorer.ts";
+import type { StreamsSettings } from "./settings.ts";
+import type { Place } from "./work_plan.ts";
+
+export interface TaskBeginningsParts {
+  readonly plan: TopologyPlan;
+  readonly settings: StreamsSettings;
+  readonly consumer: GroupConsumer;
+  readonly admin: Admin;
+  readonly restorer: Restorer;
+  /** False once a task has been taken away again. */
+  readonly isHere: (task: LocalTask) => boolean;
+  /** Gives a task a new, empty state. */
+  readonly renew: (task: LocalTask) => LocalTask;
+}
+
+export class TaskBeginnings {
+  readonly #parts: TaskBeginningsParts;
+  /** Those whose stores are ready, with the offsets to go on from. */
+  readonly #restored = new Map<LocalTask, readonly CommittedOffset[]>();
+
+  constructor(parts: TaskBeginningsParts) {
+    this.#parts = parts;
+  }
+
+  /**
+   * Restores the stores of tasks, and has copies follow.
+   *
+   * @throws {KafkaError} If the cluster does not say where they are to begin.
+   */
+  async begin(
+    tasks: readonly LocalTask[],
+    copies: readonly LocalTask[],
+  ): Promise<void> {
+    const { admin, consumer, restorer, isHere } = this.#parts;
+    // The offsets come first, which wait for open transactions: what those wrote to
+    // the changelogs lies before the ends that are asked for then.
+    const inputs = tasks.flatMap((task) => task.inputs!);
+    const committed = inputs.length === 0
+      ? []
+      : await consumer.committed(inputs);
+    for (const { error } of committed) if (error !== null) throw error;
+    const all = [...tasks, ...copies];
+    const ends = await this.#endsOf(all, committed);
+    const ids = await topicIds(
+      admin.cluster,
+      all.flatMap((task) => task.changelogs),
+    );
+    const starts = await this.#withFirstOffsets(committed);
+    for (const copy of copies) {
+      // It may have been given the task itself meanwhile.
+      if (!isHere(copy) || copy.inputs !== null) continue;
+      restorer.follow(this.#sound(copy, ends, ids), ends);
+    }
+    await Promise.all(
+      tasks.filter(isHere).map(async (given) => {
+        const task = this.#sound(given, ends, ids);
+        await restorer.restore(task, ends);
+        this.#restored.set(task, starts);
+        consumer.wakeup();
+      }),
+    );
+  }
+
+  /** Starts the tasks that are ready; in the instance's loop, as they may write at once. */
+  startRestored(): LocalTask[] {
+    const ready = [...this.#restored].filter(([task]) =>
+      this.#parts.isHere(task)
+    );
+    this.#restored.clear();
+    for (const [task, committed] of ready) this.#run(task, committed);
+    // All at once, so that the first fetch is for all.
+    const inputs = ready.flatMap(([task]) => task.inputs!);
+    if (inputs.length > 0) this.#parts.consumer.resume(inputs);
+    return ready.map(([task]) => task);
+  }
+
+  #run(task: LocalTask, committed: readonly CommittedOffset[]): void {
+    const { consumer } = this.#parts;
+    const inputs = task.inputs!;
+    const keys = new Set(inputs.map(partitionKey));
+    const own = committed.filter((offset) => keys.has(partitionKey(offset)));
+    task.start(own.filter(({ offset }) => offset >= 0));
+    for (const place of own) {
+      if (place.offset >= 0) consumer.seek(place, place.offset);
+      else if (this.#resetOf(place) === "latest") consumer.seekToEnd([place]);
+    }
+  }
+
+  #resetOf({ topic }: CommittedOffset): string | undefined {
+    const { plan, settings } = this.#parts;
+    return resetOf(plan, settings.applicationId, topic) ??
+      settings.consumer.get("auto.offset.reset");
+  }
+
+  /** A partition whose beginning is found later would wait for the others' fetch to end. */
+  async #withFirstOffsets(
+    committed: readonly CommittedOffset[],
+  ): Promise<readonly CommittedOffset[]> {
+    const open = committed.filter((place) =>
+      place.offset < 0 && this.#resetOf(place) === "earliest"
+    );
+    if (open.length === 0) return committed;
+    const firsts = await this.#offsetsAt(open, OffsetAt.earliest);
+    return committed.map((place) => ({
+      ...place,
+      offset: firsts.get(partitionKey(place)) ?? place.offset,
+    }));
+  }
+
+  async #offsetsAt(
+    places: readonly Place[],
+    timestampMs: number,
+  ): Promise<Map<string, number>> {
+    const found = await this.#parts.admin.listOffsets(
+      places.map(({ topic, partition }) => ({ topic, partition, timestampMs })),
+    );
+    return new Map(found.map((place) => {
+      if (place.error !== null) throw place.error;
+      return [partitionKey(place), place.value!.offset];
+    }));
+  }
+
+  /** Where the changelogs of tasks end, by `partitionKey`. */
+  async #endsOf(
+    tasks: readonly LocalTask[],
+    committed: readonly CommittedOffset[],
+  ): Promise<Map<string, number>> {
+    const changelogs = tasks.flatMap((task) => task.changelogs);
+    if (changelogs.length === 0) return new Map();
+    // Past open transactions: committed records may lie behind one that a dead instance left.
+    const ends = await this.#offsetsAt(changelogs, OffsetAt.latest);
+    // A table that is restored from its own input has what was processed, no more.
+    const isSource = new Set(
+      changelogs.filter(({ store }) => store.changelog!.isSource)
+        .map(partitionKey),
+    );
+    for (const place of committed) {
+      const key = partitionKey(place);
+      if (isSource.has(key)) ends.set(key, Math.max(place.offset, 0));
+    }
+    return ends;
+  }
+
+  /** A task whose state its changelogs can go on from: a new one where they cannot. */
+  #sound(
+    given: LocalTask,
+    ends: ReadonlyMap<string, number>,
+    ids: ReadonlyMap<string, string>,
+  ): LocalTask {
+    const idOf = (topic: string) => ids.get(topic) ?? "";
+    const isOther = given.changelogs.some((changelog) => {
+      const { topic, topicId, nextOffset } = changelog;
+      if (nextOffset === null) return false;
+      return topicId !== idOf(topic) ||
+        nextOffset > (ends.get(partitionKey(changelog)) ?? 0);
+    });
+    const task = isOther ? this.#parts.renew(given) : given;
+    for (const changelog of task.changelogs) {
+      changelog.topicId = idOf(changelog.topic);
+    }
+    return task;
+  }
+}

@@ -1,0 +1,350 @@
+// One run of an instance: from joining the group until it stops, fails, or loses its
+// membership. A new run then starts from the state on disk.
+//
+// Everything happens in one loop: records are fetched, tasks process them in turn, and
+// everything is committed periodically. Tasks are assigned and revoked within `poll`.
+//
+// Source: KIP-429, KIP-441, KIP-447; docs/architecture.md, "Streams".
+
+import type { GroupConsumer } from "../../../client/group_consumer.ts";
+import { readProducerSettings } from "../../../client/producer/producer_settings.ts";
+import { giveWay } from "../../../platform/host/host.ts";
+import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
+import type { InstanceMeters } from "../metrics/instance_meters.ts";
+import { plainRecord } from "../task/input_fields.ts";
+import type { GlobalState } from "../task/task_api.ts";
+import type { BadRecordHook, TaskHost } from "../task/task_host.ts";
+import type { TopologyPlan } from "../topology/plan.ts";
+import {
+  type DecodePreparer,
+  decodePreparer,
+  prepareSerdes,
+} from "../topology/prepare_serdes.ts";
+import { Clients, type ClientsParts } from "./clients.ts";
+import { CommitTimes } from "./commit_times.ts";
+import { Committer } from "./committer.ts";
+import { LostPlace } from "./failures.ts";
+import { GlobalTables } from "./global_tables.ts";
+import type { HostPartitions } from "./assignment/group_messages.ts";
+import type { Hooks } from "./hooks.ts";
+import { LocalTasks } from "./local_tasks.ts";
+import { Outbox } from "./outbox.ts";
+import { Purge } from "./purge.ts";
+import { type RestoreHook, Restorer } from "./restorer.ts";
+import { StreamsAssignor } from "./assignment/streams_assignor.ts";
+import { topicsToRead, topicsToWrite } from "./assignment/subscription.ts";
+import { TaskTurns } from "./task_turns.ts";
+import type { Place } from "./work_plan.ts";
+
+/** The longest wait for records: timers may be due. */
+const POLL_MAX_MS = 100;
+/** What all members of a group may take to join for the last time. */
+const STOP_ALL_MS = 60_000;
+
+export interface WorkerParts extends ClientsParts {
+  readonly plan: TopologyPlan;
+  readonly meters: InstanceMeters;
+  readonly onWarning: (message: string) => void;
+  readonly onBadRecord?: BadRecordHook;
+  readonly beforeRecords: Hooks["beforeRecords"];
+  readonly onRestore: RestoreHook;
+  /** Whether others are to take over at once where this one has failed. */
+  readonly leavesAfter: (error: Error) => boolean;
+  /** Notified of what this instance does: it waits for tasks, or runs those that it has. */
+  readonly onState: (state: "REBALANCING" | "RUNNING") => void;
+}
+
+export class Worker {
+  /** True once the group has taken offsets of this life. */
+  hasCommitted = false;
+  readonly #parts: WorkerParts;
+  readonly #consumer: GroupConsumer;
+  readonly #clients: Clients;
+  readonly #assignor: StreamsAssignor;
+  readonly #outbox: Outbox;
+  readonly #committer: Committer;
+  readonly #turns: TaskTurns;
+  readonly #tasks: LocalTasks;
+  readonly #globals: GlobalTables | null;
+  readonly #purge: Purge;
+  readonly #prepareDecode: DecodePreparer;
+  readonly #commitTimes: CommitTimes;
+  #hosts: readonly HostPartitions[] = [];
+  #nextRebalanceMs: number | null = null;
+  #isStopping = false;
+  #failure: Error | null = null;
+
+  constructor(parts: WorkerParts) {
+    const { host, settings, plan, instance } = parts;
+    const { config, isExactlyOnce } = settings;
+    this.#parts = parts;
+    this.#prepareDecode = decodePreparer(plan, settings.applicationId);
+    this.#assignor = new StreamsAssignor({
+      plan,
+      settings,
+      processId: instance.id,
+      admin: () => this.#clients.admin,
+      onWarning: parts.onWarning,
+      wallMs: () => host.clock.wallMs(),
+      offsetSums: () => this.#tasks.offsetSums(),
+      onWork: (work) => {
+        this.#hosts = work.hosts;
+        this.#nextRebalanceMs = work.nextRebalanceMs;
+        this.#tasks.assign(work);
+      },
+      onProblem: (error) => {
+        this.#tasks.assign(null);
+        this.#fail(error);
+      },
+    });
+    this.#clients = new Clients(parts, this.#assignor);
+    const { consumer, producer, restoreConsumer, admin } = this.#clients;
+    const outbox = this.#outbox = new Outbox(producer);
+    this.#consumer = consumer;
+    this.#commitTimes = new CommitTimes(settings);
+    this.#committer = new Committer({
+      consumer,
+      producer,
+      outbox,
+      isExactlyOnce,
+    });
+    this.#purge = new Purge(admin, plan, settings);
+    this.#turns = new TaskTurns({
+      clock: host.clock,
+      meters: parts.meters,
+      idleMs: config["max.task.idle.ms"],
+      lagOf: (topic, partition) => consumer.lag({ topic, partition }),
+    });
+    const onFailure = (error: Error) => this.#fail(error);
+    const shared = { ...parts, taskHost: this.#taskHost(), onFailure };
+    this.#globals = plan.globalTables.length === 0
+      ? null
+      : new GlobalTables(shared);
+    this.#tasks = new LocalTasks({
+      ...shared,
+      globals: () => this.globals,
+      consumer,
+      admin,
+      restorer: new Restorer({
+        consumer: restoreConsumer,
+        onProgress: parts.onRestore,
+        onCaughtUp: () => consumer.requestRejoin(),
+        onFailure,
+        acceptableLag: config["acceptable.recovery.lag"],
+      }),
+      cleanupMs: config["state.cleanup.delay.ms"],
+      nowMs: () => host.clock.monotonicMs(),
+    });
+  }
+
+  /** Where the state of partitions can be asked for. */
+  get hosts(): readonly HostPartitions[] {
+    return this.#hosts;
+  }
+
+  get tasks(): LocalTasks {
+    return this.#tasks;
+  }
+
+  get globals(): GlobalState | null {
+    return this.#globals?.state ?? null;
+  }
+
+  /** How many partitions a topic has; 0 if that is not known here. */
+  partitionCount(topic: string): number {
+    const { metadata } = this.#consumer.cluster;
+    return metadata.topics.get(topic)?.partitions.length ?? 0;
+  }
+
+  /**
+   * Works until it is stopped.
+   *
+   * @throws What keeps it from working.
+   */
+  async run(): Promise<void> {
+    const { plan, settings, onState } = this.#parts;
+    try {
+      onState("REBALANCING");
+      const isExactlyOnce = settings.isExactlyOnce;
+      await prepareSerdes(plan, settings.applicationId);
+      await Promise.all([
+        this.#globals?.load(),
+        // Ends what this instance has left open when it died.
+        isExactlyOnce ? this.#clients.producer.initTransactions() : null,
+      ]);
+      this.#consumer.subscribe(topicsToRead(plan, settings.applicationId), {
+        onAssigned: async () => {
+          await this.#giveUp(this.#tasks.outdatedInputs());
+          this.#tasks.take();
+          void this.#clients.lookUp(
+            topicsToWrite(plan, settings.applicationId),
+          );
+        },
+        onRevoked: (partitions) => this.#giveUp(partitions),
+        onLost: () => this.#fail(new LostPlace()),
+      });
+      while (!this.#isStopping) await this.#round();
+      await this.#commit();
+      this.#tasks.keep();
+      await this.#clients.leave();
+    } catch (error) {
+      if (this.#parts.leavesAfter(error as Error)) await this.#clients.leave();
+      throw error;
+    } finally {
+      await this.#end();
+    }
+  }
+
+  /** Has it commit and end. */
+  stop(): void {
+    this.#isStopping = true;
+    this.#consumer.wakeup();
+  }
+
+  /** Joins once more, in place of `run`, to have all instances of the application end. */
+  async stopAll(): Promise<void> {
+    const { plan, settings, host } = this.#parts;
+    const untilMs = host.clock.monotonicMs() + STOP_ALL_MS;
+    this.#assignor.requestShutdown();
+    let isKnown = false;
+    this.#consumer.subscribe(topicsToRead(plan, settings.applicationId), {
+      // One that comes back by its name is heard by the others in another round.
+      onAssigned: () => {
+        if (!isKnown) this.#consumer.requestRejoin();
+        isKnown = true;
+      },
+    });
+    try {
+      while (this.#failure === null && host.clock.monotonicMs() < untilMs) {
+        await this.#consumer.poll(POLL_MAX_MS);
+      }
+      await this.#clients.leave();
+    } finally {
+      await this.#end();
+    }
+  }
+
+  async #round(): Promise<void> {
+    const { clock } = this.#parts.host;
+    const isBusy = this.#process();
+    const pause = this.#outbox.takePause();
+    if (pause !== null) await pause;
+    if (isBusy) await giveWay(clock);
+    const nowMs = clock.monotonicMs();
+    if (this.#commitTimes.leftMs(nowMs) === 0) await this.#commitInPassing();
+    this.#purge.run(nowMs);
+    this.#rejoinWhenDue();
+    await this.#poll(isBusy);
+  }
+
+  async #poll(isBusy: boolean): Promise<void> {
+    const { host: { clock }, meters } = this.#parts;
+    const startMs = clock.monotonicMs();
+    const leftMs = Math.max(this.#commitTimes.leftMs(startMs), 1);
+    const chunks = await this.#consumer.poll(
+      isBusy ? 0 : Math.min(POLL_MAX_MS, leftMs),
+    );
+    if (this.#failure !== null) throw this.#failure;
+    for (const chunk of chunks) {
+      await this.#parts.beforeRecords?.(
+        chunk.topic,
+        chunk.records.map(plainRecord),
+      );
+      const fetching = this.#prepareDecode(chunk.topic, chunk.records);
+      if (fetching !== null) await fetching;
+      this.#tasks.add(chunk);
+    }
+    meters.polls.record(clock.monotonicMs() - startMs);
+    const wallMs = clock.wallMs();
+    meters.age(wallMs);
+    for (const { engine } of this.#tasks.all) engine.meters.age(wallMs);
+  }
+
+  /** @returns Whether there is more to do. */
+  #process(): boolean {
+    const { host, settings, onState } = this.#parts;
+    this.#committer.begin();
+    this.#tasks.tend();
+    const { running, areReady } = this.#tasks;
+    onState(areReady ? "RUNNING" : "REBALANCING");
+    const isBusy = this.#turns.run(
+      running,
+      () => !this.#commitTimes.isAsked && this.#outbox.hasRoom,
+    );
+    if (this.#outbox.failure !== null) throw this.#outbox.failure;
+    if (running.some((task) => task.hasChanged)) {
+      this.#commitTimes.changed(host.clock.monotonicMs());
+    }
+    this.#tasks.balanceBuffers(
+      settings.config["buffered.records.per.partition"],
+    );
+    return isBusy;
+  }
+
+  async #giveUp(partitions: readonly Place[]): Promise<void> {
+    if (this.#tasks.isAnyOf(partitions)) await this.#commit();
+    this.#tasks.giveUp(partitions);
+  }
+
+  /** What a group refuses while it shares out is committed the next time. */
+  async #commitInPassing(): Promise<void> {
+    try {
+      await this.#commit();
+    } catch (error) {
+      const mayWait = error instanceof KafkaError &&
+        error.errorName === "REBALANCE_IN_PROGRESS";
+      if (!mayWait) throw error;
+    }
+  }
+
+  async #commit(): Promise<void> {
+    const { host: { clock }, meters } = this.#parts;
+    const startMs = clock.monotonicMs();
+    this.#commitTimes.committed();
+    const offsets = await this.#committer.commit(this.#tasks.running);
+    this.#purge.note(offsets);
+    this.hasCommitted ||= offsets.length > 0;
+    meters.commits.record(clock.monotonicMs() - startMs);
+  }
+
+  #taskHost(): Omit<TaskHost, "stores"> {
+    const { host, settings, onBadRecord } = this.#parts;
+    const outbox = this.#outbox;
+    return {
+      applicationId: settings.applicationId,
+      cacheBytesMax: settings.config["statestore.cache.max.bytes"],
+      recordBytesMax:
+        readProducerSettings(settings.producer).sender.requestMaxBytes,
+      emitIntervalMs: 1000,
+      wallMs: () => host.clock.wallMs(),
+      after: (ms, run) => host.clock.after(ms, run),
+      wake: () => this.#consumer.wakeup(),
+      emit: outbox.emit.bind(outbox),
+      withPartitionCount: outbox.withPartitionCount.bind(outbox),
+      requestCommit: () => void (this.#commitTimes.isAsked = true),
+      onBadRecord,
+    };
+  }
+
+  #rejoinWhenDue(): void {
+    const nextMs = this.#nextRebalanceMs;
+    if (nextMs === null || this.#parts.host.clock.wallMs() < nextMs) return;
+    this.#nextRebalanceMs = null;
+    this.#consumer.requestRejoin();
+  }
+
+  #fail(error: Error): void {
+    this.#failure ??= error;
+    this.#consumer.wakeup();
+  }
+
+  /** Takes back what was not committed, and ends all connections. */
+  async #end(): Promise<void> {
+    try {
+      this.#tasks.close();
+    } finally {
+      this.#globals?.close();
+      await this.#clients.close();
+    }
+  }
+}

@@ -1,0 +1,44 @@
+import { deepStrictEqual, throws } from "node:assert/strict";
+import { decodeHex, encodeHex } from "../../platform/base/bytes.ts";
+import type { Serde } from "./serde.ts";
+import { serdes } from "./serdes.ts";
+
+function check<T>(serde: Serde<T>, value: T, hex: string): void {
+  deepStrictEqual(encodeHex(serde.encode(value, "t")), hex);
+  deepStrictEqual(serde.decode(decodeHex(hex), "t"), value);
+}
+
+Deno.test("serdes write what Apache Kafka's own do", () => {
+  check(serdes.string, "aä", "61c3a4");
+  check(serdes.int32, -2, "fffffffe");
+  check(serdes.long, 2 ** 40 + 1, "0000010000000001");
+  check(serdes.long, -1, "ffffffffffffffff");
+  check(serdes.bigint, -(2n ** 63n), "8000000000000000");
+  check(serdes.bigint, 5n, "0000000000000005");
+  check(serdes.double, 1.5, "3ff8000000000000");
+  check(serdes.bytes, Uint8Array.of(1), "01");
+  check(serdes.json<{ a: number }>(), { a: 1 }, "7b2261223a317d");
+  check(
+    serdes.timeWindowed(serdes.string, 10),
+    { key: "a", startMs: 20, endMs: 30 },
+    "610000000000000014",
+  );
+  check(
+    serdes.sessionWindowed(serdes.string),
+    { key: "a", startMs: 20, endMs: 25 },
+    "6100000000000000190000000000000014",
+  );
+});
+
+Deno.test("serdes refuse what they would change", () => {
+  throws(() => serdes.int32.encode(2 ** 31, "t"), /whole number of 32 bits/);
+  throws(() => serdes.long.encode(0.5, "t"), /serdes\.bigint takes more/);
+  throws(
+    () => serdes.long.decode(decodeHex("7fffffffffffffff"), "t"),
+    /beyond 2\^53/,
+  );
+  throws(() => serdes.bigint.encode(2n ** 63n, "t"), /64 bits/);
+  throws(() => serdes.json().encode(undefined, "t"), /JSON can hold/);
+  throws(() => serdes.int32.decode(decodeHex("00"), "t"), /expected 4 bytes/);
+  throws(() => serdes.string.decode(decodeHex("ff"), "t"), TypeError);
+});

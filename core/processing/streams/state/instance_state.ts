@@ -1,0 +1,154 @@
+// The directory of one running instance: its identity, and the states of its tasks.
+//
+//   STATE_DIR/APPLICATION/kq/N/instance.db    the instance's id; open while it runs
+//   STATE_DIR/APPLICATION/kq/N/0_1.db         the state of a task: see task_state.ts
+//   STATE_DIR/APPLICATION/kq/N/global.db      the global tables
+//
+// Several instances on one machine each take the first free N. Files that Apache Kafka
+// Streams keeps next to `kq` are left alone.
+
+import {
+  decodeUtf8,
+  encodeBase64Url,
+  encodeUtf8,
+} from "../../../platform/base/bytes.ts";
+import type { Database, Databases } from "../../../platform/host/database.ts";
+import { HostError } from "../../../platform/host/host.ts";
+import type { TaskName } from "../runtime/task_name.ts";
+import type { StorePlan } from "../topology/plan.ts";
+import { marksOf } from "./state_marks.ts";
+import { TaskState, WaitingRoom } from "./task_state.ts";
+
+const INSTANCES_MAX = 1000;
+const TASK_FILE = /^(\d+_\d+)\.db$/;
+const TABLE = "instance";
+const ID = encodeUtf8("id");
+const PROGRAM = encodeUtf8("program");
+const ID_BYTES = 16;
+
+type StateName = TaskName | "global";
+
+export interface InstanceStateParts {
+  readonly databases: Databases;
+  /** `state.dir`. */
+  readonly directory: string;
+  readonly applicationId: string;
+  readonly onWarning: (message: string) => void;
+  readonly randomBytes: (count: number) => Uint8Array;
+}
+
+export class InstanceState {
+  /** 16 bytes, as base64url; the same after a restart. */
+  readonly id: string;
+  readonly directory: string;
+  readonly #databases: Databases;
+  readonly #parts: InstanceStateParts;
+  readonly #room = new WaitingRoom();
+  readonly #own: Database;
+
+  /** @throws {HostError} If there is no place for it. */
+  constructor(parts: InstanceStateParts) {
+    const { databases, directory, applicationId, randomBytes } = parts;
+    this.#parts = parts;
+    this.#databases = databases;
+    [this.directory, this.#own] = firstFree(
+      databases,
+      `${directory}/${applicationId}/kq`,
+    );
+    const known = this.#own.get(TABLE, ID);
+    this.id = known === null
+      ? encodeBase64Url(randomBytes(ID_BYTES))
+      : decodeUtf8(known);
+    if (known !== null) return;
+    this.#own.write(TABLE, [[ID, encodeUtf8(this.id)]]);
+    this.#own.commit();
+  }
+
+  /** Tasks that there is a state of. */
+  tasks(): TaskName[] {
+    return this.#databases.list(this.directory)
+      .flatMap((name) => TASK_FILE.exec(name)?.[1] as TaskName ?? []);
+  }
+
+  /**
+   * Opens the state of a task. One that cannot be read is recreated, as its changelogs
+   * have it all.
+   */
+  open(task: StateName): TaskState {
+    const path = `${this.directory}/${task}.db`;
+    try {
+      return new TaskState(this.#databases.open(path), this.#room);
+    } catch (error) {
+      if (!(error instanceof HostError) || error.kind !== "io") throw error;
+      this.#databases.remove(path);
+      this.#parts.onWarning(`${error.message}; it is recreated`);
+      return new TaskState(this.#databases.open(path), this.#room);
+    }
+  }
+
+  /**
+   * As `open`, for the stores that a program has: one of another format, application or
+   * layout is recreated.
+   *
+   * @throws {HostError} If that would lose a store without a changelog.
+   */
+  openFor(task: StateName, stores: readonly StorePlan[]): TaskState {
+    const state = this.open(task);
+    const misfit = state.mark(marksOf(this.#parts.applicationId, stores));
+    if (misfit === null) return state;
+    state.close();
+    const problem = `${this.directory}/${task}.db does not fit: ${misfit}`;
+    const only = stores.find(({ isPersistent, changelog }) =>
+      isPersistent && changelog === null
+    );
+    if (only !== undefined && task !== "global") {
+      throw new HostError(
+        "other",
+        `${problem}, and store ${only.name} has no changelog; delete the file ` +
+          "to begin without it, or give another state.dir",
+      );
+    }
+    this.#parts.onWarning(`${problem}; it is recreated`);
+    this.remove(task);
+    return this.openFor(task, stores);
+  }
+
+  /** Keeps what runs here. @returns Whether something else ran before. */
+  noteProgram(program: string): boolean {
+    const known = this.#own.get(TABLE, PROGRAM);
+    if (known !== null && decodeUtf8(known) === program) return false;
+    this.#own.write(TABLE, [[PROGRAM, encodeUtf8(program)]]);
+    this.#own.commit();
+    return known !== null;
+  }
+
+  /** Deletes the state of a task, which is not open. */
+  remove(task: StateName): void {
+    this.#databases.remove(`${this.directory}/${task}.db`);
+  }
+
+  close(): void {
+    this.#own.close();
+  }
+}
+
+function firstFree(
+  databases: Databases,
+  directory: string,
+): [directory: string, own: Database] {
+  for (let i = 1;; i++) {
+    const place = `${directory}/${i}`;
+    try {
+      return [place, databases.open(`${place}/instance.db`)];
+    } catch (error) {
+      const isTaken = error instanceof HostError && error.kind === "locked";
+      if (isTaken && i < INSTANCES_MAX) continue;
+      throw new HostError(
+        "io",
+        `${(error as Error).message}; give a state.dir that can be written, ` +
+          "or delete what is corrupt there",
+        { cause: error },
+      );
+    }
+  }
+}

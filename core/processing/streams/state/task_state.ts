@@ -1,0 +1,249 @@
+// The on-disk state of one task: the tables of its stores and the changelog offset of
+// each, which are committed together.
+//
+//   put, delete → changes in memory → (many, or a commit) database → commit
+//
+// Source: docs/architecture.md, "Streams".
+
+import {
+  decodeLatin1,
+  decodeUtf8,
+  encodeUtf8,
+} from "../../../platform/base/bytes.ts";
+import type { Database, EntryChange } from "../../../platform/host/database.ts";
+import type { ByteTable, ByteTables } from "../stores/byte_table.ts";
+
+/** How old the state on the disk may be: what is missing there is in the cluster. */
+export const STATE_COMMIT_MS = 5000;
+/** What waits in the memory of an instance before it goes to its databases. */
+const WAITING_MAX_BYTES = 8 << 20;
+const OPEN_MAX_BYTES = 8 << 20;
+const CHANGE_OVERHEAD_BYTES = 256;
+/** Entries that a range reads at once, at first and at most. */
+const [PAGE_FIRST, PAGE_MAX] = [16, 512];
+/** Begins the names of the stores' tables. */
+const STORE = "store ";
+/** Has by changelog how far it is in the stores. */
+const OFFSETS = "offsets";
+/** Has what the file is of: see state_marks.ts. */
+const MARKS = "marks";
+
+/** How far a changelog is in the stores. */
+export interface Progress {
+  /** To go on from. */
+  readonly offset: number;
+  /** Of the topic that it was, in case that another one has its name by now. */
+  readonly topicId: string;
+}
+
+function progressOf(bytes: Uint8Array): Progress {
+  const [offset, topicId] = decodeUtf8(bytes).split(" ");
+  return { offset: Number(offset), topicId };
+}
+
+/** The states that share one limit for what waits in memory. */
+export class WaitingRoom {
+  readonly states = new Set<TaskState>();
+  bytes = 0;
+
+  add(bytes: number): void {
+    this.bytes += bytes;
+    if (this.bytes <= WAITING_MAX_BYTES) return;
+    for (const state of this.states) state.write();
+  }
+}
+
+export class TaskState implements ByteTables {
+  readonly #database: Database;
+  readonly #tables = new Map<string, StateTable>();
+  readonly #room: WaitingRoom;
+  #waitingBytes = 0;
+  #openBytes = 0;
+
+  constructor(database: Database, room = new WaitingRoom()) {
+    this.#database = database;
+    this.#room = room;
+    room.states.add(this);
+  }
+
+  /**
+   * Marks the file, from its next commit on.
+   *
+   * @returns How its own marks differ, in words; `null` if they fit.
+   */
+  mark(marks: ReadonlyMap<string, string>): string | null {
+    for (const [what, wanted] of marks) {
+      const key = encodeUtf8(what);
+      const known = this.#database.get(MARKS, key);
+      if (known === null) {
+        this.#database.write(MARKS, [[key, encodeUtf8(wanted)]]);
+      } else if (decodeUtf8(known) !== wanted) {
+        return `its ${what} is "${decodeUtf8(known)}", not "${wanted}"`;
+      }
+    }
+    return null;
+  }
+
+  open(name: string): ByteTable {
+    let table = this.#tables.get(name);
+    if (table === undefined) {
+      table = new StateTable(this.#database, STORE + name, (bytes) => {
+        this.#waitingBytes += bytes;
+        this.#openBytes += bytes;
+        this.#room.add(bytes);
+      });
+      this.#tables.set(name, table);
+    }
+    return table;
+  }
+
+  drop(name: string): void {
+    this.#tables.get(name)?.forget();
+    this.#tables.delete(name);
+    this.#database.drop(STORE + name);
+  }
+
+  names(prefix: string): readonly string[] {
+    const stored = this.#database.tables()
+      .filter((name) => name.startsWith(STORE))
+      .map((name) => name.slice(STORE.length));
+    return [...new Set([...stored, ...this.#tables.keys()])]
+      .filter((name) => name.startsWith(prefix));
+  }
+
+  /** How far a changelog is in the stores; `null` if nothing of it is here. */
+  progress(changelog: string): Progress | null {
+    const bytes = this.#database.get(OFFSETS, encodeUtf8(changelog));
+    return bytes === null ? null : progressOf(bytes);
+  }
+
+  /** The sum of the offsets of all changelogs. */
+  offsetSum(): number {
+    return this.#database.range(OFFSETS, {
+      from: null,
+      to: null,
+      isDescending: false,
+      countMax: Number.MAX_SAFE_INTEGER,
+    }).reduce((sum, [, value]) => sum + progressOf(value).offset, 0);
+  }
+
+  /** Whether more has changed since the last commit than is quickly read again. */
+  get hasMuchOpen(): boolean {
+    return this.#openBytes > OPEN_MAX_BYTES;
+  }
+
+  /** Hands what waits in memory to the database. */
+  write(): void {
+    for (const table of this.#tables.values()) table.write();
+    this.#room.bytes -= this.#waitingBytes;
+    this.#waitingBytes = 0;
+  }
+
+  /**
+   * Makes all changes last, at once.
+   *
+   * @param changelogs How far each is in the stores; others stay.
+   */
+  commit(changelogs: ReadonlyMap<string, Progress>): void {
+    this.write();
+    if (changelogs.size > 0) {
+      this.#database.write(
+        OFFSETS,
+        [...changelogs].map(([changelog, { offset, topicId }]) => [
+          encodeUtf8(changelog),
+          encodeUtf8(`${offset} ${topicId}`),
+        ]),
+      );
+    }
+    this.#database.commit();
+    this.#openBytes = 0;
+  }
+
+  /** Ends without what was not committed. */
+  close(): void {
+    if (this.#room.states.delete(this)) this.#room.bytes -= this.#waitingBytes;
+    this.#database.close();
+  }
+}
+
+class StateTable implements ByteTable {
+  readonly #database: Database;
+  readonly #name: string;
+  readonly #onBytes: (bytes: number) => void;
+  /** By keys as latin1. */
+  #waiting = new Map<string, [...EntryChange]>();
+
+  constructor(
+    database: Database,
+    name: string,
+    onBytes: (bytes: number) => void,
+  ) {
+    this.#database = database;
+    this.#name = name;
+    this.#onBytes = onBytes;
+  }
+
+  get(key: Uint8Array): Uint8Array | null {
+    if (this.#waiting.size > 0) {
+      const change = this.#waiting.get(decodeLatin1(key));
+      if (change !== undefined) return change[1];
+    }
+    return this.#database.get(this.#name, key);
+  }
+
+  put(key: Uint8Array, value: Uint8Array): void {
+    this.#change(key, value);
+  }
+
+  delete(key: Uint8Array): void {
+    this.#change(key, null);
+  }
+
+  *range(
+    from: Uint8Array | null,
+    to: Uint8Array | null,
+    order: "ascending" | "descending" = "ascending",
+  ): IterableIterator<[Uint8Array, Uint8Array]> {
+    const isDescending = order === "descending";
+    let last: Uint8Array | null = null;
+    for (let countMax = PAGE_FIRST;; countMax = PAGE_MAX) {
+      this.write();
+      const entries = this.#database.range(this.#name, {
+        from: isDescending ? from : last ?? from,
+        to: isDescending ? last ?? to : to,
+        isDescending,
+        countMax,
+      });
+      const isRepeated = last !== null && entries.length > 0 &&
+        decodeLatin1(entries[0][0]) === decodeLatin1(last);
+      yield* isRepeated ? entries.slice(1) : entries;
+      if (entries.length < countMax) return;
+      last = entries.at(-1)![0];
+    }
+  }
+
+  write(): void {
+    if (this.#waiting.size === 0) return;
+    // In their order, neighbours find their page in memory.
+    const changes = [...this.#waiting.keys()].sort().map((id) =>
+      this.#waiting.get(id)!
+    );
+    this.#waiting = new Map();
+    this.#database.write(this.#name, changes);
+  }
+
+  forget(): void {
+    this.#waiting.clear();
+  }
+
+  #change(key: Uint8Array, value: Uint8Array | null): void {
+    const id = decodeLatin1(key);
+    const before = this.#waiting.get(id);
+    const more = before === undefined
+      ? key.length + CHANGE_OVERHEAD_BYTES
+      : -(before[1]?.length ?? 0);
+    if (before === undefined) this.#waiting.set(id, [key, value]);
+    else before[1] = value;
+    this.#onBytes((value?.length ?? 0) + more);
+  }
+}

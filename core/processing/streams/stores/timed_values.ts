@@ -1,0 +1,164 @@
+// Values whose keys end in a time, as those of windows and of sessions do: read by key,
+// or by that time.
+
+import { readInt64 } from "../../../platform/base/big_endian.ts";
+import {
+  bytesEqual,
+  decodeLatin1,
+  NO_BYTES,
+} from "../../../platform/base/bytes.ts";
+import type { StorePlan } from "../topology/plan.ts";
+import { type Backing, type Cached, CachedValues } from "./cached_values.ts";
+import { mergeChanges, type SortedEntry } from "./merge_changes.ts";
+import { SegmentedTable, type SegmentRange } from "./segmented_table.ts";
+import type { Stamped, StoreContext } from "./store_context.ts";
+import { byTime, timePrefix } from "./window_keys.ts";
+
+export interface TimedLayout {
+  /** What stands behind the program's key; it begins with the time. */
+  readonly suffixBytes: number;
+  /** For how long entries are read. */
+  readonly readMs: number;
+}
+
+/** Between two whole keys that begin with the same key of the program. */
+export interface KeySpan extends SegmentRange {
+  readonly from: Uint8Array;
+  readonly to: Uint8Array;
+}
+
+type Found<V> = readonly [key: Uint8Array, entry: Stamped<V>];
+
+/** Entries by their keys and, where operators look for closed windows, by time. */
+class TimedTable implements Backing<Uint8Array> {
+  readonly cachesReads = false;
+  readonly idOf = decodeLatin1;
+  readonly byKey: SegmentedTable;
+  readonly #index: SegmentedTable | null;
+  readonly #suffixBytes: number;
+  readonly #hasDuplicates: boolean;
+
+  constructor(plan: StorePlan, { tables }: StoreContext, layout: TimedLayout) {
+    const { name, isByTime, retentionMs } = plan;
+    this.byKey = new SegmentedTable(tables, name, retentionMs!, layout.readMs);
+    this.#index = isByTime
+      ? new SegmentedTable(tables, `${name}/index`, retentionMs!)
+      : null;
+    this.#suffixBytes = layout.suffixBytes;
+    this.#hasDuplicates = plan.hasDuplicates;
+  }
+
+  bytesOf(key: Uint8Array): Uint8Array {
+    return key;
+  }
+
+  get(key: Uint8Array): Uint8Array | null {
+    return this.byKey.get(key, this.#timeOf(key));
+  }
+
+  put(key: Uint8Array, value: Uint8Array | null): void {
+    if (value === null && this.#hasDuplicates) return;
+    const timeMs = this.#timeOf(key);
+    this.byKey.put(key, timeMs, value);
+    this.#index?.put(byTime(key, this.#suffixBytes), timeMs, value && NO_BYTES);
+  }
+
+  /** Entries between two times, both included, by time and key. */
+  *between(
+    fromMs: number,
+    toMs: number,
+  ): IterableIterator<readonly [Uint8Array, Uint8Array]> {
+    if (this.#index === null) {
+      yield* [...this.byKey.range({ fromMs, toMs, from: null, to: null })]
+        .filter(([key]) => this.isBetween(key, fromMs, toMs))
+        .map((entry) => ({ id: this.timeId(entry[0]), entry }))
+        .sort((a, b) => a.id < b.id ? -1 : 1).map(({ entry }) => entry);
+      return;
+    }
+    const [from, to] = [timePrefix(fromMs), timePrefix(toMs + 1)];
+    for (const [moved] of this.#index.range({ fromMs, toMs, from, to })) {
+      const key = byTime(moved, moved.length - this.#suffixBytes);
+      const value = this.byKey.getKept(key, this.#timeOf(key));
+      if (value !== null) yield [key, value];
+    }
+  }
+
+  isBetween(key: Uint8Array, fromMs: number, toMs: number): boolean {
+    const timeMs = this.#timeOf(key);
+    return timeMs >= fromMs && timeMs <= toMs;
+  }
+
+  /** Whether two differ in their times alone. */
+  isSameKey(a: Uint8Array, b: Uint8Array): boolean {
+    const end = -this.#suffixBytes;
+    return bytesEqual(a.subarray(0, end), b.subarray(0, end));
+  }
+
+  /** What entries are sorted by where they are read by time. */
+  timeId(key: Uint8Array): string {
+    return decodeLatin1(byTime(key, this.#suffixBytes));
+  }
+
+  #timeOf(key: Uint8Array): number {
+    return readInt64(key, key.length - this.#suffixBytes);
+  }
+}
+
+export class TimedValues<V> extends CachedValues<Uint8Array, V> {
+  readonly #table: TimedTable;
+
+  constructor(plan: StorePlan, context: StoreContext, layout: TimedLayout) {
+    const table = new TimedTable(plan, context, layout);
+    super(plan, context, table);
+    this.#table = table;
+  }
+
+  /** Entries before this time are not read. */
+  get firstMs(): number {
+    return this.#table.byKey.firstMs;
+  }
+
+  /** The entries of one key, by time. */
+  ofKey(span: KeySpan): Found<V>[] {
+    const { from, to, toMs, isDescending } = span;
+    const table = this.#table;
+    const fromMs = Math.max(span.fromMs, this.firstMs);
+    const stored: Found<V>[] = [];
+    for (const [key, value] of table.byKey.range(span)) {
+      if (table.isBetween(key, fromMs, toMs) && table.isSameKey(key, from)) {
+        stored.push([key, this.format.unwrap(value)]);
+      }
+    }
+    const cached = [...this.cached(from, to)].filter(([key]) =>
+      table.isSameKey(key, from)
+    );
+    if (cached.length === 0) return stored;
+    return [
+      ...mergeChanges(this.#sorted(stored), this.#sorted(cached), isDescending),
+    ];
+  }
+
+  /** The entries of all keys between two times, both included, by time and key. */
+  between(fromMs: number, toMs: number): IterableIterator<Found<V>> {
+    const isWanted = (key: Uint8Array) =>
+      this.#table.isBetween(key, fromMs, toMs);
+    return mergeChanges(
+      this.#sorted(this.#stored(fromMs, toMs)),
+      this.#sorted(this.changed(isWanted)),
+    );
+  }
+
+  *#stored(fromMs: number, toMs: number): IterableIterator<Found<V>> {
+    for (const [key, value] of this.#table.between(fromMs, toMs)) {
+      yield [key, this.format.unwrap(value)];
+    }
+  }
+
+  *#sorted(
+    entries: Iterable<Cached<Uint8Array, V>>,
+  ): IterableIterator<SortedEntry<Found<V>>> {
+    for (const [key, entry] of entries) {
+      yield [this.#table.timeId(key), entry && [key, entry]];
+    }
+  }
+}

@@ -1,0 +1,317 @@
+// Type conversions: explicit (CAST) and implicit.
+
+import { decodeBase64 } from "../../platform/base/bytes.ts";
+import {
+  decimalOf,
+  decimalToDouble,
+  fitDecimal,
+  powerOfTen,
+  readDecimal,
+  widerDecimal,
+} from "./decimal.ts";
+import { parseDate, parseTime, parseTimestamp } from "./iso_time.ts";
+import { doubleText, textOf } from "./java_text.ts";
+import {
+  type DecimalType,
+  type Field,
+  isNumber,
+  sameType,
+  type SqlType,
+  type Value,
+} from "./sql_type.ts";
+
+/** Gives `null` for a value that the other type cannot hold. */
+export type Cast = (value: Value) => Value;
+
+const DAY_MS = 86_400_000;
+const WIDTH: { readonly [kind: string]: number } = {
+  INT: 0,
+  BIGINT: 1,
+  DECIMAL: 2,
+  DOUBLE: 3,
+};
+
+const same: Cast = (value) => value;
+
+/** What CAST does; `null` if there is no way from one to the other. */
+export function castTo(from: SqlType, to: SqlType): Cast | null {
+  if (sameType(from, to)) return same;
+  const cast = castValue(from, to);
+  return cast === null ? null : (value) => value === null ? null : cast(value);
+}
+
+/**
+ * What SQL does where a value of a narrower type stands in a wider one's place:
+ * INT, BIGINT, DECIMAL, DOUBLE, also inside ARRAY, MAP and STRUCT.
+ */
+export function widenTo(from: SqlType, to: SqlType): Cast | null {
+  return isWider(from, to) ? castTo(from, to) : null;
+}
+
+function isWider(from: SqlType, to: SqlType): boolean {
+  if (sameType(from, to)) return true;
+  if (isNumber(from) && isNumber(to)) {
+    if (to.kind === "DECIMAL") {
+      const own = decimalOf(from);
+      return own !== null && sameType(widerDecimal(own, to), to);
+    }
+    return WIDTH[from.kind] < WIDTH[to.kind];
+  }
+  if (from.kind === "ARRAY" && to.kind === "ARRAY") {
+    return isWider(from.item, to.item);
+  }
+  if (from.kind === "MAP" && to.kind === "MAP") {
+    return isWider(from.key, to.key) && isWider(from.value, to.value);
+  }
+  if (from.kind === "STRUCT" && to.kind === "STRUCT") {
+    return from.fields.every(({ name, type }) => {
+      const own = to.fields.find((field) => field.name === name);
+      return own !== undefined && isWider(type, own.type);
+    });
+  }
+  return false;
+}
+
+function castValue(from: SqlType, to: SqlType): Cast | null {
+  if (to.kind === "STRING") return from.kind === "BYTES" ? null : textOf(from);
+  if (from.kind === "STRING") return fromText(to);
+  if (isNumber(from) && isNumber(to)) return numberCast(from, to);
+  switch (`${from.kind} ${to.kind}`) {
+    case "TIMESTAMP DATE":
+      return (value) => Math.floor(value as number / DAY_MS);
+    case "TIMESTAMP TIME":
+      return (value) => ((value as number) % DAY_MS + DAY_MS) % DAY_MS;
+    case "DATE TIMESTAMP":
+      return (value) => value as number * DAY_MS;
+  }
+  if (from.kind === "ARRAY" && to.kind === "ARRAY") {
+    const item = castTo(from.item, to.item);
+    return item && ((value) => (value as readonly Value[]).map(item));
+  }
+  if (from.kind === "MAP" && to.kind === "MAP") {
+    const key = castTo(from.key, to.key);
+    const item = castTo(from.value, to.value);
+    return key && item && ((value) =>
+      new Map(
+        [...value as ReadonlyMap<Value, Value>].map((
+          [name, inner],
+        ) => [key(name), item(inner)]),
+      ));
+  }
+  return from.kind === "STRUCT" && to.kind === "STRUCT"
+    ? structCast(from.fields, to.fields)
+    : null;
+}
+
+/** By the names of the fields; those that are not there are NULL. */
+function structCast(
+  from: readonly Field[],
+  to: readonly Field[],
+): Cast | null {
+  const casts: Cast[] = [];
+  for (const { name, type } of to) {
+    const index = from.findIndex((field) => field.name === name);
+    if (index < 0) {
+      casts.push(() => null);
+      continue;
+    }
+    const cast = castTo(from[index].type, type);
+    if (cast === null) return null;
+    casts.push((value) => cast((value as readonly Value[])[index]));
+  }
+  return (value) => casts.map((cast) => cast(value));
+}
+
+function fromText(to: SqlType): Cast | null {
+  const read = textReader(to);
+  return read && ((value) => read((value as string).trim()));
+}
+
+function textReader(to: SqlType): ((text: string) => Value) | null {
+  switch (to.kind) {
+    case "BOOLEAN":
+      return readBoolean;
+    case "INT":
+      return (text) => wholeOf(text, 32, Number);
+    case "BIGINT":
+      return (text) => wholeOf(text, 64, (value) => value);
+    case "DOUBLE":
+      return readDouble;
+    case "DECIMAL":
+      return (text) => {
+        const decimal = readDecimal(text);
+        return decimal && fitDecimal(decimal, to);
+      };
+    case "DATE":
+      return parseDate;
+    case "TIME":
+      return parseTime;
+    case "TIMESTAMP":
+      return parseTimestamp;
+    case "BYTES":
+      return (text) => {
+        try {
+          return decodeBase64(text);
+        } catch {
+          return null;
+        }
+      };
+    default:
+      return null;
+  }
+}
+
+/** Any beginning of `true` or `yes` is true, all else false. */
+function readBoolean(text: string): boolean {
+  const lower = text.toLowerCase();
+  return lower !== "" && ("true".startsWith(lower) || "yes".startsWith(lower));
+}
+
+function readDouble(text: string): number | null {
+  if (/^[+-]?(\d+\.?\d*|\.\d+)([eE][+-]?\d+)?$/.test(text)) return Number(text);
+  return /^[+-]?(NaN|Infinity)$/.test(text) ? Number(text) : null;
+}
+
+function wholeOf(
+  text: string,
+  bits: number,
+  make: (value: bigint) => Value,
+): Value {
+  if (!/^[+-]?\d+$/.test(text)) return null;
+  const value = BigInt(text.replace("+", ""));
+  return BigInt.asIntN(bits, value) === value ? make(value) : null;
+}
+
+function numberCast(from: SqlType, to: SqlType): Cast {
+  if (from.kind === "DOUBLE") return fromDouble(to);
+  if (from.kind === "DECIMAL") return fromDecimal(from, to);
+  // INT or BIGINT, which wrap as Java's do.
+  switch (to.kind) {
+    case "INT":
+      return (value) => Number(BigInt.asIntN(32, value as bigint));
+    case "BIGINT":
+      return (value) => BigInt(value as number);
+    case "DOUBLE":
+      return (value) => Number(value);
+    default: {
+      const decimal = to as DecimalType;
+      return (value) =>
+        fitDecimal(
+          { unscaled: BigInt(value as number | bigint), scale: 0 },
+          decimal,
+        );
+    }
+  }
+}
+
+function fromDecimal({ scale }: DecimalType, to: SqlType): Cast {
+  const one = powerOfTen(scale);
+  switch (to.kind) {
+    case "INT":
+      return (value) => Number(BigInt.asIntN(32, value as bigint / one));
+    case "BIGINT":
+      return (value) => BigInt.asIntN(64, value as bigint / one);
+    case "DOUBLE":
+      return (value) => decimalToDouble(value as bigint, scale);
+    default: {
+      const decimal = to as DecimalType;
+      return (value) =>
+        fitDecimal({ unscaled: value as bigint, scale }, decimal);
+    }
+  }
+}
+
+const INT_MAX = 2 ** 31 - 1;
+
+/** The fraction is cut off; what is beyond the bounds stops there. */
+function fromDouble(to: SqlType): Cast {
+  switch (to.kind) {
+    case "INT":
+      return (value) =>
+        Number.isNaN(value) ? 0 : Math.trunc(
+          Math.max(-INT_MAX - 1, Math.min(value as number, INT_MAX)),
+        );
+    case "BIGINT":
+      return (value) => {
+        const number = value as number;
+        if (Number.isNaN(number)) return 0n;
+        if (number >= 2 ** 63) return 2n ** 63n - 1n;
+        return number <= -(2 ** 63) ? -(2n ** 63n) : BigInt(Math.trunc(number));
+      };
+    default: {
+      const decimal = to as DecimalType;
+      return (value) => {
+        const read = readDecimal(doubleText(value as number));
+        return read && fitDecimal(read, decimal);
+      };
+    }
+  }
+}
+
+/** The narrowest type that both widen to; `null` if there is none. */
+export function commonType(a: SqlType, b: SqlType): SqlType | null {
+  if (sameType(a, b)) return a;
+  if (isNumber(a) && isNumber(b)) {
+    if (a.kind === "DOUBLE" || b.kind === "DOUBLE") return { kind: "DOUBLE" };
+    if (a.kind !== "DECIMAL" && b.kind !== "DECIMAL") return { kind: "BIGINT" };
+    return widerDecimal(decimalOf(a)!, decimalOf(b)!);
+  }
+  if (a.kind === "ARRAY" && b.kind === "ARRAY") {
+    const item = commonType(a.item, b.item);
+    return item && { kind: "ARRAY", item };
+  }
+  if (a.kind === "MAP" && b.kind === "MAP") {
+    const key = commonType(a.key, b.key);
+    const value = commonType(a.value, b.value);
+    return key && value && { kind: "MAP", key, value };
+  }
+  if (a.kind !== "STRUCT" || b.kind !== "STRUCT") return null;
+  const fields: Field[] = [];
+  for (const field of a.fields) {
+    const other = b.fields.find(({ name }) => name === field.name);
+    const type = other === undefined
+      ? field.type
+      : commonType(field.type, other.type);
+    if (type === null) return null;
+    fields.push({ name: field.name, type });
+  }
+  const added = b.fields.filter(({ name }) =>
+    !a.fields.some((field) => field.name === name)
+  );
+  return { kind: "STRUCT", fields: [...fields, ...added] };
+}
+
+/** Like `castTo`, but a value that does not fit the target gives `null` instead of wrapping. */
+export function checkedCast(from: SqlType, to: SqlType): Cast | null {
+  if (from.kind === "BOOLEAN" && isNumber(to)) {
+    const widen = castTo({ kind: "INT" }, to)!;
+    return (value) => value === null ? null : widen(Number(value));
+  }
+  if (isNumber(from) && to.kind === "BOOLEAN") {
+    return (value) => value === null ? null : value != 0;
+  }
+  if (from.kind === "BIGINT" && to.kind === "TIMESTAMP") {
+    return (value) => value === null ? null : Number(value);
+  }
+  const cast = castTo(from, to);
+  if (from.kind === "STRING" && to.kind === "BOOLEAN") {
+    return (value) => {
+      const text = (value as string | null)?.trim() ?? "";
+      if (/^(t|true|y|yes|1)$/i.test(text)) return true;
+      return /^(f|false|n|no|0)$/i.test(text) ? false : null;
+    };
+  }
+  const isWhole = to.kind === "INT" || to.kind === "BIGINT";
+  if (cast === null || !isWhole || !isNumber(from) || isWider(from, to)) {
+    return cast;
+  }
+  const one = from.kind === "DECIMAL" ? powerOfTen(from.scale) : 1n;
+  const end = to.kind === "INT" ? 2 ** 31 : 2 ** 63;
+  return (value) => {
+    if (value === null) return null;
+    const whole = typeof value === "bigint"
+      ? value / one
+      : Math.trunc(value as number);
+    return whole >= -end && whole < end ? cast(value) : null;
+  };
+}

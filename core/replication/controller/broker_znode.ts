@@ -1,0 +1,108 @@
+// The znode that registers this broker in its cluster.
+
+import { isZkError } from "../../platform/wire/zookeeper/errors.ts";
+import type { ClusterOptions } from "./cluster.ts";
+import type { BrokerEndpoint, BrokerStart } from "../metadata/cluster_image.ts";
+import { registerBroker } from "../metadata/registration.ts";
+import { brokerPath, encodeBroker } from "../metadata/znode_layout.ts";
+import type { ZnodeOperation } from "../../platform/coordination/znode_client.ts";
+import { prepareStart, type StorageReport } from "../metadata/broker_start.ts";
+
+const REGISTRATION_TIMEOUT_MS = 30_000;
+
+export class BrokerZnode {
+  /** How long joining the cluster may take. */
+  readonly timeoutMs: number;
+  readonly #options: ClusterOptions;
+  readonly #brokerId: number;
+  #endpoints: readonly BrokerEndpoint[];
+  #start: BrokerStart | undefined;
+  /** The epoch of this process's latest registration. */
+  #epoch: number | null = null;
+
+  constructor(options: ClusterOptions, brokerId: number) {
+    this.timeoutMs = options.registrationTimeoutMs ?? REGISTRATION_TIMEOUT_MS;
+    this.#options = options;
+    this.#brokerId = brokerId;
+    this.#endpoints = options.endpoints;
+  }
+
+  /** @returns The broker's epoch. */
+  async create(): Promise<number> {
+    const { host, znodes, trace } = this.#options;
+    const writes = await this.#prepareStart();
+    return this.#epoch = await registerBroker(
+      { host, znodes },
+      this.#brokerId,
+      this.#content,
+      {
+        writes,
+        timeoutMs: this.timeoutMs,
+        endedEpoch: this.#options.endedEpoch?.() ?? null,
+        onWait: (address) =>
+          trace?.(
+            `Broker ${this.#brokerId} is already registered at ${address}; ` +
+              "waiting for that session to expire",
+          ),
+      },
+    );
+  }
+
+  async #prepareStart(): Promise<ZnodeOperation[]> {
+    const { znodes, storage } = this.#options;
+    if (storage === undefined) return [];
+    // A running process loses nothing between two of its sessions.
+    const report: StorageReport = this.#epoch === null
+      ? storage.report()
+      : { kind: "intact", lastEpoch: this.#epoch };
+    const { epochs, write } = await prepareStart(
+      znodes,
+      this.#brokerId,
+      report,
+    );
+    this.#start = { ...epochs, minIsr: storage.minIsr };
+    return [write];
+  }
+
+  async setEndpoints(endpoints: readonly BrokerEndpoint[]): Promise<void> {
+    const { host, znodes } = this.#options;
+    this.#endpoints = endpoints;
+    await znodes.set(
+      brokerPath(this.#brokerId),
+      encodeBroker(this.#content, host.clock.wallMs()),
+      -1,
+    );
+  }
+
+  /** Only its own: a start that failed may have met that of the broker that has this id. */
+  async remove(): Promise<void> {
+    const { znodes } = this.#options;
+    const path = brokerPath(this.#brokerId);
+    const registered = await znodes.exists(path);
+    if (registered?.ephemeralOwner !== znodes.sessionId) return;
+    await quietly(znodes.delete(path, registered.version));
+  }
+
+  get #content() {
+    const { rack = null, features = {}, jmxPort } = this.#options;
+    return {
+      endpoints: this.#endpoints,
+      rack,
+      features,
+      jmxPort,
+      isKq: true,
+      start: this.#start,
+    };
+  }
+}
+
+/** Ignores a znode that is already gone, or now has another owner. */
+export async function quietly(removal: Promise<unknown>): Promise<void> {
+  try {
+    await removal;
+  } catch (error) {
+    if (!isZkError(error, "NO_NODE", "BAD_VERSION", "SESSION_EXPIRED")) {
+      throw error;
+    }
+  }
+}

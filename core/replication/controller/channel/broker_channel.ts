@@ -1,0 +1,256 @@
+// The controller's connection to one broker. It sends control requests one at a time. A
+// newer state replaces a queued one, so that nothing piles up for a slow broker.
+//
+//   tell ─► orders that it is owed ─► sent and answered, one by one ─► told
+//              ▲                          └─► failed: a pause, all of them again
+//              └── a newer state meanwhile
+
+import { type Host, sleep } from "../../../platform/host/host.ts";
+import {
+  KafkaConnection,
+  type LinkSecurity,
+  UNSECURED,
+} from "../../../platform/rpc/client.ts";
+import { exchange } from "../../../platform/rpc/exchange.ts";
+import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
+import {
+  leaderAndIsrRequest,
+  leaderAndIsrResponse,
+} from "../../../platform/wire/kafka/messages/leader_and_isr.ts";
+import {
+  stopReplicaRequest,
+  stopReplicaResponse,
+} from "../../../platform/wire/kafka/messages/stop_replica.ts";
+import {
+  updateMetadataRequest,
+  updateMetadataResponse,
+} from "../../../platform/wire/kafka/messages/update_metadata.ts";
+import type {
+  BrokerEndpoint,
+  BrokerImage,
+  PartitionImage,
+  TopicImage,
+} from "../../metadata/cluster_image.ts";
+import {
+  type ControlContext,
+  leaderAndIsrOf,
+  type ReplicaAnswer,
+  replicaAnswers,
+  stopReplicaOf,
+  updateMetadataOf,
+} from "./control_messages.ts";
+import {
+  type ControlRequest,
+  controlRequestsFor,
+  type ControlState,
+} from "./control_requests.ts";
+
+const LEADER_AND_ISR = exchange(leaderAndIsrRequest, leaderAndIsrResponse);
+const STOP_REPLICA = exchange(stopReplicaRequest, stopReplicaResponse);
+const UPDATE_METADATA = exchange(updateMetadataRequest, updateMetadataResponse);
+
+/** Before a broker that did not answer is asked again. */
+const RETRY_MS = 100;
+/** How many consecutive failures occur before one is logged. */
+const FAILURES_TRACED = 50;
+const CONNECT_TIMEOUT_MS = 5000;
+
+export interface BrokerChannelOptions {
+  readonly host: Host;
+  readonly controllerId: number;
+  readonly controllerEpoch: number;
+  readonly broker: BrokerImage;
+  /** Where brokers reach each other. */
+  readonly endpointOf: (broker: BrokerImage) => BrokerEndpoint | null;
+  /** What connections begin with; plain ones if omitted. */
+  readonly security?: LinkSecurity;
+  /** The request timeout. */
+  readonly timeoutMs: () => number;
+  /** The offline replicas of a partition. */
+  readonly offlineOf: (
+    topic: TopicImage,
+    partition: PartitionImage,
+  ) => number[];
+  /** A broker has said whether it can use its replica. */
+  readonly onReplica: (answer: ReplicaAnswer) => void;
+  /** Called when the broker has acknowledged all pending state. */
+  readonly onTold: (told: ControlState) => void;
+  readonly trace: (line: string) => void;
+}
+
+const NONE: ReadonlySet<string> = new Set();
+
+/** Sends the controller's latest state to one broker, one request at a time. */
+export class BrokerChannel {
+  readonly #options: BrokerChannelOptions;
+  #connection: KafkaConnection | null = null;
+  #told: ControlState | null = null;
+  #wanted: ControlState | null = null;
+  #hasToAnswer = false;
+  #isRunning = false;
+  #isClosed = false;
+  /** In a row. */
+  #failureCount = 0;
+
+  constructor(options: BrokerChannelOptions) {
+    this.#options = options;
+  }
+
+  get broker(): BrokerImage {
+    return this.#options.broker;
+  }
+
+  /** What the broker knows; `null` for nothing yet. */
+  get acknowledged(): ControlState | null {
+    return this.#told;
+  }
+
+  publish(now: ControlState): void {
+    this.#wanted = now;
+    this.#run();
+  }
+
+  /** Has the broker say again of each of its replicas whether it can use it. */
+  askForReplicas(): void {
+    this.#hasToAnswer = true;
+    this.#run();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#connection?.close();
+  }
+
+  #run(): void {
+    if (this.#isRunning || this.#isClosed) return;
+    this.#isRunning = true;
+    void this.#sendAll();
+  }
+
+  async #sendAll(): Promise<void> {
+    const { host, broker, onTold, trace } = this.#options;
+    while (!this.#isClosed) {
+      const now = this.#wanted;
+      const hasToAnswer = this.#hasToAnswer;
+      if (now === null || (now === this.#told && !hasToAnswer)) break;
+      this.#hasToAnswer = false;
+      try {
+        // Those of kq follow the znodes, and hear only of what is not in them yet.
+        const told = broker.isKq === true
+          ? { image: now.image, deleted: this.#told?.deleted ?? NONE }
+          : this.#told;
+        const orders = controlRequestsFor(broker.id, told, now, hasToAnswer);
+        for (const order of orders) await this.#send(order, now);
+        this.#told = now;
+        this.#failureCount = 0;
+        if (!this.#isClosed) onTold(now);
+      } catch (error) {
+        if (this.#isClosed) return;
+        this.#hasToAnswer ||= hasToAnswer;
+        this.#failureCount += 1;
+        // A broker may register a while before it listens.
+        if (this.#failureCount === FAILURES_TRACED) {
+          const why = error instanceof Error ? error.message : String(error);
+          trace(
+            "Controller: cannot send a metadata update to broker " +
+              `${broker.id}, retrying: ${why}`,
+          );
+        }
+        await sleep(host.clock, RETRY_MS);
+      }
+    }
+    this.#isRunning = false;
+  }
+
+  /** @throws {KafkaError | HostError} Where it is not answered, or refused as a whole. */
+  async #send(order: ControlRequest, { image }: ControlState): Promise<void> {
+    const connection = await this.#connected();
+    const { controllerId, controllerEpoch, broker } = this.#options;
+    const contextFor = (version: number): ControlContext => ({
+      header: { controllerId, controllerEpoch, brokerEpoch: broker.epoch },
+      version,
+      image,
+    });
+    switch (order.kind) {
+      case "leaders": {
+        const version = connection.versionOf(leaderAndIsrRequest);
+        // Brokers that watch the znodes themselves need no requests.
+        if (version < 0) return;
+        const answer = await connection.sendAs(
+          LEADER_AND_ISR,
+          version,
+          leaderAndIsrOf(
+            order.topics,
+            contextFor(version),
+            this.#options.endpointOf,
+          ),
+        );
+        check(answer.errorCode);
+        for (const replica of replicaAnswers(order.topics, answer)) {
+          this.#options.onReplica(replica);
+        }
+        return;
+      }
+      case "metadata": {
+        const version = connection.versionOf(updateMetadataRequest);
+        if (version < 0) return;
+        const answer = await connection.sendAs(
+          UPDATE_METADATA,
+          version,
+          updateMetadataOf(
+            order,
+            contextFor(version),
+            this.#options.offlineOf,
+          ),
+        );
+        return check(answer.errorCode);
+      }
+      case "stop": {
+        const version = connection.versionOf(stopReplicaRequest);
+        if (version < 0) return;
+        const answer = await connection.sendAs(
+          STOP_REPLICA,
+          version,
+          stopReplicaOf(order.replicas, contextFor(version)),
+        );
+        check(answer.errorCode);
+        for (const { errorCode } of answer.partitionErrors) {
+          // One on a lost directory goes when that is repaired.
+          if (errorCode !== ErrorCode.KAFKA_STORAGE_ERROR) check(errorCode);
+        }
+      }
+    }
+  }
+
+  async #connected(): Promise<KafkaConnection> {
+    if (this.#connection?.isOpen) return this.#connection;
+    const {
+      host,
+      broker,
+      endpointOf,
+      controllerId,
+      timeoutMs,
+      security = UNSECURED,
+    } = this.#options;
+    const endpoint = endpointOf(broker);
+    if (endpoint === null) {
+      throw new KafkaError(
+        "BROKER_NOT_AVAILABLE",
+        `Broker ${broker.id} has no inter-broker listener.`,
+      );
+    }
+    const connection = await KafkaConnection.open(host, endpoint, {
+      clientId: `${controllerId}`,
+      connectTimeoutMs: CONNECT_TIMEOUT_MS,
+      requestTimeoutMs: timeoutMs(),
+      ...await security(),
+    });
+    if (this.#isClosed) connection.close();
+    return this.#connection = connection;
+  }
+}
+
+/** @throws {KafkaError} If it is an error. */
+function check(errorCode: number): void {
+  if (errorCode !== ErrorCode.NONE) throw KafkaError.ofCode(errorCode);
+}

@@ -1,0 +1,325 @@
+// A broker's membership in its cluster: it registers, follows the metadata, can become
+// the controller, and changes the metadata for its clients.
+//
+//   const cluster = await openCluster({ host, znodes, brokerId: 1, endpoints, … });
+//   cluster.image                        everything known now; immutable
+//   cluster.onChange((image, before) => …)   each new image, with the one before
+//   await cluster.createTopic({ name: "orders", partitionCount: 3, replicationFactor: 1 })
+//   await cluster.close()                deregisters
+//
+// The metadata is in znodes, in Kafka's own layout, so that brokers of Apache Kafka may
+// share the cluster. An admin call resolves when the image of this broker shows its
+// effect and the listeners have been notified: a created topic has leaders then (or the
+// call has timed out).
+//
+// Errors of the admin calls are `KafkaError`s with Kafka's codes and wording.
+
+import { type Trace } from "../../platform/base/trace.ts";
+import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
+import type { Host } from "../../platform/host/host.ts";
+import type { KafkaError } from "../../platform/wire/kafka/errors.ts";
+import type {
+  BrokerEndpoint,
+  BrokerImage,
+  ClusterImage,
+  ConfigOverrides,
+  FeatureRange,
+} from "../metadata/cluster_image.ts";
+import type { ControllerUpdate } from "../metadata/controller_updates.ts";
+import type { IsrProposal } from "./isr/decide_isr_change.ts";
+import type {
+  ClientEntity,
+  ClientEntityConfig,
+} from "../metadata/entity_admin.ts";
+import type { LinkSecurity } from "../../platform/rpc/client.ts";
+import type { IsrOutcome } from "./isr/isr_changes.ts";
+import type { BalanceSettings } from "./election/leader_balance.ts";
+import type { RecoveryOptions } from "./election/unclean_recovery.ts";
+import type { StorageReport } from "../metadata/broker_start.ts";
+
+export interface ClusterOptions {
+  readonly host: Host;
+  /** The broker's session; the caller closes it after the cluster. */
+  readonly znodes: ZnodeClient;
+  /** `broker.id`; -1 has one generated, above `reservedBrokerIdMax`. */
+  readonly brokerId: number;
+  /** `reserved.broker.max.id`; 1000 if omitted. */
+  readonly reservedBrokerIdMax?: number;
+  /** Advertised addresses, the listener of each among them. */
+  readonly endpoints: readonly BrokerEndpoint[];
+  readonly rack?: string | null;
+  /** Published for tools that find brokers by their znodes. */
+  readonly jmxPort?: number;
+  readonly features?: Readonly<Record<string, FeatureRange>>;
+  /** Where brokers reach each other; if omitted, this one sends none as controller. */
+  readonly endpointBetweenBrokers?: (
+    broker: BrokerImage,
+  ) => BrokerEndpoint | null;
+  /** What connections between brokers begin with; plain ones if omitted. */
+  readonly linkSecurity?: LinkSecurity;
+  /** How long another broker may take to respond to the controller; 30 s if omitted. */
+  readonly controlTimeoutMs?: () => number;
+  /** From `meta.properties` where there is one: another cluster is rejected. */
+  readonly expectedClusterId?: string | null;
+  /**
+   * Whether an empty coordinator begins that cluster again, as one inside the broker
+   * does; so if omitted.
+   */
+  readonly restoresCluster?: boolean;
+  /** The broker epoch of this broker's previous run, if that has certainly ended. */
+  readonly endedEpoch?: () => number | null;
+  /**
+   * How long a former registration of the same id is waited for to expire; 30 s if
+   * omitted.
+   */
+  readonly registrationTimeoutMs?: number;
+  /**
+   * Called once the cluster's image is there, before other brokers learn of this one:
+   * it is given nothing to lead until this resolves.
+   */
+  readonly beforeJoining?: (cluster: ClusterMembership) => Promise<void>;
+  /** Logs errors that cannot be returned to a client: one line, no secrets. */
+  readonly trace?: Trace;
+  /**
+   * Whether this broker has lost its replica of a partition with a log directory; none
+   * if omitted.
+   */
+  readonly isReplicaLost?: (topic: string, index: number) => boolean;
+  /** What to report when registering. Without it, this broker's partitions have no ELR. */
+  readonly storage?: {
+    /** Called after `beforeJoining`. */
+    readonly report: () => StorageReport;
+    /** `min.insync.replicas` of the configuration file. */
+    readonly minIsr: number;
+  };
+  /** How to compare logs as controller. Without it, they are not compared. */
+  readonly recovery?: RecoveryOptions;
+  /** Topics with `unclean.leader.election.enable` unset; false if omitted. */
+  readonly uncleanElectionDefault?: () => boolean;
+  /**
+   * How many replicas topics are to have, by their names: the controller gives them
+   * these once enough brokers live.
+   */
+  readonly wantedReplicas?: () => ReadonlyMap<string, number>;
+  /** Called with the time it took to decide and write leader and ISR changes. */
+  readonly onElected?: (tookMs: number) => void;
+  /** Whether and when leaders by preference lead again; never if omitted. */
+  readonly balance?: () => BalanceSettings;
+}
+
+export interface CreateTopicOptions {
+  readonly name: string;
+  /** At least 1, and `replicationFactor` too, unless `assignments` says it all. */
+  readonly partitionCount?: number;
+  readonly replicationFactor?: number;
+  /** Replicas of each partition by its number, which run from 0. */
+  readonly assignments?: ReadonlyMap<number, readonly number[]>;
+  /** Overrides, checked by the caller. */
+  readonly config?: ReadonlyMap<string, string>;
+  /** Checks everything and changes nothing. */
+  readonly validateOnly?: boolean;
+  /** How long to wait for leaders; 30 s if omitted. */
+  readonly timeoutMs?: number;
+}
+
+/** What a created topic is, or would be. */
+export interface CreatedTopic {
+  readonly name: string;
+  /** The zero id where only validated. */
+  readonly topicId: string;
+  readonly partitionCount: number;
+  /** Of the first partition. */
+  readonly replicationFactor: number;
+  readonly assignments: readonly (readonly number[])[];
+}
+
+export interface CreatePartitionsOptions {
+  readonly name: string;
+  /** How many the topic shall have in all. */
+  readonly totalCount: number;
+  /** Replicas of each added partition, in order; chosen where null. */
+  readonly assignments?: readonly (readonly number[])[] | null;
+  readonly validateOnly?: boolean;
+  readonly timeoutMs?: number;
+}
+
+/** Which partition shall have which leader. */
+export interface ElectLeaderOptions {
+  readonly topic: string;
+  readonly index: number;
+  /** The first of its replicas, or any that lives where none in sync does. */
+  readonly election: "preferred" | "unclean";
+  /** How long to wait until it is seen here; 60 s if omitted. */
+  readonly timeoutMs?: number;
+}
+
+/** Where the replicas of a partition shall be. */
+export interface ReplicaMove {
+  readonly index: number;
+  /** The preferred leader first; `null` calls off the move that is in progress. */
+  readonly replicas: readonly number[] | null;
+}
+
+/** All that shall be set; or what gives it, from all that is, and may be asked again. */
+export type ConfigChange =
+  | ConfigOverrides
+  | ((now: ConfigOverrides) => ConfigOverrides);
+
+/** Which topic: exactly one of the two. */
+export type TopicReference = { readonly name: string } | {
+  readonly topicId: string;
+};
+
+export interface PartitionReference {
+  readonly topic: string;
+  readonly index: number;
+}
+
+export interface ProducerIdBlock {
+  readonly firstId: number;
+  readonly count: number;
+}
+
+/**
+ * A broker's interface to its cluster: registration, metadata, the controller role and
+ * admin calls.
+ */
+export interface ClusterMembership {
+  readonly brokerId: number;
+  /** czxid of the registration. */
+  readonly brokerEpoch: number;
+  readonly clusterId: string;
+  readonly isController: boolean;
+  /** Whether brokers of Apache Kafka are there, or may come back to their replicas. */
+  readonly isMixed: boolean;
+  /** Whether this broker is no member now, and is to lead nothing. */
+  readonly isFenced: boolean;
+  /**
+   * Whether the session may have ended unheard, so that others may have taken this
+   * broker's place.
+   */
+  readonly isCutOff: boolean;
+  readonly image: ClusterImage;
+  /** As controller: the number of offline partitions that wait for replicas to compare logs. */
+  readonly waitingPartitionCount: number;
+  /** Calls `run` for each new image, in order, synchronously; returns how to stop. */
+  onChange(
+    run: (image: ClusterImage, before: ClusterImage) => void,
+  ): () => void;
+  /** Whether there is a topic of a name; also true of one whose znode cannot be read. */
+  hasTopic(name: string): boolean;
+  /**
+   * Takes over what a request of the controller says; resolves when the image shows
+   * it, or something newer.
+   *
+   * @throws {KafkaError} STALE_CONTROLLER_EPOCH, STALE_BROKER_EPOCH.
+   */
+  hear(news: ControllerUpdate): Promise<void>;
+  /** Whether this broker's replica of a partition is to go, by the znodes. */
+  isReplicaLeaving(topic: string, index: number): Promise<boolean>;
+  /**
+   * Signals that the results of `isReplicaLost` have changed, so other brokers must
+   * lead.
+   */
+  replicasLost(): void;
+  /** Tells all others where clients connect to this broker from now on. */
+  setEndpoints(endpoints: readonly BrokerEndpoint[]): Promise<void>;
+  /** Called once when the session has ended without `close`: the broker must stop serving. */
+  onLost(run: () => void): () => void;
+  /**
+   * @throws {KafkaError} INVALID_TOPIC_EXCEPTION, TOPIC_ALREADY_EXISTS,
+   * INVALID_PARTITIONS, INVALID_REPLICATION_FACTOR, INVALID_REPLICA_ASSIGNMENT,
+   * REQUEST_TIMED_OUT (the topic is made all the same).
+   */
+  createTopic(options: CreateTopicOptions): Promise<CreatedTopic>;
+  /** @throws {KafkaError} UNKNOWN_TOPIC_OR_PARTITION, INVALID_PARTITIONS, INVALID_REPLICA_ASSIGNMENT, REQUEST_TIMED_OUT. */
+  createPartitions(
+    options: CreatePartitionsOptions,
+  ): Promise<{ readonly assignments: readonly (readonly number[])[] }>;
+  /** @throws {KafkaError} UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID, REQUEST_TIMED_OUT. */
+  deleteTopic(
+    topic: TopicReference,
+    options?: { readonly timeoutMs?: number },
+  ): Promise<void>;
+  /** Changes the overrides of a topic. @throws {KafkaError} UNKNOWN_TOPIC_OR_PARTITION. */
+  setTopicConfig(name: string, config: ConfigChange): Promise<void>;
+  /** Changes the overrides of a broker, or of all brokers (null). */
+  setBrokerConfig(brokerId: number | null, config: ConfigChange): Promise<void>;
+  /** Changes the overrides of a group, which need not exist. */
+  setGroupConfig(groupId: string, config: ConfigChange): Promise<void>;
+  /**
+   * As controller: has a partition led by another.
+   *
+   * @throws {KafkaError} NOT_CONTROLLER, UNKNOWN_TOPIC_OR_PARTITION,
+   *   ELECTION_NOT_NEEDED, PREFERRED_LEADER_NOT_AVAILABLE,
+   *   ELIGIBLE_LEADERS_NOT_AVAILABLE, LEADER_NOT_AVAILABLE (a concurrent change),
+   *   REQUEST_TIMED_OUT.
+   */
+  electLeader(options: ElectLeaderOptions): Promise<void>;
+  /**
+   * As controller: begins to move partitions to other brokers. Resolves when the image
+   * shows it.
+   *
+   * @param moves By topic, each partition once.
+   * @param bytesPerSecond What each broker may send and fetch for them; the throttle
+   * ends by itself. `null`, or left out, throttles nothing.
+   * @returns For each, why it is rejected; `null` if it is not.
+   * @throws {KafkaError} NOT_CONTROLLER, REQUEST_TIMED_OUT.
+   */
+  moveReplicas(
+    moves: ReadonlyMap<string, readonly ReplicaMove[]>,
+    bytesPerSecond?: number | null,
+  ): Promise<ReadonlyMap<string, readonly (KafkaError | null)[]>>;
+  /**
+   * As controller: changes the rate of throttled reassignments; `null` removes the
+   * throttle.
+   *
+   * @throws {KafkaError} NOT_CONTROLLER, REQUEST_TIMED_OUT.
+   */
+  throttleMoves(bytesPerSecond: number | null): Promise<void>;
+  /**
+   * As controller: decides on what a leader proposes of its in-sync replicas.
+   *
+   * @param leaderId This broker if omitted.
+   * @returns For each, what holds now, or an error code.
+   */
+  changeIsrs(
+    proposals: readonly IsrProposal[],
+    leaderId?: number,
+  ): Promise<readonly IsrOutcome[]>;
+  /**
+   * As controller: has others lead what a broker leads that is about to stop.
+   *
+   * @returns What it leads still, for which there is another replica but none in sync.
+   * @throws {KafkaError} NOT_CONTROLLER, STALE_BROKER_EPOCH.
+   */
+  controlledShutdown(
+    brokerId: number,
+    brokerEpoch: number,
+  ): Promise<readonly PartitionReference[]>;
+  /**
+   * The process of a registered broker has ended, though its session lasts: others
+   * lead what it led, and take its place as controller.
+   *
+   * @param epoch Of the registration that it ended under.
+   */
+  brokerEnded(brokerId: number, epoch: number): void;
+  /** A broker that `brokerEnded` reported responds again. */
+  brokerReturned(brokerId: number): void;
+  /** Credentials and quotas of all users, client ids and addresses that have any. */
+  clientEntities(): Promise<ClientEntityConfig[]>;
+  /** What is kept of one of them; empty if nothing is. */
+  clientEntity(entity: ClientEntity): Promise<ConfigOverrides>;
+  /**
+   * Changes the stored config of one entity. `change` is called again after a
+   * concurrent change. If it throws, the error is rethrown and nothing changes.
+   */
+  changeClientEntity(
+    entity: ClientEntity,
+    change: (now: ConfigOverrides) => ConfigOverrides,
+  ): Promise<void>;
+  /** Allocates a block of unique producer ids, for this broker if `brokerId` is omitted. */
+  allocateProducerIds(brokerId?: number): Promise<ProducerIdBlock>;
+  /** Gives up the controllership, deregisters, stops following. The session stays open. */
+  close(): Promise<void>;
+}

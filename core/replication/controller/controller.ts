@@ -1,0 +1,593 @@
+// The controller: the one broker that decides for the cluster.
+//
+// Brokers race to create /controller, together with the next /controller_epoch. The
+// winner drives the cluster to its desired state: partitions have live leaders, and
+// topics marked for deletion are removed. On every change it compares the changed part
+// of the image with that state, so it needs no record of work in progress. Each write
+// checks the controller epoch, so a controller that was deposed without knowing it
+// changes nothing.
+
+import { Serial } from "../../platform/base/serial.ts";
+import { giveWay, type Host } from "../../platform/host/host.ts";
+import type {
+  ZnodeClient,
+  ZnodeOperation,
+} from "../../platform/coordination/znode_client.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
+import { isZkError, ZkError } from "../../platform/wire/zookeeper/errors.ts";
+import { FencedBrokers } from "./election/fenced_brokers.ts";
+import {
+  type ClusterImage,
+  partitionOf,
+  type TopicImage,
+} from "../metadata/cluster_image.ts";
+import { changeNumber } from "../metadata/config_reader.ts";
+import type { PartitionReference } from "./cluster.ts";
+import {
+  decideChanges,
+  type PartitionChange,
+} from "./election/decide_changes.ts";
+import type { IsrProposal } from "./isr/decide_isr_change.ts";
+import {
+  type BalanceSettings,
+  LeaderBalance,
+} from "./election/leader_balance.ts";
+import type { ChannelManager } from "./channel/channel_manager.ts";
+import { changeIsrs, type IsrOutcome } from "./isr/isr_changes.ts";
+import { takeLostDirectories } from "../metadata/log_dir_events.ts";
+import { ReassignmentThrottles } from "./reassignment/reassignment_throttles.ts";
+import { Reassignments } from "./reassignment/reassignments.ts";
+import { takeOver } from "./controller_failover.ts";
+import {
+  type ControllerEpoch,
+  missingOf,
+  writeFenced,
+} from "./fenced_writes.ts";
+import { AdminZnodes } from "./reassignment/admin_znodes.ts";
+import { deleteTopics } from "./topics/topic_deletions.ts";
+import { assignTopicIds } from "./topics/topic_ids.ts";
+import { DirtyTopics } from "./election/dirty_topics.ts";
+import {
+  CONFIG_CHANGES,
+  CONTROLLER,
+  CONTROLLER_EPOCH,
+  DELETE_TOPICS,
+  encodeController,
+  encodeEpoch,
+  encodeState,
+  parseEpoch,
+  partitionPath,
+  partitionsPath,
+  statePath,
+} from "../metadata/znode_layout.ts";
+import { assert } from "../../platform/base/assert.ts";
+import type { Trace } from "../../platform/base/trace.ts";
+import { effectiveMinIsr } from "../metadata/eligible_replicas.ts";
+import { assertNextState } from "./election/state_invariants.ts";
+import {
+  type RecoveryOptions,
+  UncleanRecovery,
+} from "./election/unclean_recovery.ts";
+
+/** How long a note of a configuration change is kept for slow brokers. */
+const CONFIG_CHANGE_KEPT_MS = 15 * 60_000;
+
+/** Between brokers that would take the place of a controller. */
+const TAKE_OVER_STEP_MS = 20;
+
+/** New partitions in one transaction. More would hold the coordinator's event loop for over a few milliseconds. */
+const NEW_PARTITIONS_PER_WRITE = 50;
+
+/** What a write gets that was decided on an image behind the znodes. */
+const BEHIND: readonly string[] = ["NODE_EXISTS", "BAD_VERSION", "NO_NODE"];
+
+export interface ControllerOptions {
+  readonly host: Host;
+  readonly znodes: ZnodeClient;
+  readonly brokerId: number;
+  /** The newest image. */
+  readonly image: () => ClusterImage;
+  readonly uncleanElectionDefault: () => boolean;
+  /** Whether this broker has lost its replica of a partition with a log directory. */
+  readonly isReplicaLost: (topic: string, index: number) => boolean;
+  readonly balance: () => BalanceSettings;
+  /** Called with topics whose deletion waits for a broker: they are no longer in use. */
+  readonly onEnded: (topicIds: readonly string[]) => void;
+  /** To the other brokers; `null` if each follows the znodes by itself. */
+  readonly links: ChannelManager | null;
+  /** See `ClusterOptions`. */
+  readonly onElected?: (tookMs: number) => void;
+  /** See `ClusterOptions`. */
+  readonly recovery?: RecoveryOptions;
+  /** How many replicas some topics are to have once there are brokers for them. */
+  readonly wantedReplicas: () => ReadonlyMap<string, number>;
+  readonly trace: Trace;
+  /** Called where the znodes cannot be read or written any more. */
+  readonly onFailure: (error: unknown) => void;
+}
+
+/**
+ * Acts as the controller for one controller epoch: elects leaders and reconciles the
+ * cluster with its desired state.
+ */
+export class Controller {
+  readonly #options: ControllerOptions;
+  readonly #znodes: ZnodeClient;
+  readonly #serial = new Serial();
+  readonly #watchNotes = () => this.#scheduleReconcile();
+  readonly #absent: FencedBrokers;
+  readonly #undecided = new DirtyTopics();
+  readonly #balance: LeaderBalance;
+  readonly #moves: Reassignments;
+  readonly #toolNotes: AdminZnodes;
+  /** The throttles of the reassignments that clients request. */
+  readonly throttles: ReassignmentThrottles;
+  /** `null` if this broker does not compare logs. */
+  readonly recovery: UncleanRecovery | null;
+  readonly #stopLooking: () => void;
+  /** Ids of topics that this controller has deleted, and that the image may still show. */
+  readonly #deleted = new Set<string>();
+  #present: ControllerEpoch | null = null;
+  #isScheduled = false;
+  #isClosed = false;
+
+  constructor(options: ControllerOptions) {
+    this.#options = options;
+    this.#znodes = options.znodes;
+    this.#absent = new FencedBrokers(options.host.clock, options.image);
+    this.#balance = new LeaderBalance(options.host.clock, options.balance);
+    this.#moves = new Reassignments(options);
+    this.#toolNotes = new AdminZnodes(options);
+    this.throttles = new ReassignmentThrottles(options);
+    this.recovery = options.recovery === undefined
+      ? null
+      : new UncleanRecovery({
+        ...options.recovery,
+        clock: options.host.clock,
+        image: options.image,
+        onDue: (topics) => {
+          this.#undecided.add(topics);
+          this.#scheduleReconcile();
+        },
+        trace: options.trace,
+      });
+    this.#stopLooking = this.#balance.everyLook(() => {
+      if (this.#term !== null) this.#scheduleReconcile();
+    });
+  }
+
+  get #term(): ControllerEpoch | null {
+    return this.#present;
+  }
+
+  set #term(term: ControllerEpoch | null) {
+    assert(
+      term === null || term.epoch >= (this.#present?.epoch ?? 0),
+      "The controller epoch never decreases",
+    );
+    this.#present = term;
+    if (term !== null) return;
+    this.#options.links?.close();
+    this.recovery?.clear();
+  }
+
+  get isActive(): boolean {
+    return this.#term !== null;
+  }
+
+  /** Tries to become controller; does nothing where there is one. */
+  elect(): Promise<void> {
+    return this.#serial.run(() => this.#elect());
+  }
+
+  /** Takes note of a new image: acts on it, soon, or takes the place of a controller that is gone. */
+  imageChanged(image: ClusterImage, before: ClusterImage): void {
+    this.#undecided.addChanges(image, before);
+    if (image.brokers !== before.brokers) this.#options.links?.meet(image);
+    const { brokerId } = this.#options;
+    const isOther = image.controllerId !== brokerId;
+    // An image from before this controller epoch says nothing about it.
+    if (isOther && image.controllerEpoch >= (this.#term?.epoch ?? Infinity)) {
+      this.#term = null;
+    }
+    if (image.controllerId === -1) this.#soon(() => this.#elect());
+    this.#scheduleReconcile();
+  }
+
+  /**
+   * Runs a requested change, with nothing else in progress.
+   *
+   * @throws {KafkaError} NOT_CONTROLLER.
+   */
+  change<T>(run: (term: ControllerEpoch) => Promise<T>): Promise<T> {
+    return this.#serial.run(async () => {
+      const term = this.#term;
+      if (term === null) throw new KafkaError("NOT_CONTROLLER");
+      try {
+        return await run(term);
+      } catch (error) {
+        if (!(error instanceof ZkError) || error.operationIndex !== 0) {
+          throw error;
+        }
+        if (this.#term === term) this.#term = null;
+        throw new KafkaError("NOT_CONTROLLER");
+      }
+    });
+  }
+
+  /** See `ClusterMembership.changeIsrs`. */
+  changeIsrs(
+    leaderId: number,
+    proposals: readonly IsrProposal[],
+  ): Promise<IsrOutcome[]> {
+    const { brokers, topics } = this.#options.image();
+    // Older leaders do not say under which registration a follower fetches.
+    const told = proposals.map((proposal) => ({
+      ...proposal,
+      isr: proposal.isr.map(({ brokerId, brokerEpoch }) => ({
+        brokerId,
+        brokerEpoch: brokerEpoch < 0
+          ? brokers.get(brokerId)?.epoch ?? -1
+          : brokerEpoch,
+      })),
+    }));
+    return changeIsrs(
+      {
+        znodes: this.#znodes,
+        term: () => this.#term,
+        isDeleted: (topic) =>
+          this.#deleted.has(topics.get(topic)?.topicId ?? ""),
+        minIsr: (name, index) => {
+          const image = this.#options.image();
+          const topic = image.topics.get(name);
+          const partition = topic?.partitions[index];
+          return topic && partition
+            ? effectiveMinIsr(image, topic, partition)
+            : null;
+        },
+        isEligible: (_topic, _index, { brokerId, brokerEpoch }) =>
+          brokerEpoch === brokers.get(brokerId)?.epoch &&
+          this.#absent.mayJoin(brokerId),
+      },
+      leaderId,
+      told,
+    );
+  }
+
+  /** See `ClusterMembership.controlledShutdown`. */
+  async controlledShutdown(
+    brokerId: number,
+    brokerEpoch: number,
+  ): Promise<PartitionReference[]> {
+    if (this.#term === null) throw new KafkaError("NOT_CONTROLLER");
+    const known = this.#options.image().brokers.get(brokerId);
+    if (known === undefined) throw new KafkaError("BROKER_NOT_AVAILABLE");
+    if (brokerEpoch >= 0 && brokerEpoch < known.epoch) {
+      throw new KafkaError("STALE_BROKER_EPOCH");
+    }
+    this.#absent.leaves(brokerId, known.epoch);
+    this.#undecided.addAll();
+    const rest = await this.#serial.run(async () => {
+      await this.#reconcile();
+      return this.#options.image();
+    });
+    return [...rest.topics.values()].flatMap(({ name, partitions }) =>
+      partitions.filter(({ leader, replicas, isr }) =>
+        leader === brokerId && replicas.length > 1 &&
+        !isr.some((id) => id !== brokerId && rest.brokers.has(id))
+      ).map(({ index }) => ({ topic: name, index }))
+    );
+  }
+
+  /** See `ClusterMembership.brokerEnded`. */
+  brokerEnded(brokerId: number, epoch: number): void {
+    if (!this.#absent.suspect(brokerId, epoch) || this.#isClosed) return;
+    const { host, image, trace } = this.#options;
+    this.#undecided.addAll();
+    const { controllerId, brokers } = image();
+    if (controllerId !== brokerId) return this.#scheduleReconcile();
+    // One after the other, so that they do not get in each other's way.
+    const rank = [...brokers.keys()].filter((id) => id !== brokerId).sort((
+      a,
+      b,
+    ) => a - b).indexOf(this.#options.brokerId);
+    host.clock.after(rank * TAKE_OVER_STEP_MS, () =>
+      this.#soon(async () => {
+        if (this.#term !== null || this.#isClosed) return;
+        if (image().controllerId !== brokerId) return;
+        const own = { znodes: this.#znodes, brokerId: this.#options.brokerId };
+        this.#term = await takeOver(
+          { ...own, wallMs: host.clock.wallMs() },
+          { brokerId, epoch },
+        );
+        if (this.#term === null) return;
+        trace(
+          `Took over from controller ${brokerId}, which is down or unreachable`,
+        );
+        this.#undecided.addAll();
+        this.#scheduleReconcile();
+      }));
+  }
+
+  /** See `ClusterMembership.brokerReturned`. */
+  brokerReturned(brokerId: number): void {
+    if (this.#absent.clear(brokerId)) this.replicasLost();
+  }
+
+  /** Handles replicas that a broker has lost, or other updates from brokers. */
+  replicasLost(): void {
+    this.#undecided.addAll();
+    this.#scheduleReconcile();
+  }
+
+  /** Resigns because the session has ended: another broker may be the controller now. */
+  resign(): void {
+    this.#term = null;
+  }
+
+  /**
+   * Acts no more; what is in progress is finished.
+   *
+   * @returns The controller epoch that is given up, for the caller to end on the
+   *   coordinator.
+   */
+  async close(): Promise<ControllerEpoch | null> {
+    this.#isClosed = true;
+    this.#stopLooking();
+    await this.#serial.idle();
+    const term = this.#term;
+    this.#term = null;
+    return term;
+  }
+
+  #scheduleReconcile(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    this.#soon(() => this.#reconcile());
+  }
+
+  #soon(job: () => Promise<void>): void {
+    this.#serial.run(job).catch((error) => {
+      if (!this.#isClosed) this.#options.onFailure(error);
+    });
+  }
+
+  async #elect(): Promise<void> {
+    if (this.#term !== null || this.#isClosed) return;
+    const { host, brokerId } = this.#options;
+    const { data, stat } = await this.#znodes.get(CONTROLLER_EPOCH);
+    const epoch = parseEpoch(data) + 1;
+    try {
+      const [, set] = await this.#znodes.multi([
+        {
+          kind: "create",
+          path: CONTROLLER,
+          data: encodeController(brokerId, host.clock.wallMs()),
+          mode: "ephemeral",
+        },
+        {
+          kind: "set",
+          path: CONTROLLER_EPOCH,
+          data: encodeEpoch(epoch),
+          version: stat.version,
+        },
+      ]);
+      this.#term = { epoch, epochVersion: set.stat!.version };
+    } catch (error) {
+      if (!isZkError(error, "NODE_EXISTS", "BAD_VERSION")) throw error;
+      // Another broker was faster, and its end is watched; or a response was lost.
+      this.#term = await this.#ownTerm();
+    }
+  }
+
+  /** The controller epoch of this very session, if it has one. */
+  async #ownTerm(): Promise<ControllerEpoch | null> {
+    const controller = await this.#znodes.exists(CONTROLLER);
+    if (controller?.ephemeralOwner !== this.#znodes.sessionId) return null;
+    // No other broker can raise it for as long as that znode is there.
+    const { data, stat } = await this.#znodes.get(CONTROLLER_EPOCH);
+    return { epoch: parseEpoch(data), epochVersion: stat.version };
+  }
+
+  async #reconcile(): Promise<void> {
+    this.#isScheduled = false;
+    // Held fast: it may end while the coordinator is asked, and its check fails then.
+    const term = this.#term;
+    if (term === null || this.#isClosed) return this.#undecided.addAll();
+    const image = this.#options.image();
+    // The election may be newer than the image: the one that shows it comes here.
+    if (image.controllerEpoch !== term.epoch) return;
+    const topics = [...this.#undecided.take(image)];
+    this.#moves.note(topics);
+    try {
+      const deleted = await this.#deleteTopics(image, term);
+      // Until the image shows that they are gone, their deletion may be taken back.
+      this.#undecided.add(deleted);
+      const named = await assignTopicIds(this.#znodes, topics, image, {
+        term,
+        randomBytes: (count) => this.#options.host.randomBytes(count),
+      });
+      const leaving = this.#absent.now(this.#options.brokerId);
+      const isLeftAlone = ({ name, topicId }: TopicImage) =>
+        deleted.has(name) || named.has(name) || this.#deleted.has(topicId);
+      const { host: { clock }, onElected } = this.#options;
+      const beganMs = clock.monotonicMs();
+      const rules = {
+        isUncleanAllowed: (topic: TopicImage) => this.#isUncleanAllowed(topic),
+        lostBy: (topic: string, index: number) =>
+          this.#lostBy(image, topic, index),
+      };
+      const clean = decideChanges(image, {
+        ...rules,
+        topics,
+        isLeftAlone,
+        leaving,
+      });
+      // A topic with clean changes comes here again once they are written.
+      const changing = new Set(clean.map(({ topic }) => topic));
+      const recovered = this.recovery?.decide(
+        image,
+        topics.filter((each) => !isLeftAlone(each) && !changing.has(each.name)),
+        rules,
+      ) ?? [];
+      const urgent = [...recovered, ...clean];
+      const changes = urgent.length > 0
+        ? urgent
+        : this.#balance.decide(image, leaving).filter(({ topic }) =>
+          !isLeftAlone(image.topics.get(topic)!)
+        );
+      for (const { topic, index, state } of changes) {
+        assertNextState(partitionOf(image, topic, index)!, state);
+      }
+      await this.#write(changes, term);
+      for (const { announce } of recovered) announce();
+      if (urgent.length > 0) onElected?.(clock.monotonicMs() - beganMs);
+      if (changes.length === 0) {
+        await this.#moves.advance(image, term, { isLeftAlone, leaving });
+        await this.#toolNotes.move(image, term, this.#watchNotes);
+        await this.#toolNotes.elect(
+          image,
+          (changes) => this.#write(changes, term),
+          this.#watchNotes,
+        );
+        await this.throttles.lift(image, term);
+      }
+      await this.#purgeConfigChanges();
+      await this.#askThoseWithoutDirectories();
+    } catch (error) {
+      this.#undecided.addAll();
+      if (!(error instanceof ZkError) || isLost(error)) throw error;
+      // The image was behind, by our own last write or by another broker's: the one
+      // that shows it comes here again, so there is nothing to log.
+      if (!BEHIND.includes(error.errorName)) {
+        this.#options.trace(`Controller: ${error.message}`);
+      }
+      if (error.operationIndex === 0 && this.#term === term) this.#term = null;
+    }
+  }
+
+  #lostBy(
+    { topics }: ClusterImage,
+    topic: string,
+    index: number,
+  ): readonly number[] {
+    const { isReplicaLost, brokerId, links } = this.#options;
+    const others = links?.lostBy(topics.get(topic)!, index) ?? [];
+    return isReplicaLost(topic, index) ? [...others, brokerId] : others;
+  }
+
+  async #askThoseWithoutDirectories(): Promise<void> {
+    const { links } = this.#options;
+    if (links === null) return;
+    const brokers = await takeLostDirectories(
+      this.#znodes,
+      this.#watchNotes,
+    );
+    for (const brokerId of brokers) links.askForReplicas(brokerId);
+  }
+
+  #isUncleanAllowed(topic: TopicImage): boolean {
+    const own = topic.config.get("unclean.leader.election.enable");
+    return own === undefined
+      ? this.#options.uncleanElectionDefault()
+      : own === "true";
+  }
+
+  /** Changes of existing partitions go first and together, because clients wait for them. */
+  async #write(
+    changes: readonly PartitionChange[],
+    term: ControllerEpoch,
+  ): Promise<void> {
+    const created = changes.filter(isNew);
+    if (created.length <= NEW_PARTITIONS_PER_WRITE) {
+      return await this.#writePart(changes, term);
+    }
+    await this.#writePart(changes.filter((change) => !isNew(change)), term);
+    while (created.length > 0) {
+      await giveWay(this.#options.host.clock);
+      await this.#writePart(created.splice(0, NEW_PARTITIONS_PER_WRITE), term);
+    }
+  }
+
+  async #writePart(
+    changes: readonly PartitionChange[],
+    term: ControllerEpoch,
+  ): Promise<void> {
+    const parents = new Set<string>();
+    for (const { topic, index } of changes.filter(isNew)) {
+      parents.add(partitionsPath(topic)).add(partitionPath(topic, index));
+    }
+    const missing = await missingOf(this.#znodes, [...parents]);
+    const operations = changes.flatMap((change): ZnodeOperation[] => {
+      const { topic, index, state, partitionEpoch } = change;
+      const path = statePath(topic, index);
+      const data = encodeState({ ...state, controllerEpoch: term.epoch });
+      if (!isNew(change)) {
+        return [{ kind: "set", path, data, version: partitionEpoch }];
+      }
+      const made = [partitionsPath(topic), partitionPath(topic, index)]
+        .filter((parent) => missing.delete(parent));
+      return [
+        ...made.map((parent) => createEmpty(parent)),
+        { kind: "create", path, data, mode: "persistent" },
+      ];
+    });
+    await writeFenced(this.#znodes, operations, term);
+  }
+
+  /** Topics whose deletion was asked for go; gives their names. */
+  async #deleteTopics(
+    image: ClusterImage,
+    term: ControllerEpoch,
+  ): Promise<ReadonlySet<string>> {
+    for (const id of this.#deleted) {
+      if (!image.topicsById.has(id)) this.#deleted.delete(id);
+    }
+    const { names } = await this.#znodes.children(
+      DELETE_TOPICS,
+      this.#watchNotes,
+    );
+    const { links } = this.#options;
+    links?.publish(term.epoch, image, names);
+    const gone = names.filter((name) => {
+      const topic = image.topics.get(name);
+      return topic === undefined || links?.isGone(topic, image) !== false;
+    });
+    const ended = names.filter((name) => !gone.includes(name));
+    this.#options.onEnded(
+      ended.map((name) => image.topics.get(name)!.topicId),
+    );
+    const { clock } = this.#options.host;
+    await deleteTopics(this.#znodes, gone, image, term, clock);
+    // A topic of the same name may be there before the image shows that this one went.
+    for (const name of gone) {
+      const topic = image.topics.get(name);
+      if (topic !== undefined) this.#deleted.add(topic.topicId);
+    }
+    return new Set(names);
+  }
+
+  async #purgeConfigChanges(): Promise<void> {
+    const { names } = await this.#znodes.children(CONFIG_CHANGES);
+    const oldest = names.filter((name) => changeNumber(name) >= 0).sort();
+    const limitMs = this.#options.host.clock.wallMs() - CONFIG_CHANGE_KEPT_MS;
+    for (const name of oldest) {
+      const path = `${CONFIG_CHANGES}/${name}`;
+      const stat = await this.#znodes.exists(path);
+      if (stat !== null && stat.ctimeMs > limitMs) break;
+      if (stat !== null) await this.#znodes.delete(path, -1);
+    }
+  }
+}
+
+function isNew({ partitionEpoch }: PartitionChange): boolean {
+  return partitionEpoch === -1;
+}
+
+function createEmpty(path: string): ZnodeOperation {
+  return { kind: "create", path, data: null, mode: "persistent" };
+}
+
+function isLost(error: ZkError): boolean {
+  return isZkError(error, "SESSION_EXPIRED", "CONNECTION_LOSS", "AUTH_FAILED");
+}

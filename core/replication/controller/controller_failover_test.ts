@@ -1,0 +1,72 @@
+import { deepStrictEqual, strictEqual } from "node:assert/strict";
+import { decodeUtf8 } from "../../platform/base/bytes.ts";
+import { openEmbeddedCoordinator } from "../../ensemble/embedded.ts";
+import { simHost } from "../../testing/sim/host.ts";
+import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
+import { ensureCluster, registerBroker } from "../metadata/registration.ts";
+import { takeOver } from "./controller_failover.ts";
+import {
+  CONTROLLER,
+  CONTROLLER_EPOCH,
+  encodeController,
+} from "../metadata/znode_layout.ts";
+
+const REGISTRATION = { endpoints: [], rack: null, features: {} };
+
+/** Runs a test with controller 1, broker 2, and a session that wants its place. */
+async function withController(
+  test: (
+    former: ZnodeClient,
+    own: ZnodeClient,
+    epochs: { readonly one: number; readonly two: number },
+  ) => Promise<void>,
+): Promise<void> {
+  const sim = simHost(1);
+  await sim.run(async () => {
+    const { host } = sim;
+    const coordinator = await openEmbeddedCoordinator(host, "/data");
+    const [former, other, own] = [
+      await coordinator.connect(),
+      await coordinator.connect(),
+      await coordinator.connect(),
+    ];
+    await ensureCluster(host, former, null);
+    const register = (znodes: ZnodeClient, id: number) =>
+      registerBroker({ host, znodes }, id, REGISTRATION, { timeoutMs: 0 });
+    const one = await register(former, 1);
+    const two = await register(other, 2);
+    await former.create(CONTROLLER, encodeController(1, 0), "ephemeral");
+    await test(former, own, { one, two });
+    await coordinator.close();
+  });
+}
+
+Deno.test("the place of a controller that has ended is taken in the next term", () =>
+  withController(async (_former, znodes, { one }) => {
+    const self = { znodes, brokerId: 3, wallMs: 5 };
+    const term = await takeOver(self, { brokerId: 1, epoch: one });
+    deepStrictEqual(term, { epoch: 1, epochVersion: 1 });
+    const { data, stat } = await znodes.get(CONTROLLER);
+    strictEqual(JSON.parse(decodeUtf8(data)).brokerid, 3);
+    strictEqual(stat.ephemeralOwner, znodes.sessionId);
+    strictEqual(decodeUtf8((await znodes.get(CONTROLLER_EPOCH)).data), "1");
+    const again = await takeOver(self, { brokerId: 1, epoch: one });
+    strictEqual(again, null, "it is another's by then");
+  }));
+
+Deno.test("a controller that is not the one that has ended stays", () =>
+  withController(async (former, znodes, { one, two }) => {
+    const self = { znodes, brokerId: 3, wallMs: 5 };
+    const cases = [
+      { brokerId: 2, epoch: two },
+      { brokerId: 1, epoch: one - 1 },
+      { brokerId: 7, epoch: -1 },
+    ];
+    for (const ended of cases) strictEqual(await takeOver(self, ended), null);
+    // Another session of the same broker has it.
+    await former.delete(CONTROLLER, -1);
+    strictEqual(await takeOver(self, { brokerId: 1, epoch: one }), null);
+    await znodes.create(CONTROLLER, encodeController(1, 0), "ephemeral");
+    strictEqual(await takeOver(self, { brokerId: 1, epoch: one }), null);
+    strictEqual(decodeUtf8((await znodes.get(CONTROLLER_EPOCH)).data), "0");
+  }));

@@ -1,0 +1,186 @@
+// Leader elections requested by a client: preferred, or unclean (any live replica, if
+// no in-sync replica is alive).
+//
+// The controller writes the partition state, which then appears in the image.
+//
+// Source: Kafka protocol guide (ElectLeaders); KIP-183, KIP-460; observed: codes
+// of Apache Kafka 3.9.1.
+
+import type { ZnodeClient } from "../../../platform/coordination/znode_client.ts";
+import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
+import { isZkError } from "../../../platform/wire/zookeeper/errors.ts";
+import type { ElectLeaderOptions } from "../cluster.ts";
+import {
+  type ClusterImage,
+  type PartitionImage,
+  partitionOf,
+  recoveryOf,
+} from "../../metadata/cluster_image.ts";
+import { effectiveMinIsr } from "../../metadata/eligible_replicas.ts";
+import type { LeaderState } from "./election.ts";
+import { mayLeadAsPreferred } from "./preferred_leaders.ts";
+import { assertNextState } from "./state_invariants.ts";
+import type { RecoveryChange, UncleanRecovery } from "./unclean_recovery.ts";
+import { type ControllerEpoch, writeFenced } from "../fenced_writes.ts";
+import { encodeState, statePath } from "../../metadata/znode_layout.ts";
+
+const TIMEOUT_MS = 60_000;
+
+export interface LeaderAdminOptions {
+  readonly znodes: ZnodeClient;
+  /** The newest image. */
+  readonly image: () => ClusterImage;
+  /** Compares logs for unclean elections. */
+  readonly recovery?: Pick<UncleanRecovery, "compareNow"> | null;
+  /** Runs a change as controller; see `Controller.change`. */
+  readonly asController: (
+    run: (term: ControllerEpoch) => Promise<void>,
+  ) => Promise<void>;
+  /** Resolves to whether `test` came true of the image within `timeoutMs`. */
+  readonly waitFor: (
+    test: (image: ClusterImage) => boolean,
+    timeoutMs: number,
+  ) => Promise<boolean>;
+}
+
+/** Gives one partition the leader that was asked for; the contract is `ClusterMembership`'s. */
+export async function electLeader(
+  { znodes, image, asController, waitFor, recovery }: LeaderAdminOptions,
+  options: ElectLeaderOptions,
+): Promise<void> {
+  const { topic, index, timeoutMs = TIMEOUT_MS } = options;
+  let leaderEpoch = -1;
+  const compared = options.election === "unclean" && recovery
+    ? await recovery.compareNow(topic, index)
+    : null;
+  await asController(async (term) => {
+    const { state, partitionEpoch } = decide(image(), options, compared);
+    const data = encodeState({ ...state, controllerEpoch: term.epoch });
+    const path = statePath(topic, index);
+    try {
+      const version = partitionEpoch;
+      await writeFenced(znodes, [{ kind: "set", path, data, version }], term);
+    } catch (error) {
+      const isOthers = isZkError(error, "BAD_VERSION", "NO_NODE") &&
+        error.operationIndex !== 0;
+      if (!isOthers) throw error;
+      throw new KafkaError(
+        "LEADER_NOT_AVAILABLE",
+        `Partition ${topic}-${index} is being modified concurrently; try ` +
+          "again.",
+      );
+    }
+    leaderEpoch = state.leaderEpoch;
+    compared?.announce();
+  });
+  const isDone = await waitFor(
+    (later) =>
+      (partitionOf(later, topic, index)?.leaderEpoch ?? Infinity) >=
+        leaderEpoch,
+    Math.max(0, timeoutMs),
+  );
+  if (isDone) return;
+  throw new KafkaError(
+    "REQUEST_TIMED_OUT",
+    `Partition ${topic}-${index} has a leader, but this broker has not ` +
+      "received the update yet.",
+  );
+}
+
+/** @throws {KafkaError} If no election is needed, or no replica is eligible. */
+function decide(
+  now: ClusterImage,
+  { topic, index, election }: ElectLeaderOptions,
+  compared: RecoveryChange | null,
+) {
+  const partition = partitionOf(now, topic, index);
+  if (partition === null) {
+    throw new KafkaError(
+      "UNKNOWN_TOPIC_OR_PARTITION",
+      "The partition does not exist.",
+    );
+  }
+  if (election === "unclean") {
+    if (now.brokers.has(partition.leader)) throw notNeeded();
+    // If the partition has changed since the comparison, the write fails.
+    if (compared !== null) return compared;
+    const isComparable = partition.replicas.some((id) => now.brokers.has(id)) &&
+      effectiveMinIsr(now, now.topics.get(topic)!, partition) !== null;
+    if (isComparable) {
+      throw new KafkaError(
+        "ELIGIBLE_LEADERS_NOT_AVAILABLE",
+        "No live replica has reported its log; try again.",
+      );
+    }
+  }
+  const state = election === "preferred"
+    ? preferredLeader(partition, now)
+    : uncleanLeader(partition, now);
+  const isrEpochs = state.isr.map((id) =>
+    partition.isrEpochs?.[partition.isr.indexOf(id)] ??
+      now.brokers.get(id)?.epoch ?? 0
+  );
+  assertNextState(partition, state);
+  return {
+    state: { ...state, isrEpochs },
+    partitionEpoch: partition.partitionEpoch,
+  };
+}
+
+function preferredLeader(
+  partition: PartitionImage,
+  { brokers }: ClusterImage,
+): LeaderState {
+  const { replicas, leader, isr, leaderEpoch } = partition;
+  const preferred = replicas[0];
+  if (leader === preferred) throw notNeeded();
+  if (!mayLeadAsPreferred(partition, brokers)) {
+    throw new KafkaError(
+      "PREFERRED_LEADER_NOT_AVAILABLE",
+      `Broker ${preferred}, the preferred leader, is offline or not in the ` +
+        "ISR.",
+    );
+  }
+  return {
+    leader: preferred,
+    leaderEpoch: leaderEpoch + 1,
+    isr,
+    ...recoveryOf(partition),
+  };
+}
+
+function uncleanLeader(
+  partition: PartitionImage,
+  { brokers }: ClusterImage,
+): LeaderState {
+  const { replicas, isr, leaderEpoch } = partition;
+  const isrAlive = replicas.filter((id) => isr.includes(id) && brokers.has(id));
+  if (isrAlive.length > 0) {
+    return {
+      leader: isrAlive[0],
+      leaderEpoch: leaderEpoch + 1,
+      isr: isrAlive,
+      ...recoveryOf(partition),
+    };
+  }
+  const next = replicas.find((id) => brokers.has(id));
+  if (next === undefined) {
+    throw new KafkaError(
+      "ELIGIBLE_LEADERS_NOT_AVAILABLE",
+      "No replica of the partition is online.",
+    );
+  }
+  return {
+    leader: next,
+    leaderEpoch: leaderEpoch + 1,
+    isr: [next],
+    isRecovering: true,
+  };
+}
+
+function notNeeded(): KafkaError {
+  return new KafkaError(
+    "ELECTION_NOT_NEEDED",
+    "Leader election not needed for topic partition.",
+  );
+}

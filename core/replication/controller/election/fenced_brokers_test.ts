@@ -1,0 +1,87 @@
+import { deepStrictEqual, strictEqual } from "node:assert/strict";
+import { sleep } from "../../../platform/host/host.ts";
+import {
+  testBroker,
+  testImage,
+} from "../../../testing/fixtures/image_fixture.ts";
+import { simHost } from "../../../testing/sim/host.ts";
+import { FencedBrokers } from "./fenced_brokers.ts";
+
+/** Runs a test with a controller, broker 1, among others. */
+async function withBrokers(
+  ids: readonly number[],
+  test: (
+    absent: FencedBrokers,
+    now: () => number[],
+    /** A broker is registered again, in an epoch. */
+    register: (id: number, epoch: number) => void,
+    pause: (durationMs: number) => Promise<void>,
+  ) => void | Promise<void>,
+): Promise<void> {
+  const sim = simHost(1);
+  await sim.run(async () => {
+    const { clock } = sim.host;
+    const brokers = ids.map((id) => testBroker(id));
+    const absent = new FencedBrokers(clock, () => testImage(brokers, []));
+    await test(
+      absent,
+      () => [...absent.now(1)],
+      (id, epoch) => brokers[ids.indexOf(id)] = testBroker(id, { epoch }),
+      (durationMs) => sleep(clock, durationMs),
+    );
+  });
+}
+
+Deno.test("a broker that leaves is absent until it is registered anew", () =>
+  withBrokers([1, 2, 3], async (absent, now, register, pause) => {
+    absent.leaves(2, 2);
+    deepStrictEqual(now(), [2]);
+    await pause(60_000);
+    deepStrictEqual([absent.mayJoin(2), absent.mayJoin(3)], [false, true]);
+    strictEqual(absent.suspect(2, 2), false, "it has said so itself");
+    deepStrictEqual(now(), [2]);
+    register(2, 50);
+    deepStrictEqual(now(), []);
+    strictEqual(absent.mayJoin(2), true);
+  }));
+
+Deno.test("a suspected broker that fetches or responds is let back in, and can be suspected again", () =>
+  withBrokers([1, 2, 3], async (absent, now, register, pause) => {
+    strictEqual(absent.suspect(2, 2), true);
+    strictEqual(absent.suspect(2, 2), false);
+    deepStrictEqual(now(), [2]);
+    await pause(4999);
+    strictEqual(absent.mayJoin(2), false, "it may have fetched before its end");
+    await pause(1);
+    strictEqual(absent.mayJoin(2), true);
+    deepStrictEqual(now(), []);
+    strictEqual(absent.suspect(2, 2), true);
+    strictEqual(absent.clear(2), true);
+    deepStrictEqual([now(), absent.mayJoin(2)], [[], true]);
+    register(2, 50);
+    strictEqual(absent.suspect(2, 50), true);
+    deepStrictEqual(now(), [2]);
+  }));
+
+Deno.test("where none of several others is to be reached, the fault may be here", () =>
+  withBrokers([1, 2, 3], (absent, now) => {
+    absent.suspect(2, 2);
+    absent.suspect(3, 3);
+    deepStrictEqual(now(), []);
+    absent.leaves(3, 3);
+    deepStrictEqual(now(), [2, 3], "one has said so itself");
+  }));
+
+Deno.test("the only other broker may well have ended", async () => {
+  await withBrokers([1, 2], (absent, now) => {
+    absent.suspect(2, 2);
+    deepStrictEqual(now(), [2]);
+  });
+  // Who decides may not be registered itself, for a moment.
+  await withBrokers([2, 3], (absent, now) => {
+    absent.suspect(2, 2);
+    deepStrictEqual(now(), [2]);
+    absent.suspect(3, 3);
+    deepStrictEqual(now(), []);
+  });
+});

@@ -1,0 +1,66 @@
+// The controller's writes. Each checks the controller epoch, so that a controller that
+// was deposed without knowing it changes nothing.
+
+import type {
+  ZnodeClient,
+  ZnodeOperation,
+} from "../../platform/coordination/znode_client.ts";
+import { CONTROLLER_EPOCH } from "../metadata/znode_layout.ts";
+
+/** Operations in one multi: far below ZooKeeper's limit of 1 MB a request. */
+const OPERATIONS_PER_MULTI = 1000;
+/** Paths and data in one multi. */
+const BYTES_PER_MULTI = 850_000;
+
+/** One broker's period as controller. */
+export interface ControllerEpoch {
+  readonly epoch: number;
+  /** Version of /controller_epoch that every write checks. */
+  readonly epochVersion: number;
+}
+
+/** Those of some znodes that are not there. */
+export async function missingOf(
+  znodes: ZnodeClient,
+  paths: readonly string[],
+): Promise<Set<string>> {
+  const stats = await Promise.all(paths.map((path) => znodes.exists(path)));
+  return new Set(paths.filter((_, index) => stats[index] === null));
+}
+
+/** @throws {ZkError} With 0 as `operationIndex` if the controller epoch has ended. */
+export async function writeFenced(
+  znodes: ZnodeClient,
+  operations: readonly ZnodeOperation[],
+  term: ControllerEpoch,
+): Promise<void> {
+  for (const part of inTransactions(operations)) {
+    await znodes.multi([
+      { kind: "check", path: CONTROLLER_EPOCH, version: term.epochVersion },
+      ...part,
+    ]);
+  }
+}
+
+/** Splits operations, in order, into parts that each fit one request. */
+export function* inTransactions(
+  operations: readonly ZnodeOperation[],
+  operationsMax: number = OPERATIONS_PER_MULTI,
+): Generator<ZnodeOperation[]> {
+  let part: ZnodeOperation[] = [];
+  let sizeBytes = 0;
+  for (const operation of operations) {
+    const ownBytes = operation.path.length +
+      ("data" in operation ? operation.data?.length ?? 0 : 0);
+    const isFull = part.length === operationsMax ||
+      (part.length > 0 && sizeBytes + ownBytes > BYTES_PER_MULTI);
+    if (isFull) {
+      yield part;
+      part = [];
+      sizeBytes = 0;
+    }
+    part.push(operation);
+    sizeBytes += ownBytes;
+  }
+  if (part.length > 0) yield part;
+}

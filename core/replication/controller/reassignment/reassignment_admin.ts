@@ -1,0 +1,266 @@
+// Starts the reassignments that a client requests. The controller's regular pass
+// advances them.
+//
+// Source: Kafka protocol guide (AlterPartitionReassignments); KIP-455; observed:
+// refusals of Apache Kafka 3.9.1.
+
+import { type Clock, sleep } from "../../../platform/host/host.ts";
+import type { ZnodeClient } from "../../../platform/coordination/znode_client.ts";
+import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
+import { isZkError } from "../../../platform/wire/zookeeper/errors.ts";
+import type { ReplicaMove } from "../cluster.ts";
+import {
+  type ClusterImage,
+  type PartitionImage,
+  partitionOf,
+} from "../../metadata/cluster_image.ts";
+import {
+  beginReassignment,
+  isReassigning,
+  originOf,
+  type ReassignmentStep,
+} from "./decide_reassignment.ts";
+import { writeMoves } from "./reassignment_writes.ts";
+import type { ReassignmentThrottles } from "./reassignment_throttles.ts";
+import type { ControllerEpoch } from "../fenced_writes.ts";
+import { deleteTopicPath } from "../../metadata/znode_layout.ts";
+
+/** Others change the same partitions meanwhile: their leaders, and who is in sync. */
+const TRIES_MAX = 50;
+const RETRY_MS = 20;
+/** How long the metadata update for a reassignment may take to arrive here. */
+const SEEN_MS = 5000;
+
+export interface MoveAdminOptions {
+  readonly clock: Clock;
+  readonly znodes: ZnodeClient;
+  /** The newest image. */
+  readonly image: () => ClusterImage;
+  /** Runs a change as controller; see `Controller.change`. */
+  readonly asController: <T>(
+    run: (term: ControllerEpoch) => Promise<T>,
+  ) => Promise<T>;
+  readonly throttles: ReassignmentThrottles;
+  /** Resolves to whether `test` came true of the image within `timeoutMs`. */
+  readonly waitFor: (
+    test: (image: ClusterImage) => boolean,
+    timeoutMs: number,
+  ) => Promise<boolean>;
+}
+
+type Refusals = readonly (KafkaError | null)[];
+
+/** Moves of one topic. */
+interface TopicMoves {
+  readonly topic: string;
+  readonly moves: readonly ReplicaMove[];
+}
+
+/** What becomes of them. */
+interface Decided {
+  readonly refusals: Refusals;
+  readonly steps: readonly ReassignmentStep[];
+}
+
+/** Begins to move partitions; the contract is `ClusterMembership`'s. */
+export async function moveReplicas(
+  options: MoveAdminOptions,
+  moves: ReadonlyMap<string, readonly ReplicaMove[]>,
+  bytesPerSecond: number | null,
+): Promise<ReadonlyMap<string, Refusals>> {
+  const all = [...moves].map(([topic, moves]) => ({ topic, moves }));
+  const begun = await options.asController(async (term) => {
+    if (bytesPerSecond !== null) {
+      await throttle(options, all, bytesPerSecond, term);
+    }
+    const begun: Decided[] = [];
+    for (const each of all) begun.push(await begin(options, each, term));
+    return begun;
+  });
+  const isSeen = (image: ClusterImage) =>
+    all.every(({ topic }, place) =>
+      begun[place].steps.every(({ index, state }) =>
+        (partitionOf(image, topic, index)?.leaderEpoch ?? Infinity) >=
+          state.leaderEpoch
+      )
+    );
+  await options.waitFor(isSeen, SEEN_MS);
+  return new Map(
+    all.map(({ topic }, place) => [topic, begun[place].refusals]),
+  );
+}
+
+/**
+ * Changes the rate of throttled reassignments. The contract is that of
+ * `ClusterMembership`.
+ */
+export function throttleMoves(
+  { clock, asController, throttles }: MoveAdminOptions,
+  bytesPerSecond: number | null,
+): Promise<void> {
+  return asController((term) =>
+    mustWrite(clock, async () => {
+      await throttles.change(bytesPerSecond, term);
+      return true;
+    })
+  );
+}
+
+/** Has what is about to begin go no faster. */
+function throttle(
+  { clock, throttles, image }: MoveAdminOptions,
+  all: readonly TopicMoves[],
+  bytesPerSecond: number,
+  term: ControllerEpoch,
+): Promise<void> {
+  return mustWrite(clock, async () => {
+    const now = image();
+    const moving = all.map((each) => {
+      const partitions = decideAll(now, each).steps.map((step) => ({
+        index: step.index,
+        replicas: step.after.replicas,
+        addingReplicas: step.after.adding,
+        isr: step.state.isr,
+      }));
+      return [each.topic, partitions] as const;
+    });
+    await throttles.set(new Map(moving), bytesPerSecond, term);
+    return true;
+  });
+}
+
+async function begin(
+  { clock, znodes, image }: MoveAdminOptions,
+  wanted: TopicMoves,
+  term: ControllerEpoch,
+): Promise<Decided> {
+  const { topic, moves } = wanted;
+  const isGoing = await znodes.exists(deleteTopicPath(topic)) !== null;
+  let decided: Decided;
+  const isWritten = await tryToWrite(clock, async () => {
+    decided = decideAll(isGoing ? null : image(), wanted);
+    const { steps } = decided;
+    return steps.length === 0 ||
+      await writeMoves(znodes, { name: topic, steps }, term);
+  });
+  if (isWritten) return decided!;
+  const refusal = changedByOthers(`Topic '${topic}' is`);
+  return { refusals: moves.map(() => refusal), steps: [] };
+}
+
+/** @param image `null` where the topic is being deleted. */
+function decideAll(
+  image: ClusterImage | null,
+  { topic, moves }: TopicMoves,
+): Decided {
+  const steps: ReassignmentStep[] = [];
+  const refusals = moves.map(({ index, replicas }) => {
+    const found = image && partitionOf(image, topic, index);
+    try {
+      steps.push(decideStep(found, replicas, image?.brokers ?? new Map()));
+      return null;
+    } catch (error) {
+      if (error instanceof KafkaError) return error;
+      throw error;
+    }
+  });
+  return { refusals, steps };
+}
+
+/** @throws {KafkaError} REQUEST_TIMED_OUT. */
+async function mustWrite(
+  clock: Clock,
+  write: () => Promise<boolean>,
+): Promise<void> {
+  if (await tryToWrite(clock, write)) return;
+  throw changedByOthers("The configuration of throttles is");
+}
+
+/**
+ * Writes what is decided from the image, again where that is behind.
+ *
+ * @param write Resolves to whether it could.
+ * @returns Whether it was written.
+ */
+async function tryToWrite(
+  clock: Clock,
+  write: () => Promise<boolean>,
+): Promise<boolean> {
+  for (let tries = 0; tries < TRIES_MAX; tries++) {
+    if (tries > 0) await sleep(clock, RETRY_MS);
+    try {
+      if (await write()) return true;
+    } catch (error) {
+      const isBehind =
+        isZkError(error, "BAD_VERSION", "NO_NODE", "NODE_EXISTS") &&
+        error.operationIndex !== 0;
+      if (!isBehind) throw error;
+    }
+  }
+  return false;
+}
+
+function changedByOthers(what: string): KafkaError {
+  return new KafkaError(
+    "REQUEST_TIMED_OUT",
+    `${what} being modified concurrently; try again.`,
+  );
+}
+
+/**
+ * @param partition `null` where there is none.
+ * @throws {KafkaError} If it cannot be moved like that.
+ */
+export function decideStep(
+  partition: PartitionImage | null,
+  replicas: readonly number[] | null,
+  brokers: ClusterImage["brokers"],
+): ReassignmentStep {
+  const origin = partition === null ? [] : originOf(partition);
+  if (replicas !== null) checkReplicas(replicas, origin, [...brokers.keys()]);
+  else if (partition === null || !isReassigning(partition)) {
+    throw new KafkaError(
+      "NO_REASSIGNMENT_IN_PROGRESS",
+      "No partition reassignment is in progress.",
+    );
+  }
+  if (partition === null) {
+    throw new KafkaError(
+      "UNKNOWN_TOPIC_OR_PARTITION",
+      "The partition does not exist.",
+    );
+  }
+  return beginReassignment(
+    partition,
+    replicas ?? origin,
+    (id) => brokers.get(id)?.epoch,
+  );
+}
+
+/** Replicas that are there already may be on offline brokers. */
+function checkReplicas(
+  replicas: readonly number[],
+  origin: readonly number[],
+  brokers: readonly number[],
+): void {
+  const refuse = (text: string) => {
+    throw new KafkaError("INVALID_REPLICA_ASSIGNMENT", text);
+  };
+  if (replicas.length === 0) {
+    refuse("Empty replica list specified in partition reassignment.");
+  }
+  if (new Set(replicas).size < replicas.length) {
+    refuse(
+      `Duplicate replica ids in partition reassignment replica list: ${replicas}`,
+    );
+  }
+  if (replicas.some((id) => id < 0)) {
+    refuse(`Invalid broker id in replica list: ${replicas}`);
+  }
+  const added = replicas.filter((id) => !origin.includes(id));
+  if (added.some((id) => !brokers.includes(id))) {
+    refuse(
+      `Replica assignment has brokers that are not alive. Replica list: ${added}, live broker list: ${brokers}`,
+    );
+  }
+}

@@ -1,0 +1,128 @@
+// Advances reassignments on the controller: completes those whose new replicas are in
+// the ISR, and starts some for topics that are below their target replication factor.
+
+import { INFO, type Trace } from "../../../platform/base/trace.ts";
+import type { ZnodeClient } from "../../../platform/coordination/znode_client.ts";
+import type { ClusterImage, TopicImage } from "../../metadata/cluster_image.ts";
+import {
+  beginReassignment,
+  completeReassignment,
+  isReassigning,
+  type ReassignmentStep,
+} from "./decide_reassignment.ts";
+import { decideReplicationFactor } from "./decide_replication_factor.ts";
+import { writeMoves } from "./reassignment_writes.ts";
+import { openBrokers } from "../../metadata/cordoned_brokers.ts";
+import type { ControllerEpoch } from "../fenced_writes.ts";
+
+/** Partitions that are given replicas at the same time. */
+const RAISED_AT_ONCE = 5;
+
+export interface ReassignmentsOptions {
+  readonly znodes: ZnodeClient;
+  /** How many replicas some topics shall have, by their names. */
+  readonly wantedReplicas: () => ReadonlyMap<string, number>;
+  readonly trace: Trace;
+}
+
+/**
+ * Advances and completes partition reassignments. The decisions are in
+ * decide_reassignment.ts and decide_replication_factor.ts.
+ */
+export class Reassignments {
+  readonly #options: ReassignmentsOptions;
+  /** Topics with a reassignment in progress. */
+  readonly #moving = new Set<string>();
+  /** Topics that were traced, until they have all their replicas. */
+  readonly #told = new Set<string>();
+
+  constructor(options: ReassignmentsOptions) {
+    this.#options = options;
+  }
+
+  /** Takes note of topics that may have changed. */
+  note(topics: readonly TopicImage[]): void {
+    for (const { name, partitions } of topics) {
+      if (partitions.some(isReassigning)) this.#moving.add(name);
+      else this.#moving.delete(name);
+    }
+  }
+
+  /**
+   * Makes each step that can be made now.
+   *
+   * @param isLeftAlone Topics that are being deleted.
+   * @param leaving Brokers that are about to stop: nothing new is begun meanwhile.
+   * @throws {ZkError} As `writeFenced`; BAD_VERSION where the image is behind.
+   */
+  async advance(
+    image: ClusterImage,
+    term: ControllerEpoch,
+    { isLeftAlone, leaving }: {
+      readonly isLeftAlone: (topic: TopicImage) => boolean;
+      readonly leaving: ReadonlySet<number>;
+    },
+  ): Promise<void> {
+    const { znodes, wantedReplicas } = this.#options;
+    const live = new Set(image.brokers.keys());
+    const steps = new Map<string, ReassignmentStep[]>();
+    for (const name of this.#moving) {
+      const topic = image.topics.get(name);
+      if (topic === undefined) this.#moving.delete(name);
+      else if (!isLeftAlone(topic)) {
+        steps.set(
+          name,
+          topic.partitions.map((each) => completeReassignment(each, live))
+            .filter((step) => step !== null),
+        );
+      }
+    }
+    if (leaving.size === 0) {
+      for (const [name, factor] of wantedReplicas()) {
+        const topic = image.topics.get(name);
+        if (topic === undefined || isLeftAlone(topic)) continue;
+        const begun = this.#raise(topic, factor, image);
+        steps.set(name, [...steps.get(name) ?? [], ...begun]);
+      }
+    }
+    for (const [name, each] of steps) {
+      if (each.length > 0) {
+        await writeMoves(znodes, { name, steps: each }, term);
+      }
+    }
+  }
+
+  #raise(
+    topic: TopicImage,
+    factor: number,
+    image: ClusterImage,
+  ): ReassignmentStep[] {
+    const { brokers } = image;
+    const { name, partitions } = topic;
+    // Others may count on the replicas that there are.
+    if (![...brokers.values()].every(({ isKq }) => isKq)) return [];
+    // Those that wait for an offline broker would hold up all others.
+    const inFlight = partitions.filter(({ addingReplicas }) =>
+      addingReplicas.length > 0 && addingReplicas.every((id) => brokers.has(id))
+    );
+    const raises = decideReplicationFactor(topic, factor, {
+      brokers: openBrokers(image, factor),
+      countMax: RAISED_AT_ONCE - inFlight.length,
+    });
+    if (raises.length === 0) {
+      if (inFlight.length === 0) this.#told.delete(name);
+      return [];
+    }
+    if (!this.#told.has(name)) {
+      this.#told.add(name);
+      this.#options.trace(
+        `Raising the replication factor of ${name} to the configured ` +
+          `${factor}, now that there are enough brokers`,
+        INFO,
+      );
+    }
+    return raises.map(({ partition, target }) =>
+      beginReassignment(partition, target, (id) => brokers.get(id)?.epoch)
+    );
+  }
+}

@@ -1,0 +1,74 @@
+// Which topics the controller gives more replicas by itself, and beside whom.
+
+import { deepEqual, equal } from "node:assert/strict";
+import type { ZnodeClient } from "../../../platform/coordination/znode_client.ts";
+import type {
+  BrokerImage,
+  ClusterImage,
+  TopicImage,
+} from "../../metadata/cluster_image.ts";
+import { Reassignments } from "./reassignments.ts";
+
+function brokersOf(kinds: readonly boolean[]): Map<number, BrokerImage> {
+  return new Map(kinds.map((isKq, index) => [index + 1, {
+    id: index + 1,
+    epoch: 1,
+    endpoints: [],
+    rack: null,
+    features: {},
+    ...(isKq && { isKq }),
+  }]));
+}
+
+const topic: TopicImage = {
+  name: "__consumer_offsets",
+  topicId: "id",
+  config: new Map(),
+  partitions: [{
+    index: 0,
+    replicas: [1],
+    addingReplicas: [],
+    removingReplicas: [],
+    leader: 1,
+    leaderEpoch: 0,
+    isr: [1],
+    controllerEpoch: 1,
+    partitionEpoch: 0,
+  }],
+};
+
+/** @returns What is traced of replicas that are added. */
+async function raised(
+  kinds: readonly boolean[],
+  leaving: readonly number[] = [],
+): Promise<string[]> {
+  const lines: string[] = [];
+  const wanted = new Error("about to write");
+  const moves = new Reassignments({
+    znodes: { get: () => Promise.reject(wanted) } as Partial<
+      ZnodeClient
+    > as ZnodeClient,
+    wantedReplicas: () => new Map([[topic.name, 3]]),
+    trace: (line) => lines.push(line),
+  });
+  const image = {
+    brokers: brokersOf(kinds),
+    topics: new Map([[topic.name, topic]]),
+    brokerConfigs: new Map(),
+    brokerDefaultConfig: new Map(),
+  } as Partial<ClusterImage> as ClusterImage;
+  try {
+    const rules = { isLeftAlone: () => false, leaving: new Set(leaving) };
+    await moves.advance(image, { epoch: 1, epochVersion: 1 }, rules);
+  } catch (error) {
+    equal(error, wanted);
+  }
+  return lines;
+}
+
+Deno.test("topics get more replicas where all brokers are kq's, and all stay", async () => {
+  equal((await raised([true, true, true])).length, 1);
+  deepEqual(await raised([true, true]), []);
+  deepEqual(await raised([true, true, true, false]), []);
+  deepEqual(await raised([true, true, true, true], [4]), []);
+});

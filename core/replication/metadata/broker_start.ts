@@ -1,0 +1,124 @@
+// Tracks whether a broker has lost data between its registrations (KIP-966).
+//
+//   /admin/kq_broker_start_ID   {"version":1,"intact_since":N,"disk_since":N}
+//
+// The znode is written in the same multi as the registration, so its mzxid is the
+// broker's latest epoch. A broker that starts compares that epoch with the one that its
+// log directories were last used under. They differ after a power cut, on an empty
+// disk, and on an old copy of a directory.
+
+import type {
+  ZnodeClient,
+  ZnodeOperation,
+} from "../../platform/coordination/znode_client.ts";
+import { isZkError } from "../../platform/wire/zookeeper/errors.ts";
+import type { BrokerImage, BrokerStart } from "./cluster_image.ts";
+import { encodeJson, LayoutError, parseObject } from "./znode_layout.ts";
+
+/** Stands for the epoch of the registration itself, which is unknown until it is written. */
+export const THIS_EPOCH = -1;
+
+/** Lower than every broker epoch. An ISR member with epoch 0 is never trusted. */
+const FIRST_EPOCH = 1;
+
+/** What a broker found in its log directories when it started. */
+export interface StorageReport {
+  /**
+   * - `intact`: a clean shutdown, or only the process ended.
+   * - `unclean`: writes that were not synced may be lost.
+   * - `empty`: there are no logs at all.
+   */
+  readonly kind: "intact" | "unclean" | "empty";
+  /** The broker epoch that the directories were last used under; -1 if unknown. */
+  readonly lastEpoch: number;
+}
+
+type StartEpochs = Pick<BrokerStart, "intactSince" | "diskSince">;
+
+/** The previous registration of a broker. */
+export interface PreviousStart extends StartEpochs {
+  readonly epoch: number;
+}
+
+/** Decides what the next registration reports. `previous` is `null` after an upgrade. */
+export function decideStart(
+  { kind, lastEpoch }: StorageReport,
+  previous: PreviousStart | null,
+): StartEpochs {
+  if (kind === "empty") {
+    return { intactSince: THIS_EPOCH, diskSince: THIS_EPOCH };
+  }
+  const { intactSince = FIRST_EPOCH, diskSince = FIRST_EPOCH } = previous ?? {};
+  const isIntact = kind === "intact" &&
+    (previous === null || previous.epoch === lastEpoch);
+  return { intactSince: isIntact ? intactSince : THIS_EPOCH, diskSince };
+}
+
+/** Returns what to report, and the write that must go with the registration. */
+export async function prepareStart(
+  znodes: ZnodeClient,
+  brokerId: number,
+  report: StorageReport,
+): Promise<{ readonly epochs: StartEpochs; readonly write: ZnodeOperation }> {
+  const path = `/admin/kq_broker_start_${brokerId}`;
+  const epochs = decideStart(report, await readPrevious(znodes, path));
+  const data = encodeJson({
+    version: 1,
+    intact_since: epochs.intactSince,
+    disk_since: epochs.diskSince,
+  });
+  return { epochs, write: { kind: "set", path, data, version: -1 } };
+}
+
+/** Creates the znode, empty, if it is missing. */
+async function readPrevious(
+  znodes: ZnodeClient,
+  path: string,
+): Promise<PreviousStart | null> {
+  if (await znodes.exists(path) === null) {
+    try {
+      await znodes.multi([
+        { kind: "create", path, data: null, mode: "persistent" },
+      ]);
+    } catch (error) {
+      if (!isZkError(error, "NODE_EXISTS")) throw error;
+    }
+  }
+  const { data, stat } = await znodes.get(path);
+  if (data.length === 0) return null;
+  const epoch = Number(stat.mzxid);
+  let json: Record<string, unknown> = {};
+  try {
+    json = parseObject(path, data);
+  } catch (error) {
+    if (!(error instanceof LayoutError)) throw error;
+  }
+  const epochIn = (value: unknown) =>
+    typeof value === "number" && value !== THIS_EPOCH ? value : epoch;
+  return {
+    epoch,
+    intactSince: epochIn(json.intact_since),
+    diskSince: epochIn(json.disk_since),
+  };
+}
+
+type Registered = Pick<BrokerImage, "epoch" | "start">;
+
+/**
+ * Whether a broker still has everything that it wrote under an earlier broker epoch.
+ * A broker that does not report its start (Apache Kafka, older kq) is trusted.
+ */
+export function isIntactSince(broker: Registered, epoch: number): boolean {
+  return broker.start === undefined ||
+    epoch >= resolve(broker.start.intactSince, broker);
+}
+
+/** Whether a broker has started on an empty disk since an earlier broker epoch. */
+export function hasNewDiskSince(broker: Registered, epoch: number): boolean {
+  return broker.start !== undefined && epoch >= FIRST_EPOCH &&
+    epoch < resolve(broker.start.diskSince, broker);
+}
+
+function resolve(since: number, { epoch }: Registered): number {
+  return since === THIS_EPOCH ? epoch : since;
+}

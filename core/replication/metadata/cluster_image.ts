@@ -1,0 +1,202 @@
+// The cluster metadata as one immutable value. A change creates a new image that shares
+// all unchanged objects. To find what changed, compare with `===`, and use
+// `topicsDelta` for topics.
+
+import { SharedMap } from "../../platform/base/shared_map.ts";
+import { ZERO_UUID } from "./uuid.ts";
+
+/** Where a broker listens, as advertised to clients. */
+export interface BrokerEndpoint {
+  /** Name of the listener, such as `PLAINTEXT`. */
+  readonly listener: string;
+  /** Such as `PLAINTEXT`, `SASL_SSL`. */
+  readonly securityProtocol: string;
+  readonly host: string;
+  readonly port: number;
+}
+
+/** A live broker. */
+export interface BrokerImage {
+  readonly id: number;
+  /** Rises with each registration, over all brokers. */
+  readonly epoch: number;
+  readonly endpoints: readonly BrokerEndpoint[];
+  readonly rack: string | null;
+  /** Whether it is one of kq, which follows the znodes by itself. */
+  readonly isKq?: boolean;
+  /** Missing if the broker does not report it: Apache Kafka and older kq. */
+  readonly start?: BrokerStart;
+  /** Supported features by name, as registered. */
+  readonly features: Readonly<Record<string, FeatureRange>>;
+}
+
+/** What a broker reports about its data when it registers; see `broker_start.ts`. */
+export interface BrokerStart {
+  /** It has lost no write since this broker epoch. */
+  readonly intactSince: number;
+  /** The broker epoch of its last start on an empty disk. */
+  readonly diskSince: number;
+  /** `min.insync.replicas` of its configuration file. */
+  readonly minIsr: number;
+}
+
+export interface FeatureRange {
+  readonly minVersion: number;
+  readonly maxVersion: number;
+}
+
+/** No broker leads. */
+export const NO_LEADER = -1;
+
+/** A replica, with the broker epoch under which it was last in the ISR. */
+export interface ReplicaEpoch {
+  readonly id: number;
+  readonly epoch: number;
+}
+
+/** The part of a partition's state that matters when its ISR fails. */
+export interface RecoveryState {
+  /** Whether the leader was elected uncleanly, and has not changed the ISR since. */
+  readonly isRecovering?: boolean;
+  /** Eligible leader replicas; see `eligible_replicas.ts`. */
+  readonly elr?: readonly ReplicaEpoch[];
+  /** The last leader epoch whose leader was elected from the ELR. */
+  readonly elrElectionEpoch?: number;
+  /** The last leader epoch whose leader was not known to have all committed records. */
+  readonly recoveryEpoch?: number;
+  /** The first leader epoch of an undeleted topic. Earlier transactions may lack their markers. */
+  readonly undeleteEpoch?: number;
+}
+
+/** The fields that carry over to a partition's next state. */
+export function recoveryOf(
+  { isRecovering, elr, elrElectionEpoch, recoveryEpoch, undeleteEpoch }:
+    RecoveryState,
+): RecoveryState {
+  return {
+    ...isRecovering === true && { isRecovering },
+    ...elr !== undefined && elr.length > 0 && { elr },
+    ...elrElectionEpoch !== undefined && { elrElectionEpoch },
+    ...recoveryEpoch !== undefined && { recoveryEpoch },
+    ...undeleteEpoch !== undefined && { undeleteEpoch },
+  };
+}
+
+/** One partition; broker ids throughout. */
+export interface PartitionImage extends RecoveryState {
+  readonly index: number;
+  /** The preferred leader first. */
+  readonly replicas: readonly number[];
+  readonly addingReplicas: readonly number[];
+  readonly removingReplicas: readonly number[];
+  /** `NO_LEADER` where there is none (yet). */
+  readonly leader: number;
+  /** -1 before the first election. */
+  readonly leaderEpoch: number;
+  /** Empty before the first election. */
+  readonly isr: readonly number[];
+  /** For each of `isr`, the latest registration under which it is in sync; see `broker_epoch.ts`. */
+  readonly isrEpochs?: readonly number[];
+  readonly controllerEpoch: number;
+  /** Version of the partition's state, the guard of its next change; -1 before the first election. */
+  readonly partitionEpoch: number;
+}
+
+/** One topic. */
+export interface TopicImage {
+  readonly name: string;
+  /** As Kafka prints it: base64url, 22 characters. */
+  readonly topicId: string;
+  /** Whether its znode had the id and has it no more: an older tool has written it. */
+  readonly isIdLost?: boolean;
+  /** Its place is its number. */
+  readonly partitions: readonly PartitionImage[];
+  /** Overrides only, by Kafka's keys. */
+  readonly config: ConfigOverrides;
+}
+
+/** Values by key, as text; what is not here has its default. */
+export type ConfigOverrides = ReadonlyMap<string, string>;
+
+/** The cluster as of one moment. */
+export interface ClusterImage {
+  readonly clusterId: string;
+  /** -1 if there is none at the moment. */
+  readonly controllerId: number;
+  readonly controllerEpoch: number;
+  readonly brokers: ReadonlyMap<number, BrokerImage>;
+  readonly topics: ReadonlyMap<string, TopicImage>;
+  readonly topicsById: ReadonlyMap<string, TopicImage>;
+  /** Overrides of single brokers. */
+  readonly brokerConfigs: ReadonlyMap<number, ConfigOverrides>;
+  /** Overrides of all brokers (`<default>`). */
+  readonly brokerDefaultConfig: ConfigOverrides;
+  /** Overrides by group id; only groups that have some. */
+  readonly groupConfigs: ReadonlyMap<string, ConfigOverrides>;
+}
+
+/** A partition by topic and number, or null where the image has none. */
+export function partitionOf(
+  image: ClusterImage,
+  topic: string,
+  index: number,
+): PartitionImage | null {
+  return image.topics.get(topic)?.partitions[index] ?? null;
+}
+
+/** An endpoint of a broker by listener, or null where it has none. */
+export function endpointOf(
+  broker: BrokerImage,
+  listener: string,
+): BrokerEndpoint | null {
+  return broker.endpoints.find((each) => each.listener === listener) ?? null;
+}
+
+/** Topics that differ between two images: made, changed (another object) or gone. */
+export interface TopicsDelta {
+  readonly created: readonly TopicImage[];
+  readonly changed: readonly {
+    readonly before: TopicImage;
+    readonly after: TopicImage;
+  }[];
+  /** Also where a topic of the same name took its place. */
+  readonly deleted: readonly TopicImage[];
+}
+
+/** What happened to topics between two images. */
+export function topicsDelta(
+  before: ClusterImage,
+  after: ClusterImage,
+): TopicsDelta {
+  const created: TopicImage[] = [];
+  const changed: { before: TopicImage; after: TopicImage }[] = [];
+  const deleted: TopicImage[] = [];
+  for (const name of changedNames(before.topics, after.topics)) {
+    const old = before.topics.get(name);
+    const topic = after.topics.get(name);
+    if (old === topic) continue;
+    if (old !== undefined && topic !== undefined && isSame(old, topic)) {
+      changed.push({ before: old, after: topic });
+      continue;
+    }
+    if (topic !== undefined) created.push(topic);
+    if (old !== undefined) deleted.push(old);
+  }
+  return { created, changed, deleted };
+}
+
+/** Also where a topic without an id has got one. */
+function isSame(old: TopicImage, { topicId }: TopicImage): boolean {
+  return old.topicId === topicId || old.topicId === ZERO_UUID;
+}
+
+/** Names of all topics that may differ. */
+function changedNames(
+  before: ClusterImage["topics"],
+  after: ClusterImage["topics"],
+): Iterable<string> {
+  if (before === after) return [];
+  // As a rule one image follows the other, and knows what it changed.
+  const known = after instanceof SharedMap ? after.changedFrom(before) : null;
+  return known ?? new Set([...after.keys(), ...before.keys()]);
+}

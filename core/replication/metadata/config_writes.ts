@@ -1,0 +1,92 @@
+// Changes configs in znodes, safely against concurrent changes, and writes the
+// sequential notification znode that informs all brokers.
+
+import type {
+  ZnodeClient,
+  ZnodeOperation,
+} from "../../platform/coordination/znode_client.ts";
+import { isZkError } from "../../platform/wire/zookeeper/errors.ts";
+import type { ConfigOverrides } from "./cluster_image.ts";
+import { changeNumber } from "./config_reader.ts";
+import {
+  CONFIG_CHANGE_PREFIX,
+  CONFIG_CHANGES,
+  type ConfigEntity,
+  configPath,
+  encodeConfig,
+  encodeConfigChange,
+  parseConfig,
+} from "./znode_layout.ts";
+
+/** Overrides as they were read. */
+export interface KeptConfig {
+  readonly config: ConfigOverrides;
+  /** Of their znode; `null` if there is none. */
+  readonly version: number | null;
+}
+
+export async function readConfig(
+  znodes: ZnodeClient,
+  entity: ConfigEntity,
+): Promise<KeptConfig> {
+  const path = configPath(entity);
+  try {
+    const { data, stat } = await znodes.get(path);
+    return { config: parseConfig(path, data), version: stat.version };
+  } catch (error) {
+    if (isZkError(error, "NO_NODE")) {
+      return { config: new Map(), version: null };
+    }
+    throw error;
+  }
+}
+
+/**
+ * Sets the overrides of something, and notifies all brokers, in this order. It fails
+ * with BAD_VERSION, NODE_EXISTS or NO_NODE after a concurrent change.
+ */
+export function configOperations(
+  entity: ConfigEntity,
+  { version }: KeptConfig,
+  wanted: ConfigOverrides,
+): [ZnodeOperation, ZnodeOperation] {
+  const path = configPath(entity);
+  const data = encodeConfig(wanted);
+  return [
+    version === null
+      ? { kind: "create", path, data, mode: "persistent" }
+      : { kind: "set", path, data, version },
+    {
+      kind: "create",
+      path: `${CONFIG_CHANGES}/${CONFIG_CHANGE_PREFIX}`,
+      data: encodeConfigChange(entity),
+      mode: "persistentSequential",
+    },
+  ];
+}
+
+/**
+ * Changes the overrides of something.
+ *
+ * @param decide Computes all new overrides from the current ones. It is called again
+ *   after a concurrent change.
+ * @returns The number of the change.
+ */
+export async function changeConfig(
+  znodes: ZnodeClient,
+  entity: ConfigEntity,
+  decide: (now: ConfigOverrides) => ConfigOverrides,
+): Promise<number> {
+  for (;;) {
+    const kept = await readConfig(znodes, entity);
+    const operations = configOperations(entity, kept, decide(kept.config));
+    try {
+      const results = await znodes.multi(operations);
+      return changeNumber(results[1].path.slice(CONFIG_CHANGES.length + 1));
+    } catch (error) {
+      if (!isZkError(error, "BAD_VERSION", "NODE_EXISTS", "NO_NODE")) {
+        throw error;
+      }
+    }
+  }
+}

@@ -1,0 +1,26 @@
+// Brokers that are being emptied get no new replicas, unless others are too few.
+
+import { deepEqual } from "node:assert/strict";
+import { testBroker, testImage } from "../../testing/fixtures/image_fixture.ts";
+import { openBrokers } from "./cordoned_brokers.ts";
+import { assignNewTopic } from "../controller/topics/topic_checks.ts";
+
+const image = {
+  ...testImage([1, 2, 3].map((id) => testBroker(id)), []),
+  brokerConfigs: new Map([
+    [2, new Map([["new.replicas.enable", "false"]])],
+    [3, new Map([["new.replicas.enable", "true"]])],
+  ]),
+};
+
+Deno.test("new replicas go round a broker that is being emptied", () => {
+  const ids = (factor: number) =>
+    openBrokers(image, factor).map(({ id }) => id);
+  deepEqual([1, 2, 3].map(ids), [[1, 3], [1, 3], [1, 2, 3]]);
+  const assigned = assignNewTopic(
+    { name: "t", partitionCount: 6, replicationFactor: 1 },
+    image,
+    { brokerIndex: 0, shift: 0, partitionIndex: 0 },
+  );
+  deepEqual(new Set(assigned.flat()), new Set([1, 3]));
+});

@@ -1,0 +1,91 @@
+import { deepStrictEqual, rejects, strictEqual } from "node:assert/strict";
+import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
+import { openEmbeddedCoordinator } from "../../ensemble/embedded.ts";
+import { simHost } from "../../testing/sim/host.ts";
+import {
+  changeClientEntity,
+  type ClientEntity,
+  readClientEntities,
+  readClientEntity,
+} from "./entity_admin.ts";
+import { ensureCluster } from "./registration.ts";
+
+async function withZnodes(
+  test: (znodes: ZnodeClient, other: ZnodeClient) => Promise<void>,
+): Promise<void> {
+  const sim = simHost(1);
+  await sim.run(async () => {
+    const coordinator = await openEmbeddedCoordinator(sim.host, "/data");
+    const znodes = await coordinator.connect();
+    await ensureCluster(sim.host, znodes, null);
+    await test(znodes, await coordinator.connect());
+    await coordinator.close();
+  });
+}
+
+const set = (znodes: ZnodeClient, entity: ClientEntity, value: string) =>
+  changeClientEntity(znodes, entity, (now) => new Map(now).set("k", value));
+
+Deno.test("what is kept of users, client ids and addresses is where Kafka looks for it", () =>
+  withZnodes(async (znodes) => {
+    const places: [entity: ClientEntity, path: string][] = [
+      [{ user: "ann lee*" }, "users/ann%20lee%2A"],
+      [{ user: null }, "users/<default>"],
+      [{ user: "bob", clientId: "app" }, "users/bob/clients/app"],
+      [{ user: "bob", clientId: null }, "users/bob/clients/<default>"],
+      [{ user: null, clientId: "app" }, "users/<default>/clients/app"],
+      [{ clientId: "a/b" }, "clients/a%2Fb"],
+      [{ ip: "10.0.0.1" }, "ips/10.0.0.1"],
+    ];
+    for (const [entity, path] of places) {
+      await set(znodes, entity, path);
+      const { data } = await znodes.get(`/config/${path}`);
+      strictEqual(
+        new TextDecoder().decode(data),
+        `{"version":1,"config":{"k":"${path}"}}`,
+      );
+      deepStrictEqual(
+        await readClientEntity(znodes, entity),
+        new Map([["k", path]]),
+      );
+    }
+    const byPath = (rows: [unknown, unknown][]) =>
+      rows.sort((a, b) => `${a[1]}` < `${b[1]}` ? -1 : 1);
+    deepStrictEqual(
+      byPath(
+        (await readClientEntities(znodes)).map((
+          { entity, config },
+        ) => [entity, config.get("k")]),
+      ),
+      byPath(places),
+    );
+    const { names } = await znodes.children("/config/changes");
+    strictEqual(names.length, places.length, "each was told of");
+  }));
+
+Deno.test("of whom nothing is kept any more, nothing is said", () =>
+  withZnodes(async (znodes) => {
+    deepStrictEqual(await readClientEntity(znodes, { user: "x" }), new Map());
+    await set(znodes, { user: "x" }, "1");
+    await changeClientEntity(znodes, { user: "x" }, () => new Map());
+    deepStrictEqual(await readClientEntities(znodes), []);
+  }));
+
+Deno.test("a change sees what somebody else has just changed, and may refuse it", () =>
+  withZnodes(async (znodes, other) => {
+    const entity = { user: "x" };
+    await set(znodes, entity, "1");
+    const seen: (string | undefined)[] = [];
+    await changeClientEntity(znodes, entity, (now) => {
+      seen.push(now.get("k"));
+      const data = new TextEncoder().encode('{"config":{"k":"2"}}');
+      if (seen.length === 1) void other.set("/config/users/x", data, -1);
+      return new Map([["k", `${now.get("k")}0`]]);
+    });
+    deepStrictEqual(seen, ["1", "2"]);
+    const refuse = () => {
+      throw new Error("no");
+    };
+    await rejects(changeClientEntity(znodes, entity, refuse), /no/);
+    strictEqual((await readClientEntity(znodes, entity)).get("k"), "20");
+  }));

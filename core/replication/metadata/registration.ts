@@ -1,0 +1,261 @@
+// Registers a broker in the cluster: ensures that the persistent znodes, the cluster id
+// and the broker id exist, then creates the registration, which lasts as long as the
+// session.
+
+import type { Host } from "../../platform/host/host.ts";
+import type {
+  ZnodeClient,
+  ZnodeOperation,
+  ZnodeStat,
+} from "../../platform/coordination/znode_client.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
+import { isZkError } from "../../platform/wire/zookeeper/errors.ts";
+import { randomUuid } from "./uuid.ts";
+import {
+  BROKER_SEQUENCE,
+  brokerPath,
+  type BrokerRegistration,
+  CLUSTER_ID,
+  CONTROLLER,
+  CONTROLLER_EPOCH,
+  encodeBroker,
+  encodeClusterId,
+  encodeEpoch,
+  encodeFeature,
+  FEATURE,
+  LayoutError,
+  parseBroker,
+  parseClusterId,
+  parseKraftEpoch,
+  PERSISTENT_PATHS,
+} from "./znode_layout.ts";
+
+/**
+ * Keeps out of a cluster that is moving, or has moved, to KRaft: what is in the
+ * znodes is a copy there, and others decide.
+ *
+ * @throws {KafkaError} UNSUPPORTED_VERSION.
+ */
+export async function refuseKraft(znodes: ZnodeClient): Promise<void> {
+  const epoch = await kraftEpoch(znodes);
+  if (epoch < 0) return;
+  throw new KafkaError(
+    "UNSUPPORTED_VERSION",
+    `A KRaft controller leads this cluster (${CONTROLLER} has ` +
+      `kraftControllerEpoch ${epoch}): kq joins clusters whose metadata is ` +
+      "in ZooKeeper. Give it an ensemble or a path of its own in " +
+      "zookeeper.connect; or, if the migration is rolled back, delete " +
+      `${CONTROLLER} as Kafka's documentation says`,
+  );
+}
+
+async function kraftEpoch(znodes: ZnodeClient): Promise<number> {
+  try {
+    return parseKraftEpoch(CONTROLLER, (await znodes.get(CONTROLLER)).data);
+  } catch (error) {
+    if (isZkError(error, "NO_NODE") || error instanceof LayoutError) return -1;
+    throw error;
+  }
+}
+
+/**
+ * Makes what every cluster has, where it is missing, all at once.
+ *
+ * @param expectedClusterId That of the log directories; `null` for new ones.
+ * @param isKept Whether a coordinator that knows no cluster begins one of that id.
+ * @returns The cluster's id.
+ * @throws {KafkaError} INCONSISTENT_CLUSTER_ID where it is another one.
+ */
+export async function ensureCluster(
+  host: Host,
+  znodes: ZnodeClient,
+  expectedClusterId: string | null,
+  isKept = true,
+): Promise<string> {
+  for (;;) {
+    const missing = await missingZnodes(host, znodes, expectedClusterId);
+    const isUnknown = missing.some(({ path }) => path === CLUSTER_ID);
+    if (isUnknown && expectedClusterId !== null && !isKept) {
+      throw new KafkaError(
+        "INCONSISTENT_CLUSTER_ID",
+        `The log directories are of the cluster ${expectedClusterId}, and the coordinator knows no cluster. ` +
+          "Check zookeeper.connect, including the path at its end. If the coordinator has lost its data, " +
+          "or this broker used its embedded coordinator until now, run kq cluster recover with this " +
+          "broker's configuration: it rebuilds the metadata from the brokers.",
+      );
+    }
+    try {
+      if (missing.length > 0) await znodes.multi(missing);
+    } catch (error) {
+      // Another broker makes the cluster at the same time: see what it has made.
+      if (isZkError(error, "NODE_EXISTS")) continue;
+      throw error;
+    }
+    const clusterId = parseClusterId((await znodes.get(CLUSTER_ID)).data);
+    if (expectedClusterId !== null && clusterId !== expectedClusterId) {
+      throw new KafkaError(
+        "INCONSISTENT_CLUSTER_ID",
+        `The Cluster ID ${clusterId} doesn't match stored clusterId ${expectedClusterId} ` +
+          "in meta.properties. The broker is trying to join the wrong cluster. " +
+          "Check the coordinator that the broker is given, or its log directories.",
+      );
+    }
+    return clusterId;
+  }
+}
+
+async function missingZnodes(
+  host: Host,
+  znodes: ZnodeClient,
+  expectedClusterId: string | null,
+): Promise<ZnodeOperation[]> {
+  const contents: [path: string, data: () => Uint8Array | null][] = [
+    ...PERSISTENT_PATHS.map((path): [string, () => null] => [path, () => null]),
+    // A cluster whose coordinator was lost keeps the id that its logs have.
+    [CLUSTER_ID, () =>
+      encodeClusterId(
+        expectedClusterId ?? randomUuid((count) => host.randomBytes(count)),
+      )],
+    [CONTROLLER_EPOCH, () => encodeEpoch(0)],
+    [FEATURE, () => encodeFeature()],
+  ];
+  const stats = await Promise.all(
+    contents.map(([path]) => znodes.exists(path)),
+  );
+  return contents.filter((_, index) => stats[index] === null).map((
+    [path, data],
+  ) => ({ kind: "create", path, data: data(), mode: "persistent" }));
+}
+
+/** A broker id that no other broker has or will have: above `reservedMax`. */
+export async function generateBrokerId(
+  znodes: ZnodeClient,
+  reservedMax: number,
+): Promise<number> {
+  // Each set gives another version, which is what makes the id unique.
+  const { version } = await znodes.set(BROKER_SEQUENCE, null, -1);
+  return reservedMax + version;
+}
+
+/**
+ * Registers a broker for as long as the session lives.
+ *
+ * A former registration of the same id is waited for to go, as that of a broker
+ * that was killed does when its session expires.
+ *
+ * @param wait `timeoutMs` for that; `onWait` is called once, where there is one.
+ * @returns The broker's epoch.
+ * @throws {KafkaError} DUPLICATE_BROKER_REGISTRATION where it does not go in time.
+ */
+export async function registerBroker(
+  { host, znodes }: { host: Host; znodes: ZnodeClient },
+  id: number,
+  registration: BrokerRegistration,
+  wait: {
+    readonly timeoutMs: number;
+    /** A previous registration whose process has ended. */
+    readonly endedEpoch?: number | null;
+    /** Written in the same multi as the registration. */
+    readonly writes?: readonly ZnodeOperation[];
+    /** Given where the other one listens. */
+    readonly onWait?: (address: string) => void;
+  },
+): Promise<number> {
+  const path = brokerPath(id);
+  const deadlineMs = host.clock.monotonicMs() + wait.timeoutMs;
+  for (let round = 0;; round++) {
+    const data = encodeBroker(registration, host.clock.wallMs());
+    try {
+      const [created] = await znodes.multi([
+        { kind: "create", path, data: null, mode: "ephemeral" },
+        { kind: "set", path, data, version: 0 },
+        ...wait.writes ?? [],
+      ]);
+      return Number(created.stat?.czxid ?? 0n);
+    } catch (error) {
+      if (!isZkError(error, "NODE_EXISTS")) throw error;
+    }
+    // The response to an earlier try may have been lost with its connection.
+    const present = await znodes.exists(path);
+    if (present === null) continue;
+    if (present.ephemeralOwner === znodes.sessionId) {
+      return Number(present.czxid);
+    }
+    if (Number(present.czxid) === wait.endedEpoch) {
+      await endFormerLife(znodes, path, present);
+      continue;
+    }
+    if (round === 0) wait.onWait?.(await addressOf(znodes, path));
+    const remainingMs = deadlineMs - host.clock.monotonicMs();
+    if (!await waitUntilGone(host, znodes, { path, timeoutMs: remainingMs })) {
+      throw new KafkaError(
+        "DUPLICATE_BROKER_REGISTRATION",
+        `Cannot register broker ${id}: another live broker has this id, at ${await addressOf(
+          znodes,
+          path,
+        )}. ` +
+          "Stop it, or give this one another broker.id",
+      );
+    }
+  }
+}
+
+/** Takes away what the session of a process that has ended still holds. */
+async function endFormerLife(
+  znodes: ZnodeClient,
+  path: string,
+  { ephemeralOwner, version }: ZnodeStat,
+): Promise<void> {
+  const steps: ZnodeOperation[] = [{ kind: "delete", path, version }];
+  const controller = await znodes.exists(CONTROLLER);
+  if (controller !== null && controller.ephemeralOwner === ephemeralOwner) {
+    const { version } = controller;
+    steps.push({ kind: "delete", path: CONTROLLER, version });
+  }
+  try {
+    await znodes.multi(steps);
+  } catch (error) {
+    // The session has ended meanwhile, or another broker took the controller's place.
+    if (!isZkError(error, "NO_NODE", "BAD_VERSION")) throw error;
+  }
+}
+
+/** Where a registered broker listens, for a person to read. */
+async function addressOf(znodes: ZnodeClient, path: string): Promise<string> {
+  try {
+    const { endpoints } = parseBroker(path, (await znodes.get(path)).data);
+    const texts = endpoints.map(({ host, port }) => `${host}:${port}`);
+    return texts.length === 0 ? "no address" : texts.join(", ");
+  } catch (error) {
+    if (isZkError(error, "NO_NODE") || error instanceof LayoutError) {
+      return "an unknown address";
+    }
+    throw error;
+  }
+}
+
+/** @returns Whether the znode went in time. */
+function waitUntilGone(
+  host: Host,
+  znodes: ZnodeClient,
+  { path, timeoutMs }: { path: string; timeoutMs: number },
+): Promise<boolean> {
+  return new Promise((resolve, reject) => {
+    const stop = host.clock.after(Math.max(0, timeoutMs), () => resolve(false));
+    const settle = () => {
+      stop();
+      resolve(true);
+    };
+    const look = () => {
+      znodes.exists(
+        path,
+        (event) => event.type === "deleted" ? settle() : look(),
+      )
+        .then((stat) => stat === null && settle(), (error) => {
+          stop();
+          reject(error);
+        });
+    };
+    look();
+  });
+}

@@ -1,0 +1,565 @@
+// Replicates partitions from one leader, with a single long poll for all of them.
+//
+//   follow ─► asks from the end of its log, with the last epoch that it has
+//     records          appended as they are; high watermark and start follow
+//     logs have parted ─► cut where they did ─► asks again
+//     out of range     ─► asks where the leader's log is ─► cut, or begun anew there
+//     moved to tiered storage ─► restarts at the leader's local start
+//     other errors     ─► a pause, unless a newer leader epoch is known meanwhile
+//
+// A response is applied only to partitions that are still at the same offset and leader
+// epoch as when the request was sent.
+//
+// Source: Kafka documentation, "Replication"; KIP-101, KIP-279, KIP-595.
+
+import {
+  INFO,
+  stackOf,
+  type Trace,
+  WARN,
+} from "../../../platform/base/trace.ts";
+import { isLoginFailure } from "../../../client/sasl_authentication.ts";
+import type { BrokerConfig } from "../../../platform/config/broker/broker_config.ts";
+import {
+  giveWay,
+  type Host,
+  HostError,
+  sleep,
+} from "../../../platform/host/host.ts";
+import { TURN_MS } from "../../../platform/host/turns.ts";
+import type { PartitionLog } from "../../../log/partition_log.ts";
+import type { ReplicationMetrics } from "../../../platform/metrics/broker_metrics.ts";
+import { decideTruncation } from "./truncation.ts";
+import { type FetchPosition, LeaderSession } from "./leader_session.ts";
+import { exchange } from "../../../platform/rpc/exchange.ts";
+import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
+import {
+  fetchRequest,
+  type FetchResponse,
+  fetchResponse,
+} from "../../../platform/wire/kafka/messages/fetch.ts";
+import {
+  listOffsetsRequest,
+  listOffsetsResponse,
+} from "../../../platform/wire/kafka/messages/list_offsets.ts";
+import type { Partition } from "../partition.ts";
+import type { PeerBrokers } from "../peer_brokers.ts";
+import type { PausedPartitions } from "./paused_partitions.ts";
+import type { ReplicationThrottle } from "../throttle/replication_throttle.ts";
+import { requestSeed } from "./replica_seed.ts";
+import { WriteBehind } from "./write_behind.ts";
+import { assert } from "../../../platform/base/assert.ts";
+import { ReplicaTruncator } from "../truncate_replica.ts";
+
+const FETCH = exchange(fetchRequest, fetchResponse);
+const LIST_OFFSETS = exchange(listOffsetsRequest, listOffsetsResponse);
+
+/** First version in which a follower says who it is in `replicaState`. */
+const REPLICA_STATE_SINCE = 15;
+const LATEST = -1;
+const EARLIEST = -2;
+
+type PartitionData = FetchResponse["responses"][number]["partitions"][number];
+
+export interface ReplicaFetcherOptions {
+  readonly host: Host;
+  readonly config: () => BrokerConfig;
+  /** Of this broker. */
+  readonly brokerId: number;
+  readonly brokerEpoch: () => number;
+  readonly peers: Pick<PeerBrokers, "ask" | "askInVersion" | "memory">;
+  readonly throttle: ReplicationThrottle;
+  /** Of all leaders. */
+  readonly holds: PausedPartitions;
+  readonly metrics: ReplicationMetrics;
+  readonly trace: Trace;
+}
+
+/** Fetches from one leader and appends the records to this broker's follower replicas. */
+export class ReplicaFetcher {
+  readonly leaderId: number;
+  readonly #options: ReplicaFetcherOptions;
+  readonly #session = new LeaderSession<Partition>();
+  /** By topic id and number, as answers name them. */
+  readonly #followed = new Map<string, Partition>();
+  /** Those that had all that readers may see when they were last copied. */
+  readonly #upToDate = new WeakSet<Partition>();
+  /** On logs of partitions that are left out meanwhile. */
+  readonly #works = new Set<Promise<void>>();
+  readonly #behind: WriteBehind;
+  readonly #truncator: ReplicaTruncator;
+  #isClosed = false;
+  #isRunning = false;
+
+  constructor(leaderId: number, options: ReplicaFetcherOptions) {
+    this.leaderId = leaderId;
+    this.#options = options;
+    this.#truncator = new ReplicaTruncator(
+      options.host,
+      options.metrics.losses,
+      options.trace,
+    );
+    this.#behind = new WriteBehind(options.host.disk);
+  }
+
+  get size(): number {
+    return this.#followed.size;
+  }
+
+  has(partition: Partition): boolean {
+    return this.#followed.get(keyOf(partition)) === partition;
+  }
+
+  /** Starts replicating a partition, or continues in a new leader epoch. */
+  follow(partition: Partition): void {
+    this.#followed.set(keyOf(partition), partition);
+    const { holds } = this.#options;
+    holds.endPause(partition);
+    if (holds.isBusy(partition)) return;
+    this.#resume(partition);
+    this.#run();
+  }
+
+  remove(partition: Partition): void {
+    if (!this.has(partition)) return;
+    this.#followed.delete(keyOf(partition));
+    this.#options.holds.endPause(partition);
+    this.#session.leave(partition);
+  }
+
+  close(): void {
+    this.#isClosed = true;
+  }
+
+  /** Asks for what comes after the end of a partition's log. */
+  #resume(partition: Partition): void {
+    const { log, leadership } = partition;
+    if (log === null) return this.#session.leave(partition);
+    // The leader takes it that all before the offset is as safe as the topic asks for.
+    const durable = log.settle();
+    if (durable !== null) return this.#work(partition, durable);
+    const waitMs = this.#options.throttle.waitMs(partition);
+    if (waitMs > 0 && !this.#upToDate.has(partition)) {
+      return this.#pause(partition, waitMs);
+    }
+    this.#session.want(partition, positionOf(log, leadership.leaderEpoch));
+  }
+
+  #run(): void {
+    if (this.#isRunning || this.#isClosed) return;
+    this.#isRunning = true;
+    void this.#fetchAll();
+  }
+
+  async #fetchAll(): Promise<void> {
+    const { host, config } = this.#options;
+    while (!this.#isClosed && this.#session.size > 0) {
+      // A request may wait at the leader: what is free in a moment is to be in it.
+      if (this.#works.size > 0) {
+        await this.#awaitWorks();
+        continue;
+      }
+      try {
+        await this.#fetchOnce();
+      } catch (error) {
+        // A leader that is not to be reached: who leads next will be heard of.
+        if (isLoginFailure(error)) {
+          this.#options.trace(
+            `Cannot replicate from broker ${this.leaderId}: ${error.message}`,
+          );
+        } else if (
+          !(error instanceof KafkaError || error instanceof HostError)
+        ) {
+          this.#options.trace(
+            `Cannot replicate from broker ${this.leaderId}: ${stackOf(error)}`,
+          );
+        }
+        this.#session.lost();
+        await sleep(
+          host.clock,
+          Math.min(config()["replica.fetch.backoff.ms"], RETRY_MS),
+        );
+      }
+    }
+    // In the same step as the look that ends it: the next caller starts over.
+    this.#isRunning = false;
+  }
+
+  /** Waits for the work on logs, but not for long: a slow disk must not delay the others. */
+  #awaitWorks(): Promise<void> {
+    const works = [...this.#works];
+    this.#works.clear();
+    return new Promise((resolve) => {
+      const cancel = this.#options.host.clock.after(WORK_WAIT_MS, resolve);
+      void Promise.allSettled(works).then(() => {
+        cancel();
+        resolve();
+      });
+    });
+  }
+
+  async #fetchOnce(): Promise<void> {
+    const { config, brokerId, brokerEpoch, peers } = this.#options;
+    const now = config();
+    const { sessionId, sessionEpoch, wanted, forgotten } = this.#session.next();
+    const response = await peers.askInVersion(this.leaderId, FETCH, (
+      version,
+    ) => ({
+      replicaId: version < REPLICA_STATE_SINCE ? brokerId : undefined,
+      replicaState: version < REPLICA_STATE_SINCE
+        ? undefined
+        : { replicaId: brokerId, replicaEpoch: brokerEpoch() },
+      maxWaitMs: Math.min(
+        now["replica.fetch.wait.max.ms"],
+        this.#session.size < this.#followed.size ? SOON_MS : Infinity,
+      ),
+      minBytes: now["replica.fetch.min.bytes"],
+      maxBytes: now["replica.fetch.response.max.bytes"],
+      sessionId,
+      sessionEpoch,
+      topics: requestTopics(wanted, ([partition]) => partition, (
+        [partition, position],
+      ) => ({
+        partition: partition.partition,
+        currentLeaderEpoch: position.leaderEpoch,
+        fetchOffset: position.fetchOffset,
+        lastFetchedEpoch: position.lastFetchedEpoch,
+        logStartOffset: position.startOffset,
+        partitionMaxBytes: now["replica.fetch.max.bytes"],
+      })),
+      forgottenTopicsData: requestTopics(
+        forgotten,
+        (partition) => partition,
+        ({ partition }) => partition,
+      ),
+    }));
+    if (this.#isClosed) return;
+    if (response.errorCode !== ErrorCode.NONE) {
+      this.#session.lost();
+      return;
+    }
+    this.#session.answered(response.sessionId);
+    this.#options.metrics.fetched(this.leaderId);
+    const { clock } = this.#options.host;
+    let turnEndMs = clock.monotonicMs() + TURN_MS;
+    let copied: Uint8Array | null = null;
+    for (const { topicId, partitions } of response.responses) {
+      for (const data of partitions) {
+        // The first append in a leader epoch, or a truncation, takes several disk calls.
+        if (clock.monotonicMs() >= turnEndMs) {
+          await giveWay(clock);
+          if (this.#isClosed) return;
+          turnEndMs = clock.monotonicMs() + TURN_MS;
+        }
+        const partition = this.#followed.get(
+          `${data.partitionIndex} ${topicId}`,
+        );
+        if (partition !== undefined) this.#handlePartition(partition, data);
+        if (data.records?.length) copied = data.records;
+      }
+    }
+    if (copied !== null) peers.memory.give(copied);
+  }
+
+  #handlePartition(partition: Partition, data: PartitionData): void {
+    const { log, leadership } = partition;
+    const asked = this.#session.asked(partition);
+    if (asked === undefined || log === null || partition.leaderState !== null) {
+      return;
+    }
+    if (
+      asked.leaderEpoch !== leadership.leaderEpoch ||
+      asked.fetchOffset !== log.logEndOffset
+    ) return this.#resume(partition);
+    if (data.errorCode !== ErrorCode.NONE) {
+      return this.#truncateToLeader(partition, data);
+    }
+    const { divergingEpoch } = data;
+    if (divergingEpoch.endOffset >= 0) {
+      const own = log.endOffsetForEpoch(divergingEpoch.epoch);
+      const offset = decideTruncation(divergingEpoch, own, log.logEndOffset);
+      this.#truncate(
+        partition,
+        log,
+        offset,
+        `it diverges from the log of leader ${this.leaderId} in leader epoch ${leadership.leaderEpoch}`,
+      );
+      return;
+    }
+    try {
+      this.#append(partition, log, data);
+    } catch (error) {
+      this.#options.trace(
+        `Cannot replicate ${log.name} from broker ${this.leaderId}: ` +
+          `${error instanceof KafkaError ? error.message : stackOf(error)}`,
+      );
+      this.#pause(partition);
+    }
+  }
+
+  /** @throws {KafkaError} As `PartitionLog.append`. */
+  #append(
+    partition: Partition,
+    log: PartitionLog,
+    { records, highWatermark, logStartOffset }: PartitionData,
+  ): void {
+    const { metrics, brokerId } = this.#options;
+    const isAdded = partition.leadership.adding?.includes(brokerId);
+    if (records !== null && records.length > 0) {
+      log.appendFollowing(records, {
+        leaderEpoch: partition.leadership.leaderEpoch,
+        nowMs: this.#options.host.clock.wallMs(),
+        mayDefer: true,
+      });
+      this.#options.throttle.copied(partition, records.length);
+      metrics.copied(
+        "In",
+        records.length,
+        isAdded,
+      );
+    }
+    metrics.lags.set(partition, highWatermark - log.logEndOffset);
+    if (log.logEndOffset >= highWatermark) this.#upToDate.add(partition);
+    else this.#upToDate.delete(partition);
+    const flushed = isAdded && log.logEndOffset < highWatermark
+      ? this.#behind.copied(log, records?.length ?? 0)
+      : null;
+    const follow = () => {
+      if (partition.log !== log || partition.leaderState !== null) return null;
+      partition.followHighWatermark(highWatermark);
+      log.followStart(logStartOffset);
+      return flushed;
+    };
+    const done = log.written?.then(() => follow() ?? undefined) ?? follow();
+    if (done === null) this.#resume(partition);
+    else this.#work(partition, done);
+  }
+
+  #truncateToLeader(partition: Partition, { errorCode }: PartitionData): void {
+    switch (errorCode) {
+      case ErrorCode.OFFSET_OUT_OF_RANGE:
+        this.#resolveOffset(partition);
+        return;
+      case ErrorCode.OFFSET_MOVED_TO_TIERED_STORAGE:
+        this.#restartAtLeader(partition, null);
+        return;
+      case ErrorCode.FENCED_LEADER_EPOCH:
+        // There is a newer one: it goes on when that is heard of here.
+        this.#session.leave(partition);
+        return;
+      default:
+        this.#pause(partition);
+    }
+  }
+
+  /** The leader's log is elsewhere: it was truncated, or has lost its beginning. */
+  #resolveOffset(partition: Partition): void {
+    const isSameTerm = this.#sameLeaderEpoch(partition);
+    const find = async () => {
+      const latest = await this.#offsetAt(partition, LATEST);
+      const earliest = await this.#offsetAt(partition, EARLIEST);
+      const { log } = partition;
+      if (!isSameTerm() || log === null) return;
+      if (latest < log.logEndOffset) {
+        this.#truncate(
+          partition,
+          log,
+          latest,
+          `the log of leader ${this.leaderId} ends there`,
+        );
+      } else if (earliest > log.logEndOffset) {
+        this.#options.trace(
+          `Truncated all of ${log.name} (end offset ${log.logEndOffset}): the log of leader ${this.leaderId} starts at offset ${earliest}`,
+          INFO,
+        );
+        log.truncateFullyTo(earliest);
+      }
+    };
+    this.#session.leave(partition);
+    this.#options.holds.pause(
+      partition,
+      find().catch((error) => this.#rest(partition, error)),
+    );
+  }
+
+  /**
+   * Drops the local log, and continues where the leader's local log starts.
+   *
+   * @param divergence Why the history in tiered storage is replaced too; `null` if the
+   *   follower is only behind.
+   */
+  #restartAtLeader(partition: Partition, divergence: string | null): void {
+    const { peers, holds, trace } = this.#options;
+    const log = partition.log!;
+    const { logEndOffset } = log;
+    const isSameTerm = this.#sameLeaderEpoch(partition);
+    const isWanted = () => isSameTerm() && partition.log === log;
+    const onError = (error: unknown) => this.#rest(partition, error);
+    const restart = async () => {
+      const seed = await requestSeed(peers, partition);
+      const isSkipping = seed.localStartOffset > logEndOffset;
+      if (!isWanted() || holds.isBusy(partition)) return;
+      if (log.logEndOffset !== logEndOffset) return;
+      if (divergence === null && !isSkipping) return;
+      this.#session.leave(partition);
+      const done = log.remote.restartFrom(seed, isWanted).then(() => {
+        if (log.logEndOffset !== seed.localStartOffset) return;
+        partition.forgetAcknowledged();
+        trace(
+          `Restarted ${log.name} (end offset ${logEndOffset}) at offset ${seed.localStartOffset}: ` +
+            (divergence ?? "earlier records are in tiered storage"),
+          divergence === null ? INFO : WARN,
+        );
+      });
+      holds.work(partition, done, onError);
+    };
+    this.#session.leave(partition);
+    holds.pause(partition, restart().catch(onError));
+  }
+
+  /** Tells whether a partition is still followed in the leader epoch of now. */
+  #sameLeaderEpoch(partition: Partition): () => boolean {
+    const { leaderEpoch } = partition.leadership;
+    return () =>
+      partition.leaderState === null &&
+      partition.leadership.leaderEpoch === leaderEpoch;
+  }
+
+  /** @throws {KafkaError} What the leader says. */
+  async #offsetAt(partition: Partition, timestamp: number): Promise<number> {
+    const { topic, partition: partitionIndex, leadership } = partition;
+    const { topics } = await this.#options.peers.ask(
+      this.leaderId,
+      LIST_OFFSETS,
+      {
+        replicaId: this.#options.brokerId,
+        isolationLevel: 0,
+        topics: [{
+          name: topic,
+          partitions: [{
+            partitionIndex,
+            currentLeaderEpoch: leadership.leaderEpoch,
+            timestamp,
+          }],
+        }],
+      },
+    );
+    const answer = topics[0]?.partitions[0];
+    if (answer === undefined || answer.errorCode !== ErrorCode.NONE) {
+      throw KafkaError.ofCode(
+        answer?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR,
+      );
+    }
+    return answer.offset;
+  }
+
+  #truncate(
+    partition: Partition,
+    log: PartitionLog,
+    offset: number,
+    reason: string,
+  ): void {
+    assert(
+      partition.leaderState === null,
+      "Only a follower truncates to its leader",
+    );
+    const isAllRemote = log.remote.startOffset !== null &&
+      log.logStartOffset === log.logEndOffset;
+    if (isAllRemote && offset < log.logStartOffset) {
+      return this.#restartAtLeader(
+        partition,
+        `from offset ${offset}, ${reason}`,
+      );
+    }
+    const isWanted = this.#sameLeaderEpoch(partition);
+    const isKept = this.#truncator.mustKeep(partition, log, offset);
+    const done = this.#truncator.truncate(partition, log, {
+      offset,
+      reason,
+      isWanted,
+    });
+    if (!isKept) return this.#work(partition, done);
+    // Keeping the records may take long, so the other partitions do not wait for it.
+    this.#session.leave(partition);
+    this.#options.holds.work(
+      partition,
+      done,
+      (error) => this.#rest(partition, error),
+    );
+  }
+
+  #pause(partition: Partition, longestMs = Infinity): void {
+    this.#session.leave(partition);
+    this.#options.holds.pause(partition, this.#backoff(longestMs));
+  }
+
+  /** Leaves a partition out until its log is as it has to be. */
+  #work(partition: Partition, done: Promise<void>): void {
+    this.#session.leave(partition);
+    this.#works.add(done);
+    const end = () => void this.#works.delete(done);
+    done.then(end, end);
+    this.#options.holds.work(
+      partition,
+      done,
+      (error) => this.#rest(partition, error),
+    );
+  }
+
+  #rest({ topic, partition }: Partition, error: unknown): Promise<void> {
+    this.#options.trace(
+      `Cannot continue replicating ${topic}-${partition} from broker ` +
+        `${this.leaderId}: ` +
+        `${error instanceof KafkaError ? error.message : stackOf(error)}`,
+    );
+    return this.#backoff();
+  }
+
+  #backoff(longestMs = Infinity): Promise<void> {
+    const { host, config } = this.#options;
+    const usualMs = config()["replica.fetch.backoff.ms"];
+    return sleep(host.clock, Math.min(usualMs, longestMs));
+  }
+}
+
+/** How long a request may wait while partitions are left out that may go on at any time. */
+const SOON_MS = 20;
+
+/** How long a fetch waits for partitions whose records are being written or synced. */
+const WORK_WAIT_MS = 100;
+
+/** How soon a leader that cannot be reached is retried. */
+const RETRY_MS = 100;
+
+function keyOf({ topicId, partition }: Partition): string {
+  return `${partition} ${topicId}`;
+}
+
+function positionOf(log: PartitionLog, leaderEpoch: number): FetchPosition {
+  return {
+    leaderEpoch,
+    fetchOffset: log.logEndOffset,
+    lastFetchedEpoch: log.leaderEpochs.latestEpoch,
+    startOffset: log.earliestOffset,
+  };
+}
+
+function requestTopics<T, R>(
+  items: readonly T[],
+  partitionOf: (item: T) => Partition,
+  rowOf: (item: T) => R,
+): { topic: string; topicId: string; partitions: R[] }[] {
+  const topics = new Map<
+    string,
+    { topic: string; topicId: string; partitions: R[] }
+  >();
+  for (const item of items) {
+    const { topic, topicId } = partitionOf(item);
+    let found = topics.get(topicId);
+    if (found === undefined) {
+      topics.set(topicId, found = { topic, topicId, partitions: [] });
+    }
+    found.partitions.push(rowOf(item));
+  }
+  return [...topics.values()];
+}

@@ -1,0 +1,184 @@
+// What a follower makes of its leader's answers, which may come late.
+
+import { deepStrictEqual, strictEqual } from "node:assert/strict";
+import { brokerConfig } from "../../../platform/config/broker/broker_config.ts";
+import { readConfig } from "../../../platform/config/table.ts";
+import { sleep } from "../../../platform/host/host.ts";
+import { ReplicationMetrics } from "../../../platform/metrics/broker_metrics.ts";
+import {
+  appendTest,
+  testBatch,
+  TOPIC_ID,
+} from "../../../testing/fixtures/log_fixture.ts";
+import {
+  LEADING,
+  type PartitionScene,
+  withPartition,
+} from "../../../testing/fixtures/partition_fixture.ts";
+import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
+import type { FetchRequest } from "../../../platform/wire/kafka/messages/fetch.ts";
+import type { PeerBrokers } from "../peer_brokers.ts";
+import { ReplicaFetcher } from "./replica_fetcher.ts";
+import { PausedPartitions } from "./paused_partitions.ts";
+import { ReplicationThrottle } from "../throttle/replication_throttle.ts";
+
+const FOLLOWING = { ...LEADING, leaderId: 2 };
+const NO_EPOCH = { epoch: -1, endOffset: -1 };
+
+interface PlacesAsked {
+  readonly topics: readonly {
+    readonly partitions: readonly { readonly timestamp: number }[];
+  }[];
+}
+
+interface FollowerScene extends PartitionScene {
+  /** Offset, leader epoch and last epoch of what is asked next. */
+  asked(): Promise<string>;
+  /** What the leader says of the partition; nothing has come since where it is left out. */
+  answer(data?: { readonly [field: string]: unknown }): void;
+  /** Takes over a new leader epoch, which broker 2 leads as well. */
+  hear(leaderEpoch: number): void;
+}
+
+/** Follows a partition with three records of epoch 0, of which readers see one. */
+function withFollower(
+  test: (scene: FollowerScene) => Promise<void>,
+): Promise<void> {
+  return withPartition(async (scene) => {
+    const { sim, partition, log } = scene;
+    const config = readConfig(brokerConfig, new Map());
+    appendTest(log, ["a"]);
+    appendTest(log, ["b"]);
+    appendTest(log, ["c"]);
+    log.highWatermark = 1;
+    const seen: string[] = [];
+    const answers: unknown[] = [];
+    const until = async <T>(list: T[]): Promise<T> => {
+      while (list.length === 0) await sleep(sim.host.clock, 1);
+      return list.shift()!;
+    };
+    const peers = {
+      ask: (_id: number, _api: unknown, { topics }: PlacesAsked) => {
+        const [{ partitions: [{ timestamp }] }] = topics;
+        // Its records are from 12 to 20.
+        const found = { errorCode: 0, offset: timestamp === -1 ? 20 : 12 };
+        return Promise.resolve({ topics: [{ partitions: [found] }] });
+      },
+      askInVersion: async (
+        _id: number,
+        _api: unknown,
+        requestIn: (version: number) => FetchRequest,
+      ) => {
+        for (const { partitions: [each] } of requestIn(17).topics) {
+          const { fetchOffset, currentLeaderEpoch, lastFetchedEpoch } = each;
+          seen.push(`${fetchOffset} ${currentLeaderEpoch} ${lastFetchedEpoch}`);
+        }
+        return await until(answers);
+      },
+    };
+    const holds = new PausedPartitions(() => fetcher.follow(partition));
+    const fetcher = new ReplicaFetcher(2, {
+      metrics: new ReplicationMetrics(),
+      host: sim.host,
+      config: () => config,
+      brokerId: 1,
+      brokerEpoch: () => 7,
+      throttle: new ReplicationThrottle({
+        side: "follower",
+        clock: sim.host.clock,
+        brokerId: 1,
+        config: () => config,
+      }),
+      holds,
+      trace: () => {},
+      peers: peers as unknown as PeerBrokers,
+    });
+    const hear = (leaderEpoch: number) => {
+      const state = { ...FOLLOWING, leaderEpoch, partitionEpoch: leaderEpoch };
+      partition.update(state, log);
+      fetcher.follow(partition);
+    };
+    hear(1);
+    await test({
+      ...scene,
+      hear,
+      asked: () => until(seen),
+      answer: (data) => {
+        const partitions = data === undefined ? [] : [{
+          partitionIndex: 0,
+          errorCode: 0,
+          highWatermark: 1,
+          logStartOffset: 0,
+          records: null,
+          divergingEpoch: NO_EPOCH,
+          ...data,
+        }];
+        const responses = [{ topicId: TOPIC_ID, partitions }];
+        answers.push({ errorCode: 0, sessionId: 5, responses });
+      },
+    });
+    fetcher.close();
+  });
+}
+
+Deno.test("a follower asks from its end on, with the last epoch that it has", () =>
+  withFollower(async ({ log, asked, answer }) => {
+    strictEqual(await asked(), "3 1 0");
+    // Nothing new: the epoch is known all the same (KAFKA-15510).
+    answer({ records: new Uint8Array(0) });
+    answer();
+    const records = testBatch(["d"], {
+      baseOffset: 3,
+      partitionLeaderEpoch: 1,
+    });
+    answer({ records, highWatermark: 4 });
+    strictEqual(await asked(), "4 1 1");
+    strictEqual(log.highWatermark, 4);
+  }));
+
+Deno.test("a refusal in a former leader epoch keeps nobody from the next one (KAFKA-7786)", () =>
+  withFollower(async ({ asked, answer, hear }) => {
+    strictEqual(await asked(), "3 1 0");
+    hear(2);
+    answer({ errorCode: ErrorCode.FENCED_LEADER_EPOCH });
+    strictEqual(await asked(), "3 2 0");
+  }));
+
+Deno.test("each leader epoch has the logs compared, though the leader stays (KAFKA-7164)", () =>
+  withFollower(async ({ log, asked, answer, hear }) => {
+    strictEqual(await asked(), "3 1 0");
+    hear(2);
+    // It was asked for before, and is not taken any more (KAFKA-18723).
+    const records = testBatch(["x"], {
+      baseOffset: 3,
+      partitionLeaderEpoch: 1,
+    });
+    answer({ records, highWatermark: 4 });
+    strictEqual(await asked(), "3 2 0");
+    strictEqual(log.logEndOffset, 3);
+    answer({ divergingEpoch: { epoch: 0, endOffset: 2 } });
+    strictEqual(await asked(), "2 2 0");
+    strictEqual(log.logEndOffset, 2);
+  }));
+
+Deno.test("readers see nothing more of a log before it is cut (KAFKA-14704)", () =>
+  withFollower(async ({ sim, log, asked, answer }) => {
+    await asked();
+    answer({ highWatermark: 3, divergingEpoch: { epoch: 0, endOffset: 2 } });
+    strictEqual(await asked(), "2 1 0");
+    strictEqual(log.highWatermark, 1);
+    answer({ highWatermark: 3 });
+    await sleep(sim.host.clock, 10);
+    strictEqual(log.highWatermark, 2);
+  }));
+
+Deno.test("a follower whose records its leader has deleted begins anew there (KAFKA-9491)", () =>
+  withFollower(async ({ log, asked, answer }) => {
+    strictEqual(await asked(), "3 1 0");
+    answer({ errorCode: ErrorCode.OFFSET_OUT_OF_RANGE });
+    strictEqual(await asked(), "12 1 -1");
+    deepStrictEqual(
+      [log.logStartOffset, log.highWatermark, log.logEndOffset],
+      [12, 12, 12],
+    );
+  }));

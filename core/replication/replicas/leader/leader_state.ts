@@ -1,0 +1,230 @@
+// A partition leader's state during one leader epoch: the progress of its followers,
+// the ISR, and the resulting limit on the high watermark. Time and events are passed
+// in; it writes and sends nothing.
+//
+//   begins (epoch, ISR) ─► fetches of followers ─► high watermark
+//                          a follower joins, or is behind for too long
+//                             ─► proposal ─► the controller confirms or refuses
+//
+// Only one ISR proposal is in flight at a time. A replica that it adds counts for the
+// high watermark at once; one that it removes counts until the change is confirmed. So
+// whatever the controller decides, every acknowledged record is on every replica that
+// may lead next.
+
+import { assert } from "../../../platform/base/assert.ts";
+import { mayJoin, shrunkIsr } from "./isr.ts";
+import { decideHighWatermark } from "./high_watermark.ts";
+import {
+  type FollowerFetch,
+  newProgress,
+  noteFetch,
+  type Progress,
+} from "./follower_progress.ts";
+
+/** What the controller has decided of a partition, as far as its leader needs it. */
+export interface IsrState {
+  readonly leaderEpoch: number;
+  /** Version of the partition's state: the guard of its next change. */
+  readonly partitionEpoch: number;
+  readonly replicas: readonly number[];
+  readonly isr: readonly number[];
+}
+
+/** By what a leader goes; looked up each time, since all of it may change. */
+export interface LeaderRules {
+  readonly nowMs: number;
+  /** `replica.lag.time.max.ms`. */
+  readonly lagMaxMs: number;
+  readonly isLive: (brokerId: number) => boolean;
+  readonly isSilent?: (brokerId: number) => boolean;
+}
+
+export interface LeaderStateOptions {
+  readonly brokerId: number;
+  readonly state: IsrState;
+  /** Where its log ended when it became leader. */
+  readonly epochStartOffset: number;
+  readonly nowMs: number;
+  /**
+   * This broker's state from the preceding leader epoch, with the same log. It has the
+   * followers' progress.
+   */
+  readonly former?: LeaderState | null;
+}
+
+/** Tracks follower progress and the ISR of one partition during one leader epoch. */
+export class LeaderState {
+  readonly #brokerId: number;
+  readonly #termStart: number;
+  readonly #followers = new Map<number, Progress>();
+  #state: IsrState;
+  #proposed: readonly number[] | null = null;
+
+  constructor(
+    { brokerId, state, epochStartOffset: termStart, nowMs, former = null }:
+      LeaderStateOptions,
+  ) {
+    assert(
+      former === null || state.leaderEpoch > former.state.leaderEpoch,
+      "A leader's next epoch is higher than its last",
+    );
+    this.#brokerId = brokerId;
+    this.#termStart = termStart;
+    this.#state = state;
+    // Who has left the in-sync replicas has to be heard of again: it may be dead, and
+    // nothing that is written from now on shall wait for it.
+    for (const [id, follower] of former?.followers ?? []) {
+      if (state.isr.includes(id)) this.#followers.set(id, follower);
+    }
+    this.#follow(nowMs);
+  }
+
+  get state(): IsrState {
+    return this.#state;
+  }
+
+  /**
+   * The log end offset at the start of the leader epoch. Earlier records may have been
+   * acknowledged.
+   */
+  get termStart(): number {
+    return this.#termStart;
+  }
+
+  get followers(): ReadonlyMap<number, Progress> {
+    return this.#followers;
+  }
+
+  /** The proposed ISR, while it is neither confirmed nor rejected. */
+  get proposed(): readonly number[] | null {
+    return this.#proposed;
+  }
+
+  /** Takes over a newer state of the same leader epoch; an older one changes nothing. */
+  update(state: IsrState, nowMs: number): void {
+    assert(
+      state.leaderEpoch === this.#state.leaderEpoch,
+      "Another leader epoch is another term",
+    );
+    if (state.partitionEpoch < this.#state.partitionEpoch) return;
+    // A proposal was made from a state that is over.
+    if (state.partitionEpoch > this.#state.partitionEpoch) {
+      this.#proposed = null;
+    }
+    this.#state = state;
+    this.#follow(nowMs);
+  }
+
+  /**
+   * Records that the log is about to grow. A follower that had all of it counts as
+   * caught up until its last fetch, even though it has not reported this partition
+   * since.
+   */
+  growing(leaderEnd: number, heardMs: (brokerId: number) => number): void {
+    for (const follower of this.#followers.values()) {
+      if (follower.endOffset !== leaderEnd) continue;
+      const { brokerId, caughtUpMs } = follower;
+      follower.caughtUpMs = Math.max(caughtUpMs, heardMs(brokerId));
+    }
+  }
+
+  /** Takes note of a fetch. @returns Whether it comes from a replica. */
+  fetched(fetch: FollowerFetch, leaderEnd: number, nowMs: number): boolean {
+    const follower = this.#followers.get(fetch.brokerId);
+    if (follower === undefined) return false;
+    noteFetch(follower, fetch, { leaderEnd, nowMs });
+    return true;
+  }
+
+  /**
+   * How far the high watermark may go.
+   *
+   * @param isrMin `min.insync.replicas`, as far as there are as many replicas.
+   * @returns `null` if too few are in sync.
+   */
+  highWatermark(
+    leaderEnd: number,
+    isrMin: number,
+    rules: LeaderRules,
+  ): number | null {
+    return decideHighWatermark({
+      ...rules,
+      leaderEnd,
+      isrMin,
+      followers: this.#followers.values(),
+      isr: this.#state.isr,
+      proposed: this.#proposed,
+    });
+  }
+
+  /**
+   * Proposes a follower that has caught up; `null` if it may not join, or something is
+   * in progress.
+   */
+  proposeExpand(
+    brokerId: number,
+    highWatermark: number,
+    { isLive }: Pick<LeaderRules, "isLive">,
+  ): readonly number[] | null {
+    const follower = this.#followers.get(brokerId);
+    if (follower === undefined || this.#proposed !== null) return null;
+    const { isr } = this.#state;
+    const at = { isr, highWatermark, termStart: this.termStart, isLive };
+    if (!mayJoin(follower, at)) return null;
+    return this.#proposed = [...isr, brokerId];
+  }
+
+  /** As `proposeExpand`, for the first that may: something else than its fetch has changed. */
+  proposeAnyExpand(
+    highWatermark: number,
+    rules: Pick<LeaderRules, "isLive">,
+  ): readonly number[] | null {
+    for (const brokerId of this.#followers.keys()) {
+      const isr = this.proposeExpand(brokerId, highWatermark, rules);
+      if (isr !== null) return isr;
+    }
+    return null;
+  }
+
+  /** Proposes to go on without those that are behind; `null` if there are none. */
+  proposeShrink(
+    leaderEnd: number,
+    { nowMs, lagMaxMs, isSilent }: Omit<LeaderRules, "isLive">,
+  ): readonly number[] | null {
+    if (this.#proposed !== null) return null;
+    const { isr } = this.#state;
+    const input = {
+      leaderId: this.#brokerId,
+      isr,
+      leaderEnd,
+      nowMs,
+      lagMaxMs,
+      isSilent,
+    };
+    return this.#proposed = shrunkIsr(input, this.#followers);
+  }
+
+  /** The proposal will not come true: what the controller confirmed last holds. */
+  rejected(): void {
+    for (const brokerId of this.#proposed ?? []) {
+      const follower = this.#followers.get(brokerId);
+      // It may be about to stop: nothing waits for it until it fetches again.
+      if (follower !== undefined && !this.#state.isr.includes(brokerId)) {
+        follower.isRefused = true;
+      }
+    }
+    this.#proposed = null;
+  }
+
+  #follow(nowMs: number): void {
+    const { replicas, isr } = this.#state;
+    for (const id of this.#followers.keys()) {
+      if (!replicas.includes(id)) this.#followers.delete(id);
+    }
+    for (const id of replicas) {
+      if (id === this.#brokerId || this.#followers.has(id)) continue;
+      const isInSync = isr.includes(id);
+      this.#followers.set(id, newProgress(id, { isInSync, nowMs }));
+    }
+  }
+}

@@ -1,0 +1,714 @@
+// One partition as this broker sees it: its leader, its log, and the requests that wait
+// on it.
+//
+// The high watermark is the limit of what consumers may see. On the leader it follows
+// the log end offset as far as all in-sync replicas have the records. The leader's own
+// records count once they are written, and with `flush.messages=1` once they are synced.
+// Followers get only what is written, so their progress is measured against that.
+
+import type { TransactionEnd } from "../../log/producers/check_producer.ts";
+import { isInternalTopic } from "../metadata/topic_name.ts";
+import { type AppendResult, nothingAppended } from "../../log/log_parts.ts";
+import type { PartitionLog } from "../../log/partition_log.ts";
+import type { InspectedAppend } from "../../log/prepare_append.ts";
+import type { AppendOrigin } from "../../log/producers/producer_state.ts";
+import type { VerificationGuard } from "../../log/producers/verifications.ts";
+import { LeaderState } from "./leader/leader_state.ts";
+import { lowWatermark } from "./leader/low_watermark.ts";
+import type { FollowerFetch } from "./leader/follower_progress.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
+import { WaitList } from "./purgatory.ts";
+import { assert } from "../../platform/base/assert.ts";
+import type { RecoveryState } from "../metadata/cluster_image.ts";
+
+/** Who leads a partition, as the controller said last. */
+export interface Leadership extends Omit<RecoveryState, "elr"> {
+  /** -1 if there is no leader. */
+  readonly leaderId: number;
+  readonly leaderEpoch: number;
+  /** Version of this state; a lower one is older. */
+  readonly partitionEpoch: number;
+  readonly replicas: readonly number[];
+  /** Those of them that are on their way to being one; none if omitted. */
+  readonly adding?: readonly number[];
+  readonly isr: readonly number[];
+}
+
+/** What a leader needs of its broker, for partitions with followers. */
+export interface LeaderContext {
+  readonly monotonicMs: () => number;
+  /** `replica.lag.time.max.ms`. */
+  readonly lagMaxMs: () => number;
+  readonly isLive: (brokerId: number) => boolean;
+  /** Whether a registered broker has stopped responding to heartbeats. */
+  readonly isSilent: (brokerId: number) => boolean;
+  /** Whether this broker was just paused for so long that it may have been replaced. */
+  readonly wasPaused: () => boolean;
+  /** The time on another broker's clock; `null` if it is not known. */
+  readonly wallMsOf: (brokerId: number) => number | null;
+  /** When a broker last fetched anything as a follower; -Infinity for never. */
+  readonly heardMs: (brokerId: number) => number;
+  /** Whether others may lead in this broker's place by now, unheard. */
+  readonly isCutOff: () => boolean;
+  /** Whether a broker replicates a partition from this one now, and so follows no other. */
+  readonly isFollowing: (partition: Partition, brokerId: number) => boolean;
+  /**
+   * A partition has other in-sync replicas than before: the controller is to confirm
+   * that.
+   */
+  readonly propose: (partition: Partition, isr: readonly number[]) => void;
+  /**
+   * Notifies followers of new records or state; `isRecords` for changes that must not
+   * wait.
+   */
+  readonly tellFollowers: (partition: Partition, isRecords: boolean) => void;
+}
+
+export interface Appended {
+  readonly baseOffset: number;
+  /** One past the last record; what the high watermark has to reach for acks=all. */
+  readonly endOffset: number;
+  /** -1 if the records keep their own times. */
+  readonly logAppendTimeMs: number;
+  readonly logStartOffset: number;
+  /**
+   * To wait for before the append is acknowledged; `null` if it is as safe here as the
+   * topic asks for.
+   */
+  readonly durable: Promise<void> | null;
+}
+
+export interface PartitionIdentity {
+  readonly topic: string;
+  readonly topicId: string;
+  readonly partition: number;
+  readonly brokerId: number;
+  /** Whether this broker is to lead nothing; never if omitted. */
+  readonly isFenced?: () => boolean;
+  readonly surroundings: LeaderContext;
+}
+
+export class Partition {
+  readonly topic: string;
+  readonly topicId: string;
+  readonly partition: number;
+  /** Fetches that wait for records. */
+  readonly readers = new WaitList();
+  /** Produces that wait for the high watermark. */
+  readonly writers = new WaitList();
+  /** Deletions that wait until followers have moved the start of their logs. */
+  readonly deleters = new WaitList();
+  readonly #brokerId: number;
+  readonly #isFenced: () => boolean;
+  readonly #surroundings: LeaderContext;
+  #leadership: Leadership;
+  #log: PartitionLog | null = null;
+  /** `null` if this broker does not lead. */
+  #term: LeaderState | null = null;
+  /** Where this broker's part of the log ends, as far as it counts. */
+  #safeEnd = 0;
+  #tenure = 0;
+  #leadershipStart = { leaderEpoch: -1, offset: 0 };
+  /** The end of the last append that was acknowledged with acks=1; -1 if none counts. */
+  #leaderAckedEnd = -1;
+  /** Rejects each `Appended.durable` that is still waiting. */
+  readonly #waitingAcks = new Set<(error: unknown) => void>();
+  /** The leader epoch in which this replica's disk last stalled; -1 if it never has. */
+  #stalledEpoch = -1;
+  #isHandingOver = false;
+  #isWakingReaders = false;
+  readonly #leaderWallMs = () =>
+    this.#surroundings.wallMsOf(this.#leadership.leaderId);
+
+  constructor(identity: PartitionIdentity, leadership: Leadership) {
+    this.topic = identity.topic;
+    this.topicId = identity.topicId;
+    this.partition = identity.partition;
+    this.#brokerId = identity.brokerId;
+    this.#isFenced = identity.isFenced ?? (() => false);
+    this.#surroundings = identity.surroundings;
+    this.#leadership = leadership;
+  }
+
+  get leadership(): Leadership {
+    return this.#leadership;
+  }
+
+  get isLeader(): boolean {
+    return this.#leadership.leaderId === this.#brokerId;
+  }
+
+  get isReplica(): boolean {
+    return this.#leadership.replicas.includes(this.#brokerId);
+  }
+
+  /** `null` if this broker has no log of it, or its directory has failed. */
+  get log(): PartitionLog | null {
+    return this.#log;
+  }
+
+  /** Counts how often this broker began to lead it: in between, others may have written. */
+  get leadershipId(): number {
+    return this.#tenure;
+  }
+
+  /** The leader epoch and the log end offset when this broker last began to lead. */
+  get leadershipStart(): {
+    readonly leaderEpoch: number;
+    readonly offset: number;
+  } {
+    return this.#leadershipStart;
+  }
+
+  /** This broker's leader state; `null` if it is not the leader. */
+  get leaderState(): LeaderState | null {
+    return this.#term;
+  }
+
+  /**
+   * Takes over what the controller said, and the log where this broker has one. A state
+   * that is older than the one known changes nothing.
+   */
+  update(leadership: Leadership, log: PartitionLog | null): void {
+    const before = this.#leadership;
+    const state = leadership.partitionEpoch < before.partitionEpoch
+      ? before
+      : leadership;
+    const isNews = state.leaderEpoch !== before.leaderEpoch ||
+      state.leaderId !== before.leaderId || log !== this.#log;
+    this.#leadership = state;
+    if (log !== this.#log || !this.isLeader) this.#term = null;
+    this.#log = log;
+    if (log !== null) {
+      log.leaderClock = this.isLeader ? null : this.#leaderWallMs;
+    }
+    // A planned change of leader drops unreplicated acks=1 records, as in Kafka.
+    const isPlanned = this.#isHandingOver ||
+      (state.leaderId >= 0 && state.isr.includes(this.#brokerId));
+    if (!this.isLeader && isPlanned) this.forgetAcknowledged();
+    if (log !== null && this.isLeader) {
+      if (isNews || this.#term === null) this.#becomeLeader(log);
+      else this.#term.update(state, this.#surroundings.monotonicMs());
+    }
+    if (log !== null && this.#term !== null) {
+      this.#advanceHighWatermark(log);
+      this.maybeExpandIsr();
+    }
+    this.deleters.wake();
+    if (!isNews) return;
+    this.#surroundings.tellFollowers(this, true);
+    this.#wakeAll();
+  }
+
+  /** Records below were acknowledged to a producer, as far as this replica knows. */
+  get acknowledgedEndOffset(): number {
+    return Math.max(this.#log?.highWatermark ?? 0, this.#leaderAckedEnd);
+  }
+
+  /** From now on only the high watermark counts for `acknowledgedEndOffset`. */
+  forgetAcknowledged(): void {
+    this.#leaderAckedEnd = -1;
+  }
+
+  /** A controlled shutdown has begun: losing the leadership is no failure. */
+  beginHandOver(): void {
+    this.#isHandingOver = true;
+  }
+
+  /** @throws {KafkaError} NOT_LEADER_OR_FOLLOWER if a pause or a stalled disk may have cost the leadership. */
+  #checkStillLeader(): void {
+    const { wasPaused, isFollowing } = this.#surroundings;
+    const isInDoubt = this.#hasFollowers &&
+      (wasPaused() || this.#stalledEpoch === this.#leadership.leaderEpoch) &&
+      this.#leadership.isr.some((id) =>
+        id !== this.#brokerId && !isFollowing(this, id)
+      );
+    if (isInDoubt) throw new KafkaError("NOT_LEADER_OR_FOLLOWER");
+  }
+
+  #becomeLeader(log: PartitionLog): void {
+    const { leaderEpoch } = this.#leadership;
+    log.assignLeaderEpoch(leaderEpoch);
+    if (this.#term === null) {
+      this.#tenure += 1;
+      this.#leadershipStart = { leaderEpoch, offset: log.logEndOffset };
+      this.#settle(log);
+    }
+    this.#term = new LeaderState({
+      brokerId: this.#brokerId,
+      state: this.#leadership,
+      epochStartOffset: log.logEndOffset,
+      nowMs: this.#surroundings.monotonicMs(),
+      former: this.#term,
+    });
+  }
+
+  /** What the log has already counts once it is as safe as what is appended. */
+  #settle(log: PartitionLog): void {
+    const endOffset = log.logEndOffset;
+    const durable = log.settle();
+    this.#safeEnd = durable === null ? endOffset : log.recoveryPoint;
+    const tenure = this.#tenure;
+    durable?.then(() => {
+      if (tenure === this.#tenure) this.#onDurable(log, endOffset);
+    }, () => {});
+  }
+
+  /** The partition is gone: everyone who waits for it looks again and finds nothing. */
+  close(): void {
+    this.#log = null;
+    this.#term = null;
+    this.#leadership = { ...this.#leadership, leaderId: -1, replicas: [] };
+    this.#surroundings.tellFollowers(this, true);
+    this.deleters.wake();
+    this.#wakeAll();
+  }
+
+  /**
+   * The log that this broker leads.
+   *
+   * @param currentLeaderEpoch The leader epoch that the client knows; -1 skips the
+   *   check.
+   * @throws {KafkaError} NOT_LEADER_OR_FOLLOWER, FENCED_LEADER_EPOCH,
+   * UNKNOWN_LEADER_EPOCH, KAFKA_STORAGE_ERROR.
+   */
+  leaderLog(currentLeaderEpoch: number): PartitionLog {
+    const log = this.replicaLog(currentLeaderEpoch);
+    if (!this.isLeader || this.#isFenced() || this.#mayBeReplaced(log)) {
+      throw KafkaError.withoutStack("NOT_LEADER_OR_FOLLOWER");
+    }
+    return log;
+  }
+
+  /**
+   * Whether another broker may have become leader without this one knowing. Any such
+   * broker is in the ISR and no longer fetches from this one.
+   */
+  #mayBeReplaced({ config }: PartitionLog): boolean {
+    const { isCutOff, isFollowing } = this.#surroundings;
+    if (!isCutOff()) return false;
+    const isr = new Set(this.#leadership.isr)
+      .union(new Set(this.#term?.proposed));
+    isr.delete(this.#brokerId);
+    return isr.size === 0 || config["unclean.leader.election.enable"] ||
+      ![...isr].every((id) => isFollowing(this, id));
+  }
+
+  /**
+   * The log that this broker holds, as leader or follower.
+   *
+   * @throws {KafkaError} As `leaderLog`.
+   */
+  replicaLog(currentLeaderEpoch: number): PartitionLog {
+    const { leaderEpoch } = this.#leadership;
+    // Before all else: whichever broker leads now, this broker's replica is lost to it.
+    if (this.#log === null && this.isReplica) {
+      throw KafkaError.withoutStack(
+        "KAFKA_STORAGE_ERROR",
+        `The log of ${this.topic}-${this.partition} is not available on this broker.`,
+      );
+    }
+    if (currentLeaderEpoch !== -1 && currentLeaderEpoch < leaderEpoch) {
+      throw KafkaError.withoutStack(
+        "FENCED_LEADER_EPOCH",
+        `The leader epoch of ${this.topic}-${this.partition} is ${leaderEpoch}, not ${currentLeaderEpoch} any more.`,
+      );
+    }
+    if (currentLeaderEpoch > leaderEpoch) {
+      throw KafkaError.withoutStack(
+        "UNKNOWN_LEADER_EPOCH",
+        `The leader epoch of ${this.topic}-${this.partition} is ${leaderEpoch} here, not yet ${currentLeaderEpoch}.`,
+      );
+    }
+    if (this.#log === null) {
+      throw KafkaError.withoutStack("NOT_LEADER_OR_FOLLOWER");
+    }
+    return this.#log;
+  }
+
+  /**
+   * Appends what a client or a coordinator sent, and lets readers see it as soon as they may.
+   * The bytes are not used after this returns, and may be changed by it.
+   *
+   * @throws {KafkaError} As `leaderLog` and the log's `append` do; with
+   * `needsAll`, NOT_ENOUGH_REPLICAS.
+   */
+  append(
+    bytes: Uint8Array,
+    options: {
+      readonly nowMs: number;
+      readonly produceVersion?: number;
+      readonly inspected?: InspectedAppend;
+      /** The producer asked for all in-sync replicas. */
+      readonly needsAll: boolean;
+      /** The producer is acknowledged by the leader alone (acks=1). */
+      readonly isLeaderAck?: boolean;
+      /** A client's if omitted; a mirror's batches come as a replica's do. */
+      readonly origin?: AppendOrigin;
+      readonly onNewProducer?: (producerId: number) => void;
+      /** As `PartitionLog.append` takes it. */
+      readonly verification?: VerificationGuard | null;
+      /** The broker has just made the batch itself; it is not checked again. */
+      readonly isOwnWork?: boolean;
+    },
+  ): Appended {
+    const log = this.leaderLog(-1);
+    const { origin = "client" } = options;
+    if (origin === "client") checkOpenToClients(log);
+    if (options.needsAll) this.#checkReplicas(log);
+    if (options.isLeaderAck) this.#checkStillLeader();
+    this.#growing(log);
+    return this.#appended(
+      log,
+      log.append(bytes, {
+        leaderEpoch: this.#leadership.leaderEpoch,
+        nowMs: options.nowMs,
+        origin,
+        produceVersion: options.produceVersion,
+        inspected: options.inspected,
+        onNewProducer: options.onNewProducer,
+        isOwnWork: options.isOwnWork,
+        verification: options.verification,
+        // A mirror appends several parts in a row, and counts on their offsets.
+        mayDefer: origin !== "replica",
+      }),
+      options.isLeaderAck,
+    );
+  }
+
+  /**
+   * Ends a producer's transaction, as its coordinator says, and lets readers of
+   * committed records go on. Where it has ended already, what is to be waited for
+   * is the end of the log: the marker is before that.
+   *
+   * @throws {KafkaError} As `leaderLog` and `PartitionLog.appendMarker`;
+   * NOT_ENOUGH_REPLICAS.
+   */
+  appendMarker(end: TransactionEnd, nowMs: number): Appended {
+    const log = this.leaderLog(-1);
+    if (log.config["mirror.state"] === "copy" && !isInternalTopic(this.topic)) {
+      // Its source says how transactions end, and every offset is the source's.
+      const none = nothingAppended(log.logEndOffset, log.earliestOffset);
+      return this.#appended(log, { ...none, durable: log.settle() });
+    }
+    this.#checkReplicas(log);
+    this.#growing(log);
+    const { leaderEpoch } = this.#leadership;
+    return this.#appended(
+      log,
+      log.appendMarker(end, { leaderEpoch, nowMs, mayDefer: true }),
+    );
+  }
+
+  /**
+   * Truncates a mirror topic's partition to an offset, and has the followers do so.
+   * Nothing may be appended before all of them have: the leader epoch stays the same.
+   *
+   * @throws {KafkaError} As `leaderLog` and `PartitionLog.truncate`.
+   */
+  async truncateTo(offset: number): Promise<void> {
+    const log = this.leaderLog(-1);
+    // Remote segments are told apart by leader epoch, which does not change here.
+    if (log.remote.isInUse && offset < log.segments.active.baseOffset) {
+      throw new KafkaError(
+        "POLICY_VIOLATION",
+        `Cannot truncate ${log.name} to offset ${offset}: those records may be in tiered storage. ` +
+          "Delete this copy of the topic and mirror it again.",
+      );
+    }
+    const term = this.#term;
+    await log.truncate(offset, () => this.#term === term);
+    if (this.#term !== term) throw new KafkaError("NOT_LEADER_OR_FOLLOWER");
+    this.#term = null;
+    this.#becomeLeader(log);
+    this.#surroundings.tellFollowers(this, true);
+    this.#wakeAll();
+  }
+
+  /** @throws {KafkaError} NOT_ENOUGH_REPLICAS. */
+  #checkReplicas(log: PartitionLog): void {
+    const { isr } = this.#leadership;
+    const isrMin = this.#minIsr(log);
+    if (isr.length >= isrMin) return;
+    throw new KafkaError(
+      "NOT_ENOUGH_REPLICAS",
+      `${this.topic}-${this.partition} has ${isr.length} replicas in sync, fewer than min.insync.replicas=${isrMin}.`,
+    );
+  }
+
+  /** A partition cannot ask for more replicas than it has; those to come do not count yet. */
+  #minIsr(log: PartitionLog): number {
+    const { replicas, adding = [] } = this.#leadership;
+    const count = replicas.length - adding.length;
+    return Math.min(log.config["min.insync.replicas"], count);
+  }
+
+  get #hasFollowers(): boolean {
+    return this.#leadership.replicas.length > 1;
+  }
+
+  /** Called before an append. */
+  #growing(log: PartitionLog): void {
+    if (!this.#hasFollowers) return;
+    this.#term?.growing(log.writtenEndOffset, this.#surroundings.heardMs);
+  }
+
+  /**
+   * Takes note of how far a follower is.
+   *
+   * @param epoch The leader epoch that the follower asked with; -1: none.
+   * @throws {KafkaError} UNKNOWN_LEADER_EPOCH where it is no replica, as far as this
+   * leader knows, NOT_LEADER_OR_FOLLOWER where it said no epoch; as `leaderLog`.
+   */
+  followerFetched(fetch: FollowerFetch, epoch: number): void {
+    const log = this.leaderLog(-1);
+    const term = this.#term;
+    const nowMs = this.#surroundings.monotonicMs();
+    if (term?.fetched(fetch, log.writtenEndOffset, nowMs) !== true) {
+      throw new KafkaError(
+        epoch >= 0 ? "UNKNOWN_LEADER_EPOCH" : "NOT_LEADER_OR_FOLLOWER",
+        `Broker ${fetch.brokerId} is not a known replica of ` +
+          `${this.topic}-${this.partition}.`,
+      );
+    }
+    this.#advanceHighWatermark(log);
+    this.deleters.wake();
+    const { brokerId } = fetch;
+    this.#proposeIsr(
+      term.proposeExpand(brokerId, log.highWatermark, this.#surroundings),
+    );
+  }
+
+  /** Proposes a follower that could not join when it last fetched: with nothing new, it does not say again where it is. */
+  maybeExpandIsr(): void {
+    if (this.#term === null || this.#log === null || !this.#hasFollowers) {
+      return;
+    }
+    const { highWatermark } = this.#log;
+    this.#proposeIsr(
+      this.#term.proposeAnyExpand(highWatermark, this.#surroundings),
+    );
+  }
+
+  /**
+   * Deletes all records before an offset here, and has the followers do so.
+   *
+   * @throws {KafkaError} As `leaderLog` and `PartitionLog.deleteRecordsBefore`.
+   */
+  deleteRecordsBefore(offset: number): void {
+    this.leaderLog(-1).deleteRecordsBefore(offset);
+    if (this.#hasFollowers) this.#surroundings.tellFollowers(this, true);
+  }
+
+  /**
+   * From where on every live replica still has records; -1 if one has not said so yet.
+   *
+   * @throws {KafkaError} As `leaderLog`.
+   */
+  lowWatermark(): number {
+    return lowWatermark(
+      this.leaderLog(-1).earliestOffset,
+      this.#term?.followers.values() ?? [],
+      this.#surroundings.isLive,
+    );
+  }
+
+  /** The set of live brokers has changed: no request waits for an offline one. */
+  brokersChanged(): void {
+    if (this.#term !== null && this.#log !== null) {
+      this.#advanceHighWatermark(this.#log);
+    }
+    this.maybeExpandIsr();
+    this.deleters.wake();
+  }
+
+  /** Waits no more for replicas that have been behind for too long, and proposes to go on without them. */
+  maybeShrinkIsr(): void {
+    if (this.#term === null || this.#log === null || !this.#hasFollowers) {
+      return;
+    }
+    this.#advanceHighWatermark(this.#log);
+    this.#proposeIsr(
+      this.#term.proposeShrink(this.#log.writtenEndOffset, this.#rules()),
+    );
+  }
+
+  /**
+   * The controller has confirmed the ISR. A confirmation from an earlier leader epoch
+   * is ignored.
+   */
+  isrConfirmed(
+    state: Pick<Leadership, "leaderEpoch" | "partitionEpoch" | "isr">,
+  ): void {
+    if (state.leaderEpoch !== this.#leadership.leaderEpoch) return;
+    this.update({ ...this.#leadership, ...state }, this.#log);
+  }
+
+  /** The controller has rejected the proposed ISR, or was unreachable. */
+  isrChangeRejected(): void {
+    this.#term?.rejected();
+    if (this.#log !== null) this.#advanceHighWatermark(this.#log);
+  }
+
+  #proposeIsr(isr: readonly number[] | null): void {
+    if (isr !== null) this.#surroundings.propose(this, isr);
+  }
+
+  #rules() {
+    const { monotonicMs, lagMaxMs, isLive, isSilent } = this.#surroundings;
+    return { nowMs: monotonicMs(), lagMaxMs: lagMaxMs(), isLive, isSilent };
+  }
+
+  /** Raises the high watermark as far as all that count have the log. */
+  #advanceHighWatermark(log: PartitionLog): void {
+    const end = this.#hasFollowers
+      ? this.#term?.highWatermark(
+        this.#safeEnd,
+        this.#minIsr(log),
+        this.#rules(),
+      ) ?? null
+      : this.#safeEnd;
+    if (end !== null) this.#advance(log, end);
+  }
+
+  /** Lets readers see what was appended as soon as they may. */
+  #appended(
+    log: PartitionLog,
+    result: AppendResult,
+    isLeaderAck = false,
+  ): Appended {
+    const endOffset = result.lastOffset + 1;
+    if (this.#hasFollowers) this.#tellFollowersWhenWritten(log);
+    let durable: Promise<void> | null = null;
+    if (result.durable === null) {
+      this.#onDurable(log, endOffset, isLeaderAck);
+    } else {
+      durable = this.#whenDurable(log, result.durable, endOffset, isLeaderAck);
+    }
+    return {
+      baseOffset: result.baseOffset,
+      endOffset,
+      logAppendTimeMs: result.logAppendTimeMs,
+      logStartOffset: result.logStartOffset,
+      durable,
+    };
+  }
+
+  #tellFollowersWhenWritten(log: PartitionLog): void {
+    const tell = () => this.#surroundings.tellFollowers(this, true);
+    const { written } = log;
+    if (written === null) tell();
+    else written.then(tell, () => {});
+  }
+
+  #whenDurable(
+    log: PartitionLog,
+    durable: Promise<void>,
+    endOffset: number,
+    isLeaderAck: boolean,
+  ): Promise<void> {
+    const tenure = this.#tenure;
+    const { leaderEpoch } = this.#leadership;
+    const acknowledged = new Promise<void>((resolve, reject) => {
+      this.#waitingAcks.add(reject);
+      durable.then(() => {
+        this.#waitingAcks.delete(reject);
+        const hasLed = tenure === this.#tenure && this.#term !== null;
+        if (hasLed) this.#onDurable(log, endOffset, isLeaderAck);
+        // As a follower, this broker may have truncated the records by now.
+        if (hasLed || leaderEpoch === this.#leadership.leaderEpoch) resolve();
+        else reject(new KafkaError("NOT_LEADER_OR_FOLLOWER"));
+      }, (error) => {
+        this.#waitingAcks.delete(reject);
+        reject(error);
+      });
+    });
+    // A caller that waits for it sees its failure; no other code has to.
+    acknowledged.catch(() => {});
+    return acknowledged;
+  }
+
+  /** Fails the appends that wait for the disk. Their records may still be written. */
+  diskStalled(error: KafkaError): void {
+    this.#stalledEpoch = this.#leadership.leaderEpoch;
+    for (const reject of this.#waitingAcks) reject(error);
+    this.#waitingAcks.clear();
+  }
+
+  /**
+   * Whether this replica's disk has stalled, and another in-sync replica can do without
+   * it. The controller then treats the replica as offline.
+   */
+  get isSteppingAside(): boolean {
+    return this.#log?.writer?.isStalled === true &&
+      this.#leadership.isr.some((id) =>
+        id !== this.#brokerId && this.#surroundings.isLive(id)
+      );
+  }
+
+  /**
+   * Whether readers may see all that is before an offset, and so all replicas have
+   * it; to be asked by those who wait for that.
+   *
+   * @throws {KafkaError} As `leaderLog`: it will not come to that any more.
+   */
+  isVisibleYet(endOffset: number): boolean {
+    return this.leaderLog(-1).highWatermark >= endOffset;
+  }
+
+  /** Whether readers may see all that is before an offset, and so all replicas have it. */
+  isVisible(endOffset: number): boolean {
+    return this.#log !== null && this.#log.highWatermark >= endOffset;
+  }
+
+  /** What is before an offset is as safe here as the topic asks for. */
+  #onDurable(log: PartitionLog, offset: number, isLeaderAck = false): void {
+    if (log !== this.#log || this.#term === null) return;
+    const endOffset = Math.min(offset, log.writtenEndOffset);
+    if (isLeaderAck) {
+      this.#leaderAckedEnd = Math.max(this.#leaderAckedEnd, endOffset);
+    }
+    if (endOffset > this.#safeEnd) this.#safeEnd = endOffset;
+    this.#advanceHighWatermark(log);
+  }
+
+  /** Raises the high watermark, never lowers it, and tells who waits for it. */
+  #advance(log: PartitionLog, endOffset: number): void {
+    if (endOffset <= log.highWatermark) return;
+    assert(this.#term !== null, "Only a leader advances the high watermark");
+    log.highWatermark = endOffset;
+    if (this.#hasFollowers) this.#surroundings.tellFollowers(this, false);
+    this.#wakeAll();
+  }
+
+  /** Takes over how far the leader lets readers see; this broker follows it. */
+  followHighWatermark(endOffset: number): void {
+    if (this.#log === null || this.#term !== null) return;
+    const offset = Math.min(endOffset, this.#log.writtenEndOffset);
+    if (offset <= this.#log.highWatermark) return;
+    this.#log.highWatermark = offset;
+    this.readers.wake();
+  }
+
+  #wakeAll(): void {
+    this.writers.wake();
+    if (this.readers.size === 0 || this.#isWakingReaders) return;
+    // Readers look once for all appends of this turn of the event loop.
+    this.#isWakingReaders = true;
+    queueMicrotask(() => {
+      this.#isWakingReaders = false;
+      this.readers.wake();
+    });
+  }
+}
+
+/** @throws {KafkaError} POLICY_VIOLATION where a mirror has the topic. */
+function checkOpenToClients({ config, topic }: PartitionLog): void {
+  const state = config["mirror.state"];
+  if (state !== "copy" && state !== "closed") return;
+  throw new KafkaError(
+    "POLICY_VIOLATION",
+    `Topic ${topic} is a mirror topic (mirror.state=${state}): write to its ` +
+      "source, or fail over with kq mirror promote.",
+  );
+}

@@ -1,0 +1,130 @@
+// The partitions of the cluster that this broker knows, by topic name and id.
+
+import type { ClusterImage, TopicImage } from "../metadata/cluster_image.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
+import type { Partition } from "./partition.ts";
+
+/** A topic's partitions by index; those that are not known yet are missing. */
+interface TopicPartitions {
+  readonly name: string;
+  readonly id: string;
+  readonly partitions: Map<number, Partition>;
+}
+
+export class Partitions {
+  readonly #byName = new Map<string, TopicPartitions>();
+  readonly #byId = new Map<string, TopicPartitions>();
+  readonly #image: () => ClusterImage;
+  #all: readonly Partition[] | null = null;
+
+  /** Pending while many logs are created, deleted or set aside; a new topic's other partitions are missing until then. */
+  creation: Promise<void> | null = null;
+
+  constructor(image: () => ClusterImage) {
+    this.#image = image;
+  }
+
+  /** How many partitions of a topic there are. */
+  countOf(topicId: string): number {
+    return this.#byId.get(topicId)?.partitions.size ?? 0;
+  }
+
+  /** How many partitions there are, of all topics. */
+  get size(): number {
+    let count = 0;
+    for (const topic of this.#byName.values()) count += topic.partitions.size;
+    return count;
+  }
+
+  /** Those that there are now. */
+  [Symbol.iterator](): IterableIterator<Partition> {
+    this.#all ??= [...this.#byName.values()]
+      .flatMap(({ partitions }) => [...partitions.values()]);
+    return this.#all.values();
+  }
+
+  find(topic: string, partition: number): Partition | undefined {
+    return this.#byName.get(topic)?.partitions.get(partition);
+  }
+
+  findById(topicId: string, partition: number): Partition | undefined {
+    return this.#byId.get(topicId)?.partitions.get(partition);
+  }
+
+  /**
+   * @throws {KafkaError} UNKNOWN_TOPIC_OR_PARTITION, NOT_LEADER_OR_FOLLOWER.
+   */
+  get(topic: string, partition: number): Partition {
+    const found = this.find(topic, partition);
+    if (found !== undefined) return found;
+    this.#checkNotPending(this.#image().topics.get(topic), partition);
+    throw unknownPartition(topic, partition);
+  }
+
+  /**
+   * @throws {KafkaError} UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_OR_PARTITION, NOT_LEADER_OR_FOLLOWER.
+   */
+  getById(topicId: string, partition: number): Partition {
+    const topic = this.#byId.get(topicId);
+    const found = topic?.partitions.get(partition);
+    if (found !== undefined) return found;
+    this.#checkNotPending(this.#image().topicsById.get(topicId), partition);
+    if (topic !== undefined) throw unknownPartition(topic.name, partition);
+    throw KafkaError.withoutStack(
+      "UNKNOWN_TOPIC_ID",
+      `No topic of this cluster has the id ${topicId}.`,
+    );
+  }
+
+  /** As in Kafka, a partition in the metadata is never unknown: clients would skip it. */
+  #checkNotPending(topic: TopicImage | undefined, partition: number): void {
+    if (this.creation === null || topic?.partitions[partition] === undefined) {
+      return;
+    }
+    throw KafkaError.withoutStack(
+      "NOT_LEADER_OR_FOLLOWER",
+      `This broker is still creating partition ${partition} of topic "${topic.name}".`,
+    );
+  }
+
+  add(partition: Partition): void {
+    let topic = this.#byName.get(partition.topic);
+    if (topic === undefined) {
+      topic = {
+        name: partition.topic,
+        id: partition.topicId,
+        partitions: new Map(),
+      };
+      this.#byName.set(topic.name, topic);
+      this.#byId.set(topic.id, topic);
+    }
+    topic.partitions.set(partition.partition, partition);
+    this.#all = null;
+  }
+
+  /** The id under which a topic is known; `undefined` if it is not. */
+  topicId(name: string): string | undefined {
+    return this.#byName.get(name)?.id;
+  }
+
+  names(): Iterable<string> {
+    return this.#byName.keys();
+  }
+
+  /** Forgets a topic; gives the partitions that it had. */
+  removeTopic(name: string): Partition[] {
+    const topic = this.#byName.get(name);
+    if (topic === undefined) return [];
+    this.#byName.delete(name);
+    this.#byId.delete(topic.id);
+    this.#all = null;
+    return [...topic.partitions.values()];
+  }
+}
+
+function unknownPartition(topic: string, partition: number): KafkaError {
+  return KafkaError.withoutStack(
+    "UNKNOWN_TOPIC_OR_PARTITION",
+    `This broker does not know a partition ${partition} of a topic "${topic}".`,
+  );
+}

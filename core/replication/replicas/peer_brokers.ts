@@ -1,0 +1,204 @@
+// Connections to the other brokers of the cluster. This broker acts as a client on the
+// inter-broker listener, with one connection to each, opened on demand and kept open.
+//
+//   none ─► connecting ─► open ─► none      closed, or the broker's registration ended
+//              └──► resting ─► none         a moment in which nobody tries again
+
+import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
+import type { ClusterMembership } from "../controller/cluster.ts";
+import {
+  type BrokerEndpoint,
+  type BrokerImage,
+  type ClusterImage,
+  endpointOf,
+} from "../metadata/cluster_image.ts";
+import type { Host } from "../../platform/host/host.ts";
+import {
+  KafkaConnection,
+  type LinkSecurity,
+} from "../../platform/rpc/client.ts";
+import type { Exchange } from "../../platform/rpc/exchange.ts";
+import { FrameMemory } from "../../platform/rpc/frame_memory.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
+import type {
+  Infer,
+  InferInput,
+  MessageSchema,
+} from "../../platform/wire/kafka/schema.ts";
+
+export interface PeerBrokersOptions {
+  readonly host: Host;
+  readonly cluster: Pick<ClusterMembership, "brokerId" | "image" | "onChange">;
+  readonly config: () => BrokerConfig;
+  /** What connections begin with. */
+  readonly security: LinkSecurity;
+  /** How long to wait for a response; `request.timeout.ms` if omitted. */
+  readonly timeoutMs?: () => number;
+  /** See `ConnectOptions`. */
+  readonly receiveBufferBytes?: number | null;
+}
+
+const CONNECT_TIMEOUT_MS = 5000;
+/** After a connection that could not be made. */
+const REST_MS = 100;
+
+interface Peer {
+  /** Of the registration: a broker that is back may be elsewhere, and has forgotten what it was asked. */
+  readonly brokerEpoch: number;
+  readonly connecting: Promise<KafkaConnection>;
+  /** `null` until there is one. */
+  connection: KafkaConnection | null;
+  /** No retry before this time, on the monotonic clock. */
+  restUntilMs: number;
+  isLeft: boolean;
+}
+
+/** Sends requests to other brokers over the inter-broker listener. */
+export class PeerBrokers {
+  /** The memory for responses. */
+  readonly memory = new FrameMemory();
+  readonly #options: PeerBrokersOptions;
+  readonly #peers = new Map<number, Peer>();
+  readonly #stopFollowing: () => void;
+  #isClosed = false;
+
+  constructor(options: PeerBrokersOptions) {
+    this.#options = options;
+    this.#stopFollowing = options.cluster.onChange((image, before) => {
+      if (image.brokers !== before.brokers) this.#leaveThoseGone(image);
+    });
+  }
+
+  /**
+   * Sends a request in the highest version that both sides know; requests to the same
+   * broker leave in the order of the calls.
+   *
+   * @throws {KafkaError} BROKER_NOT_AVAILABLE where there is no such broker now; as
+   * `KafkaConnection.send`.
+   * @throws {HostError} If it cannot be reached.
+   */
+  async ask<Q extends MessageSchema, R extends MessageSchema>(
+    brokerId: number,
+    api: Exchange<Q, R>,
+    request: InferInput<Q>,
+  ): Promise<Infer<R>> {
+    const connection = await this.#connection(brokerId);
+    return await connection.send(api, request, this.#limits());
+  }
+
+  /** As `ask`, where what a request says depends on its version. */
+  async askInVersion<Q extends MessageSchema, R extends MessageSchema>(
+    brokerId: number,
+    api: Exchange<Q, R>,
+    requestIn: (version: number) => InferInput<Q>,
+  ): Promise<Infer<R>> {
+    const connection = await this.#connection(brokerId);
+    const version = connection.versionOf(api.request);
+    return await connection.send(api, requestIn(version), this.#limits());
+  }
+
+  /** Fails the requests in flight to a broker that has stopped responding. */
+  disconnect(brokerId: number): void {
+    this.#leave(brokerId);
+  }
+
+  #limits() {
+    const { config, timeoutMs } = this.#options;
+    return { timeoutMs: timeoutMs?.() ?? config()["request.timeout.ms"] };
+  }
+
+  /** Ends all connections; requests that wait fail, and so do new ones. */
+  close(): void {
+    this.#isClosed = true;
+    this.#stopFollowing();
+    for (const brokerId of [...this.#peers.keys()]) this.#leave(brokerId);
+  }
+
+  /** @throws {KafkaError} BROKER_NOT_AVAILABLE. */
+  #connection(brokerId: number): Promise<KafkaConnection> {
+    const { cluster, host } = this.#options;
+    const broker = cluster.image.brokers.get(brokerId);
+    if (broker === undefined || this.#isClosed) throw notAvailable(brokerId);
+    const known = this.#peers.get(brokerId);
+    if (known !== undefined) {
+      const isUsable = known.brokerEpoch === broker.epoch &&
+        known.connection?.isOpen !== false &&
+        (known.restUntilMs < 0 ||
+          host.clock.monotonicMs() < known.restUntilMs);
+      if (isUsable) return known.connecting;
+      this.#leave(brokerId);
+    }
+    return this.#connect(broker);
+  }
+
+  #connect(broker: BrokerImage): Promise<KafkaConnection> {
+    const { host, cluster, config, security } = this.#options;
+    const endpoint = endpointBetweenBrokers(broker, config());
+    if (endpoint === null) throw notAvailable(broker.id);
+    const connecting = security().then((secured) =>
+      KafkaConnection.open(host, endpoint, {
+        clientId: `broker-${cluster.brokerId}`,
+        connectTimeoutMs: CONNECT_TIMEOUT_MS,
+        requestTimeoutMs: config()["request.timeout.ms"],
+        negotiateTimeoutMs: CONNECT_TIMEOUT_MS,
+        receiveBufferBytes: this.#options.receiveBufferBytes ?? null,
+        memory: this.memory,
+        ...secured,
+      })
+    );
+    const peer: Peer = {
+      brokerEpoch: broker.epoch,
+      connecting,
+      connection: null,
+      restUntilMs: -1,
+      isLeft: false,
+    };
+    this.#peers.set(broker.id, peer);
+    connecting.then(
+      (connection) => {
+        if (peer.isLeft) connection.close();
+        else peer.connection = connection;
+      },
+      () => peer.restUntilMs = host.clock.monotonicMs() + REST_MS,
+    );
+    return connecting;
+  }
+
+  /** Requests that wait for a broker whose registration has ended need not wait longer. */
+  #leaveThoseGone({ brokers }: ClusterImage): void {
+    for (const [brokerId, { brokerEpoch }] of [...this.#peers]) {
+      if (brokers.get(brokerId)?.epoch !== brokerEpoch) this.#leave(brokerId);
+    }
+  }
+
+  #leave(brokerId: number): void {
+    const peer = this.#peers.get(brokerId);
+    if (peer === undefined) return;
+    this.#peers.delete(brokerId);
+    peer.isLeft = true;
+    peer.connection?.close();
+  }
+}
+
+/**
+ * Where brokers reach one of them; `null` if it has no such listener that is spoken
+ * here.
+ */
+export function endpointBetweenBrokers(
+  broker: BrokerImage,
+  config: BrokerConfig,
+): BrokerEndpoint | null {
+  const name = config["inter.broker.listener.name"];
+  const protocol = config["security.inter.broker.protocol"];
+  const endpoint = name !== null
+    ? endpointOf(broker, name.toUpperCase())
+    : broker.endpoints.find((each) => each.securityProtocol === protocol);
+  return endpoint ?? null;
+}
+
+function notAvailable(brokerId: number): KafkaError {
+  return new KafkaError(
+    "BROKER_NOT_AVAILABLE",
+    `Broker ${brokerId} is offline, or has no inter-broker listener.`,
+  );
+}

@@ -1,0 +1,192 @@
+// Detects brokers that have gone silent (paused, unreachable, powered off) long before
+// their sessions expire. Also learns the time on the other brokers' clocks.
+//
+// A wrong guess costs a leader election and no committed record, because the successor
+// comes from the ISR. Three rules keep wrong guesses rare:
+//
+// - Silence is counted in this broker's own timer ticks, so its own pause adds one tick.
+// - A broker that hears fewer than half of the cluster accuses nobody.
+// - A broker that came back twice within a minute gets a longer timeout.
+
+import { INFO, type Trace, WARN } from "../../platform/base/trace.ts";
+import type { ClusterMembership } from "../controller/cluster.ts";
+import type { Clock } from "../../platform/host/host.ts";
+import { exchange } from "../../platform/rpc/exchange.ts";
+import {
+  peerHeartbeatRequest,
+  peerHeartbeatResponse,
+} from "../../platform/wire/kafka/messages/peer_heartbeat.ts";
+import type { PeerBrokers } from "./peer_brokers.ts";
+
+const PEER_HEARTBEAT = exchange(peerHeartbeatRequest, peerHeartbeatResponse);
+
+const TICKS_PER_TIMEOUT = 6;
+const FALSE_ALARM_MEMORY_MS = 60_000;
+/** After its own pause, a broker may take this long to learn that it was replaced. */
+const CATCH_UP_MS = 1000;
+
+export interface PeerHeartbeatsOptions {
+  readonly clock: Clock;
+  readonly cluster: Pick<ClusterMembership, "brokerId" | "image">;
+  /** Connections that carry nothing else. */
+  readonly peers: Pick<PeerBrokers, "ask">;
+  /** `controller.fast.failover.timeout.ms`. */
+  readonly timeoutMs: () => number;
+  /** `controller.fast.failover.enable`. */
+  readonly isEnabled: () => boolean;
+  /** When a broker last fetched as a follower, which also shows that it is alive. */
+  readonly fetchedMs: (brokerId: number) => number;
+  readonly onSilent: (brokerId: number, brokerEpoch: number) => void;
+  readonly onReturned: (brokerId: number) => void;
+  /** Called on every tick on which some broker is silent. */
+  readonly whileSilent: () => void;
+  readonly trace: Trace;
+}
+
+interface Peer {
+  readonly epoch: number;
+  /** Ticks since it was last heard; `null` until it first responds, as it may be starting. */
+  missedTicks: number | null;
+  isInFlight: boolean;
+  isSilent: boolean;
+  /** Its wall clock minus this broker's monotonic clock. */
+  clockOffsetMs: number | null;
+  /** When it recently came back after being taken for silent. */
+  falseAlarmsMs: number[];
+}
+
+/** Sends heartbeats to all other kq brokers. */
+export class PeerHeartbeats {
+  readonly #options: PeerHeartbeatsOptions;
+  readonly #peers = new Map<number, Peer>();
+  #tickedMs: number;
+  #pausedUntilMs = -Infinity;
+  #cancel: (() => void) | null = null;
+  #isClosed = false;
+
+  constructor(options: PeerHeartbeatsOptions) {
+    this.#options = options;
+    this.#tickedMs = options.clock.monotonicMs();
+    this.brokersChanged();
+  }
+
+  /** Starts or stops watching brokers. A single broker runs no timer. */
+  brokersChanged(): void {
+    const { image, brokerId } = this.#options.cluster;
+    for (const [id, { epoch }] of this.#peers) {
+      if (image.brokers.get(id)?.epoch !== epoch) this.#peers.delete(id);
+    }
+    for (const { id, epoch, start } of image.brokers.values()) {
+      // Only brokers that report their start know this API.
+      if (id === brokerId || !start || this.#peers.has(id)) continue;
+      this.#peers.set(id, {
+        epoch,
+        missedTicks: null,
+        isInFlight: false,
+        isSilent: false,
+        clockOffsetMs: null,
+        falseAlarmsMs: [],
+      });
+    }
+    if (this.#cancel === null) this.#scheduleTick();
+  }
+
+  isSilent(brokerId: number): boolean {
+    return this.#peers.get(brokerId)?.isSilent === true;
+  }
+
+  /** Whether this broker was just paused for so long that others may have replaced it. */
+  get wasPaused(): boolean {
+    if (this.#cancel === null) return false;
+    const nowMs = this.#options.clock.monotonicMs();
+    return nowMs < this.#pausedUntilMs || this.#isLate(nowMs);
+  }
+
+  /** The time on another broker's wall clock; `null` if it is not known. */
+  wallMsOf(brokerId: number): number | null {
+    const offsetMs = this.#peers.get(brokerId)?.clockOffsetMs ?? null;
+    return offsetMs === null
+      ? null
+      : Math.floor(this.#options.clock.monotonicMs() + offsetMs);
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#cancel?.();
+    this.#cancel = null;
+  }
+
+  #isLate(nowMs: number): boolean {
+    const { timeoutMs, isEnabled } = this.#options;
+    return nowMs - this.#tickedMs > timeoutMs() * 2 / 3 && isEnabled();
+  }
+
+  #scheduleTick(): void {
+    const { clock, timeoutMs } = this.#options;
+    this.#tickedMs = clock.monotonicMs();
+    this.#cancel = this.#peers.size === 0 || this.#isClosed
+      ? null
+      : clock.after(timeoutMs() / TICKS_PER_TIMEOUT, () => this.#tick());
+  }
+
+  #tick(): void {
+    const { clock, cluster, fetchedMs, isEnabled, whileSilent } = this.#options;
+    const nowMs = clock.monotonicMs();
+    if (this.#isLate(nowMs)) this.#pausedUntilMs = nowMs + CATCH_UP_MS;
+    let heardCount = cluster.image.brokers.size;
+    for (const [id, peer] of this.#peers) {
+      if (!peer.isInFlight) void this.#send(id, peer);
+      if (peer.missedTicks === null) continue;
+      if (fetchedMs(id) > this.#tickedMs) this.#heard(id, peer);
+      if (++peer.missedTicks > TICKS_PER_TIMEOUT / 2) heardCount--;
+    }
+    if (isEnabled() && 2 * heardCount >= cluster.image.brokers.size) {
+      for (const [id, peer] of this.#peers) this.#judge(id, peer, nowMs);
+    }
+    this.#scheduleTick();
+    if (this.#peers.values().some(({ isSilent }) => isSilent)) whileSilent();
+  }
+
+  #judge(brokerId: number, peer: Peer, nowMs: number): void {
+    if (peer.isSilent || (peer.missedTicks ?? 0) < TICKS_PER_TIMEOUT) return;
+    const { timeoutMs, onSilent, trace } = this.#options;
+    peer.falseAlarmsMs = peer.falseAlarmsMs.filter((atMs) =>
+      nowMs - atMs < FALSE_ALARM_MEMORY_MS
+    );
+    const factor = 2 ** Math.max(0, peer.falseAlarmsMs.length - 1);
+    if (peer.missedTicks! < TICKS_PER_TIMEOUT * factor) return;
+    peer.isSilent = true;
+    trace(
+      `Broker ${brokerId} has not responded for ${
+        timeoutMs() * factor
+      } ms (controller.fast.failover.timeout.ms); it loses its leaderships and leaves the ISRs`,
+      WARN,
+    );
+    onSilent(brokerId, peer.epoch);
+  }
+
+  async #send(brokerId: number, peer: Peer): Promise<void> {
+    const { clock, peers } = this.#options;
+    peer.isInFlight = true;
+    const response = await peers.ask(brokerId, PEER_HEARTBEAT, {})
+      .catch(() => null);
+    peer.isInFlight = false;
+    if (response === null || this.#isClosed) return;
+    if (this.#peers.get(brokerId) !== peer) return;
+    // A late response makes the other clock seem behind, which only delays expiry.
+    if (response.timeMs >= 0) {
+      peer.clockOffsetMs = response.timeMs - clock.monotonicMs();
+    }
+    this.#heard(brokerId, peer);
+  }
+
+  #heard(brokerId: number, peer: Peer): void {
+    peer.missedTicks = 0;
+    if (!peer.isSilent) return;
+    const { clock, onReturned, trace } = this.#options;
+    peer.isSilent = false;
+    peer.falseAlarmsMs.push(clock.monotonicMs());
+    trace(`Broker ${brokerId} responds again`, INFO);
+    onReturned(brokerId);
+  }
+}

@@ -1,0 +1,199 @@
+// One broker's part in replication: it follows the partitions that other brokers lead,
+// and tracks the followers of those that it leads.
+
+import {
+  type BrokerConfig,
+  brokerRowsUsed,
+} from "../../platform/config/broker/broker_config.ts";
+import type { ClusterMembership } from "../controller/cluster.ts";
+import type { Host } from "../../platform/host/host.ts";
+import type { ReplicationMetrics } from "../../platform/metrics/broker_metrics.ts";
+import type { LinkSecurity } from "../../platform/rpc/client.ts";
+import type { FollowerReads } from "./leader/follower_reads.ts";
+import { AlterPartitionManager } from "./leader/alter_partition_manager.ts";
+import type { LeaderContext, Partition } from "./partition.ts";
+import type { Partitions } from "./partitions.ts";
+import { PeerBrokers } from "./peer_brokers.ts";
+import { ReplicaFetcherManager } from "./follower/replica_fetcher_manager.ts";
+import { ReplicationThrottle } from "./throttle/replication_throttle.ts";
+import type { Trace } from "../../platform/base/trace.ts";
+import { PeerHeartbeats } from "./peer_heartbeats.ts";
+
+export interface ReplicaManagerOptions {
+  readonly host: Host;
+  readonly cluster: ClusterMembership;
+  readonly partitions: Partitions;
+  readonly followerReads: FollowerReads;
+  readonly config: () => BrokerConfig;
+  /** What connections to other brokers begin with. */
+  readonly security: LinkSecurity;
+  readonly metrics: ReplicationMetrics;
+  /** Called when another broker has stopped responding. */
+  readonly onSilent: (brokerId: number) => void;
+  readonly trace: Trace;
+}
+
+export class ReplicaManager {
+  /** What the partitions that this broker leads are given. */
+  readonly surroundings: LeaderContext;
+  readonly #options: ReplicaManagerOptions;
+  readonly #controller: PeerBrokers;
+  readonly #fetchers: ReplicaFetcherManager;
+  readonly #reports: AlterPartitionManager;
+  readonly #heartbeatPeers: PeerBrokers;
+  readonly #heartbeats: PeerHeartbeats;
+  readonly #stopFollowing: () => void;
+  #cancelLook: () => void = () => {};
+  #isClosed = false;
+
+  constructor(options: ReplicaManagerOptions) {
+    this.#options = options;
+    const { host, cluster, config, security, followerReads, trace } = options;
+    this.#controller = new PeerBrokers({
+      host,
+      cluster,
+      config,
+      security,
+      timeoutMs: () => config()["controller.socket.timeout.ms"],
+    });
+    this.#fetchers = new ReplicaFetcherManager({
+      host,
+      config,
+      brokerId: cluster.brokerId,
+      brokerEpoch: () => cluster.brokerEpoch,
+      connect: () =>
+        new PeerBrokers({
+          host,
+          cluster,
+          config,
+          security,
+          timeoutMs: () => config()["replica.socket.timeout.ms"],
+          receiveBufferBytes: receiveBufferOf(config()),
+        }),
+      throttle: new ReplicationThrottle({
+        side: "follower",
+        clock: host.clock,
+        brokerId: cluster.brokerId,
+        config,
+      }),
+      metrics: options.metrics,
+      trace,
+    });
+    const reports = this.#reports = new AlterPartitionManager({
+      clock: host.clock,
+      cluster,
+      peers: this.#controller,
+      metrics: options.metrics,
+      trace,
+    });
+    const timeoutMs = () => config()["controller.fast.failover.timeout.ms"];
+    this.#heartbeatPeers = new PeerBrokers({
+      host,
+      cluster,
+      config,
+      security,
+      timeoutMs: () => 2 * timeoutMs(),
+    });
+    const heartbeats = this.#heartbeats = new PeerHeartbeats({
+      clock: host.clock,
+      cluster,
+      peers: this.#heartbeatPeers,
+      timeoutMs,
+      isEnabled: () => config()["controller.fast.failover.enable"],
+      fetchedMs: (brokerId) => followerReads.heardMs(brokerId),
+      onSilent: (brokerId, epoch) => {
+        cluster.brokerEnded(brokerId, epoch);
+        options.onSilent(brokerId);
+      },
+      onReturned: (brokerId) => {
+        cluster.brokerReturned(brokerId);
+        for (const partition of options.partitions) partition.maybeExpandIsr();
+      },
+      whileSilent: () => {
+        for (const partition of options.partitions) partition.maybeShrinkIsr();
+      },
+      trace,
+    });
+    this.surroundings = {
+      monotonicMs: () => host.clock.monotonicMs(),
+      lagMaxMs: () => config()["replica.lag.time.max.ms"],
+      isLive: (brokerId) =>
+        cluster.image.brokers.has(brokerId) && !heartbeats.isSilent(brokerId),
+      isSilent: (brokerId) => heartbeats.isSilent(brokerId),
+      wasPaused: () => heartbeats.wasPaused,
+      wallMsOf: (brokerId) => heartbeats.wallMsOf(brokerId),
+      isCutOff: () => cluster.isCutOff,
+      isFollowing: (partition, brokerId) =>
+        followerReads.isFollowing(partition, brokerId),
+      heardMs: (brokerId) => followerReads.heardMs(brokerId),
+      propose: (partition, isr) => reports.propose(partition, isr),
+      tellFollowers: (partition, isUrgent) =>
+        followerReads.tell(partition, isUrgent),
+    };
+    this.#stopFollowing = cluster.onChange((image, before) => {
+      // A request to a controller that went silent would block all later ISR changes.
+      if (image.controllerId !== before.controllerId) {
+        this.#controller.disconnect(before.controllerId);
+      }
+      if (image.brokers === before.brokers) return;
+      heartbeats.brokersChanged();
+      for (const partition of options.partitions) {
+        partition.brokersChanged();
+      }
+    });
+    this.#scheduleIsrCheck();
+  }
+
+  /** A partition is as the cluster says now. */
+  updated(partition: Partition): void {
+    this.#fetchers.update(partition);
+    if (partition.isLeader) {
+      this.#options.followerReads.expectFollowers(partition);
+    }
+  }
+
+  /** The broker's configuration has changed. */
+  reconfigure(): void {
+    this.#fetchers.reconfigure();
+  }
+
+  /** Stops replicating a partition until its next metadata update. */
+  pause(partition: Partition): void {
+    this.#fetchers.leave(partition);
+  }
+
+  /** Stops all replication to this broker; the ISRs continue without it. */
+  stopFetchers(): void {
+    this.#fetchers.close();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#cancelLook();
+    this.#stopFollowing();
+    this.#fetchers.close();
+    this.#reports.close();
+    this.#heartbeats.close();
+    this.#heartbeatPeers.close();
+    this.#controller.close();
+  }
+
+  /** Looks for replicas that are behind, twice in the time that they may be. */
+  #scheduleIsrCheck(): void {
+    const { host, config, partitions } = this.#options;
+    this.#cancelLook = host.clock.after(
+      config()["replica.lag.time.max.ms"] / 2,
+      () => {
+        if (this.#isClosed) return;
+        for (const partition of partitions) partition.maybeShrinkIsr();
+        this.#scheduleIsrCheck();
+      },
+    );
+  }
+}
+
+/** The system's own buffer grows with a link's speed and delay: Apache Kafka's default would hold followers back. */
+function receiveBufferOf(config: BrokerConfig): number | null {
+  const key = "replica.socket.receive.buffer.bytes";
+  return config[key] > brokerRowsUsed[key].default ? config[key] : null;
+}

@@ -1,0 +1,101 @@
+// Truncates a replica's log: logs why, and first keeps records that may have been
+// acknowledged.
+
+import { ERROR, INFO, type Trace, WARN } from "../../platform/base/trace.ts";
+import { type Host, HostError } from "../../platform/host/host.ts";
+import type { PartitionLog } from "../../log/partition_log.ts";
+import { keepTail } from "../../log/recovery/keep_tail.ts";
+import type { DataLosses } from "../../platform/metrics/data_loss.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
+import type { Partition } from "./partition.ts";
+
+export interface Truncation {
+  readonly offset: number;
+  /** Completes the log message. */
+  readonly reason: string;
+  /** Checked again just before the records are dropped. */
+  readonly isWanted: () => boolean;
+}
+
+/** Truncates the logs of one broker's followers. */
+export class ReplicaTruncator {
+  readonly #host: Host;
+  readonly #losses: DataLosses;
+  readonly #trace: Trace;
+
+  constructor(host: Host, losses: DataLosses, trace: Trace) {
+    this.#host = host;
+    this.#losses = losses;
+    this.#trace = trace;
+  }
+
+  /** Whether the records from an offset on may be the last copy of acknowledged ones. */
+  mustKeep(partition: Partition, log: PartitionLog, offset: number): boolean {
+    // The leader of a mirror topic keeps what it truncates.
+    if (offset >= log.logEndOffset || log.config["mirror.state"] === "copy") {
+      return false;
+    }
+    // The high watermark is only a lower bound, and after a crash it is seconds old.
+    const { recoveryEpoch = -1, elrElectionEpoch = -1 } = partition.leadership;
+    return offset < partition.acknowledgedEndOffset ||
+      log.leaderEpochs.epochOf(offset) <
+        Math.max(recoveryEpoch, elrElectionEpoch);
+  }
+
+  /** @throws {KafkaError} KAFKA_STORAGE_ERROR; the log is unchanged if the copy failed. */
+  async truncate(
+    partition: Partition,
+    log: PartitionLog,
+    { offset, reason, isWanted }: Truncation,
+  ): Promise<void> {
+    const { logEndOffset } = log;
+    const acknowledgedEnd = Math.min(
+      partition.acknowledgedEndOffset,
+      logEndOffset,
+    );
+    const summary =
+      `Truncated ${log.name} from offset ${logEndOffset} to ${offset}: ${reason}`;
+    const path = this.mustKeep(partition, log, offset)
+      ? await keepTruncated(this.#host, log, { offset, note: summary })
+      : null;
+    if (isWanted()) await log.truncate(offset, isWanted);
+    if (log.logEndOffset === logEndOffset) {
+      if (path !== null) this.#host.disk.removeTree(path);
+      return;
+    }
+    partition.forgetAcknowledged();
+    if (path === null) return this.#trace(summary, INFO);
+    const kept =
+      `The records are kept in "${path}"; read them with kq log dump`;
+    if (offset >= acknowledgedEnd) {
+      return this.#trace(
+        `${summary}. They may have been acknowledged. ${kept}`,
+        WARN,
+      );
+    }
+    const message = `${summary}. Offsets ${offset} to ${
+      acknowledgedEnd - 1
+    } were acknowledged. ${kept}`;
+    this.#trace(message, ERROR);
+    this.#losses.add({
+      topic: log.topic,
+      partition: log.partition,
+      kind: "truncated",
+      recordCount: acknowledgedEnd - offset,
+      timeMs: this.#host.clock.wallMs(),
+      message,
+    });
+  }
+}
+
+/** As `keepTail`. @throws {KafkaError} KAFKA_STORAGE_ERROR. */
+export async function keepTruncated(
+  ...args: Parameters<typeof keepTail>
+): Promise<string> {
+  try {
+    return await keepTail(...args);
+  } catch (error) {
+    if (!(error instanceof HostError)) throw error;
+    throw new KafkaError("KAFKA_STORAGE_ERROR", error.message);
+  }
+}

@@ -1,0 +1,114 @@
+// Reads a broker's configuration as given on a command line: a file, the environment,
+// and single settings.
+
+import type { CommandContext } from "../cli/command.ts";
+import type { FlagRows, FlagValues } from "../cli/args/flags.ts";
+import { readWholeFile } from "../cli/read_whole_file.ts";
+import { UsageError } from "../cli/usage_error.ts";
+import {
+  loadBrokerConfig,
+  type LoadedBrokerConfig,
+} from "../../platform/config/broker/broker_config_load.ts";
+import {
+  type ContainerSetup,
+  containerSetup,
+} from "../../platform/config/images/container_setup.ts";
+import { type Host, HostError } from "../../platform/host/host.ts";
+import { provisionsOf, textOf } from "../cli/read_text.ts";
+
+export const DEFAULT_DATA = "./kq-data";
+
+export const brokerConfigFlags = {
+  override: {
+    kind: "text",
+    many: true,
+    value: "KEY=VALUE",
+    doc: "A setting that overrides the file",
+  },
+  "from-env": {
+    kind: "switch",
+    doc: "Read settings from environment variables, as in a container: " +
+      "KAFKA_LOG_DIRS=/data",
+  },
+} as const satisfies FlagRows;
+
+/** Who sets one of these has thought of how the broker is reached. */
+const OF_ADDRESSES =
+  /^\s*(listeners|advertised\.[^=]*|host\.name|port|zookeeper\.connect)\s*(=|$)/;
+
+export interface NamedBrokerConfig extends LoadedBrokerConfig {
+  /** `null` without `--from-env`. */
+  readonly container: ContainerSetup | null;
+}
+
+/**
+ * @throws {ConfigError} For the first mistake, with its place.
+ * @throws {UsageError} If the file cannot be read.
+ */
+export function namedBrokerConfig(
+  context: CommandContext,
+  path: string | undefined,
+  flags: FlagValues<typeof brokerConfigFlags> & { readonly strict?: boolean },
+): NamedBrokerConfig {
+  const { host, process } = context;
+  const { override: overrides, "from-env": isFromEnv, strict } = flags;
+  const file = path === undefined ? undefined : readFile(host, path);
+  const container = !isFromEnv ? null : containerSetup(
+    process.envNames().map((name) => [name, process.env(name) ?? ""]),
+    {
+      exists: (path) => exists(host, path),
+      readText: (path) => textOf(readWholeFile(host, path), path),
+    },
+    file !== undefined,
+  );
+  const variables = container?.settings ?? [];
+  const fallbacks = new Map([["log.dirs", DEFAULT_DATA]]);
+  // Whoever configures a broker means it to be reached, as with Kafka.
+  if (file !== undefined || isFromEnv) {
+    fallbacks.set("listeners", container?.listeners ?? "PLAINTEXT://:9092");
+  }
+  const hasAddresses = [...variables.map(({ key }) => key), ...overrides]
+    .some((text) => OF_ADDRESSES.test(text));
+  // A container's own name means nothing outside; its port is published there.
+  if (isFromEnv && file === undefined && !hasAddresses) {
+    fallbacks.set("advertised.listeners", "PLAINTEXT://localhost:9092");
+  }
+  const provisions = provisionsOf(context);
+  const load = () =>
+    loadBrokerConfig({
+      file,
+      variables,
+      overrides,
+      strict,
+      fallbacks,
+      provisions,
+    });
+  let loaded = load();
+  if (
+    container?.dataDirectory && loaded.texts.get("log.dirs") === DEFAULT_DATA
+  ) {
+    fallbacks.set("log.dirs", container.dataDirectory());
+    loaded = load();
+  }
+  const doubts = [...container?.remarks ?? [], ...loaded.doubts];
+  return { ...loaded, doubts, container };
+}
+
+/** A path that the user may not look at counts, so that reading it reports the reason. */
+function exists({ disk }: Host, path: string): boolean {
+  try {
+    return disk.stat(path) !== null;
+  } catch (error) {
+    if (error instanceof HostError) return true;
+    throw error;
+  }
+}
+
+function readFile(host: Host, path: string) {
+  try {
+    return { name: path, bytes: readWholeFile(host, path) };
+  } catch (error) {
+    if (error instanceof HostError) throw new UsageError(error.message);
+    throw error;
+  }
+}

@@ -1,0 +1,66 @@
+// Reads the metrics of kq brokers, for commands that work without them on other
+// brokers.
+
+import type { Admin } from "../../client/admin.ts";
+import type { MbeanValues } from "../../client/admin/mbeans.ts";
+import { asError } from "../../client/client_error.ts";
+import type { Traffic } from "../../broker/features/console/rows.ts";
+import { sumOf } from "./groups.ts";
+import { whereTold } from "./replica_status.ts";
+
+/** One broker that hangs must not hide the others for long. */
+export const ONE_BROKER = { timeoutMs: 3000 };
+
+export const TRAFFIC_MBEANS = ["BytesIn", "BytesOut", "MessagesIn"]
+  .map((name) => `kafka.server:type=BrokerTopicMetrics,name=${name}PerSec`);
+
+/** None if the broker does not tell them; `error` where it does not respond. */
+export async function mbeansOf(
+  admin: Admin,
+  brokerId: number,
+  patterns: readonly string[],
+): Promise<{ mbeans: MbeanValues[]; error: Error | null }> {
+  try {
+    return {
+      mbeans: await whereTold(admin.readMbeans(brokerId, patterns, ONE_BROKER)),
+      error: null,
+    };
+  } catch (error) {
+    return { mbeans: [], error: asError(error) };
+  }
+}
+
+/** Those of a name, or of a type that has no names. */
+export function called(
+  mbeans: readonly MbeanValues[],
+  name: string,
+): MbeanValues[] {
+  return mbeans.filter(({ keys }) => (keys.name ?? keys.type) === name);
+}
+
+/** An attribute summed over MBeans, to three places; `null` if none has a number for it. */
+export function figureOf(
+  mbeans: readonly MbeanValues[],
+  attribute: string,
+): number | null {
+  const sum = sumOf(
+    mbeans.map(({ attributes }) => Number(attributes[attribute])).filter(
+      Number.isFinite,
+    ),
+  );
+  return sum === null ? null : Number(sum.toFixed(3));
+}
+
+/** @param idle What stands for a meter that is not there. */
+export function trafficOf(
+  mbeans: readonly MbeanValues[],
+  idle: 0 | null = null,
+): Traffic {
+  const rate = (name: string) =>
+    figureOf(called(mbeans, name), "OneMinuteRate") ?? idle;
+  return {
+    bytesInPerSecond: rate("BytesInPerSec"),
+    bytesOutPerSecond: rate("BytesOutPerSec"),
+    recordsInPerSecond: rate("MessagesInPerSec"),
+  };
+}

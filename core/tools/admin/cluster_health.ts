@@ -1,0 +1,113 @@
+// Cluster health as any broker can report it: what is offline, and what that affects.
+
+import type { Admin } from "../../client/admin.ts";
+import type { DescribedPartition } from "../../client/admin/types.ts";
+import { dataHealth } from "./data_health.ts";
+import {
+  type ReplicaFacts,
+  replicaFacts,
+  type Trouble,
+  troublesOf,
+} from "./replica_status.ts";
+
+export interface ClusterHealth {
+  readonly facts: ReplicaFacts;
+  readonly topicCount: number;
+  readonly partitions: readonly DescribedPartition[];
+  /** Brokers that have replicas and are not there. */
+  readonly missingBrokers: readonly number[];
+  /** Partitions by what is wrong with them; `atMinIsr` is no illness. */
+  readonly troubled: Readonly<Record<Trouble, readonly DescribedPartition[]>>;
+  /** One line each; none if the cluster is healthy. */
+  readonly problems: readonly string[];
+  /** Lost records and logs set aside; waiting does not repair these. */
+  readonly dataProblems: readonly string[];
+}
+
+/** Asks for all topics, internal ones as well. */
+export async function clusterHealth(admin: Admin): Promise<ClusterHealth> {
+  const topics = await admin.listTopics({ includeInternal: true });
+  const names = topics.map(({ name }) => name);
+  const [described, facts] = await Promise.all([
+    admin.describeTopics(names),
+    replicaFacts(admin, names),
+  ]);
+  // A topic that was deleted in the meantime has none.
+  const partitions = described.flatMap((topic) => topic.partitions);
+  const { liveBrokers } = facts;
+  const data = await dataHealth(admin, liveBrokers);
+  const missing = new Set(
+    partitions.flatMap(({ replicas }) => replicas)
+      .filter((id) => !liveBrokers.has(id)),
+  );
+  const troubled = {
+    unavailable: [] as DescribedPartition[],
+    underMinIsr: [] as DescribedPartition[],
+    underReplicated: [] as DescribedPartition[],
+    atMinIsr: [] as DescribedPartition[],
+  };
+  for (const partition of partitions) {
+    for (const trouble of troublesOf(partition, facts)) {
+      troubled[trouble].push(partition);
+    }
+  }
+  const missingBrokers = [...missing].sort((a, b) => a - b);
+  return {
+    facts,
+    topicCount: described.filter(({ error }) => error === null).length,
+    partitions,
+    missingBrokers,
+    troubled,
+    problems: [
+      ...problemsOf({ facts, missingBrokers, troubled }),
+      ...data.problems,
+    ],
+    dataProblems: data.dataProblems,
+  };
+}
+
+function problemsOf(
+  { facts, missingBrokers, troubled }: Pick<
+    ClusterHealth,
+    "facts" | "missingBrokers" | "troubled"
+  >,
+): string[] {
+  const problems: string[] = [];
+  if (!facts.liveBrokers.has(facts.controllerId)) {
+    problems.push("there is no controller: topics and leaders cannot change");
+  }
+  if (missingBrokers.length > 0) {
+    const isOne = missingBrokers.length === 1;
+    problems.push(
+      `broker${isOne ? "" : "s"} ${missingBrokers.join(", ")} ` +
+        `${isOne ? "is" : "are"} offline`,
+    );
+  }
+  const { unavailable, underMinIsr, underReplicated } = troubled;
+  const refusing = underMinIsr.filter((each) => !unavailable.includes(each));
+  const say = (
+    partitions: readonly DescribedPartition[],
+    what: string,
+    flag: string,
+  ) => {
+    if (partitions.length === 0) return;
+    problems.push(
+      `${what}: ${someNames(partitions)} (kq topic describe --${flag})`,
+    );
+  };
+  say(unavailable, "without a leader", "unavailable");
+  say(refusing, "rejecting acks=all", "under-min-isr");
+  say(underReplicated, "under-replicated", "under-replicated");
+  return problems;
+}
+
+const NAMES_MAX = 3;
+
+/** Such as `12 partitions, orders:0, orders:1, orders:2 …`. */
+export function someNames(partitions: readonly DescribedPartition[]): string {
+  const names = partitions.slice(0, NAMES_MAX)
+    .map(({ topic, partition }) => `${topic}:${partition}`).join(", ");
+  const count = partitions.length;
+  if (count <= NAMES_MAX) return names;
+  return `${count} partitions, ${names} …`;
+}

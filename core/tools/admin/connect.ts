@@ -1,0 +1,146 @@
+// Shared code of the admin commands: the connection, topic names, and per-item errors.
+
+import type { CommandContext } from "../cli/command.ts";
+import { clientConfig, type ConnectionFlags } from "../cli/connection.ts";
+import { exitCodeOfItems } from "../cli/exit_code.ts";
+import { checkTopicName } from "../cli/expressions/topic_spec.ts";
+import { UsageError } from "../cli/usage_error.ts";
+import { type Admin, createAdmin } from "../../client/admin.ts";
+import { sayingWaits } from "./wait_reporter.ts";
+
+/** Runs `use` with an admin client, and ends its connections. */
+export async function withAdmin<T>(
+  context: CommandContext,
+  flags: ConnectionFlags,
+  use: (admin: Admin) => Promise<T>,
+): Promise<T> {
+  return await withAdminOf(context, await clientConfig(context, flags), use);
+}
+
+/** Like `withAdmin`, for a command that has already resolved its client settings. */
+export async function withAdminOf<T>(
+  context: CommandContext,
+  config: Map<string, string>,
+  use: (admin: Admin) => Promise<T>,
+): Promise<T> {
+  const admin = createAdmin(context.host, config);
+  try {
+    return await sayingWaits(context, admin.cluster, () => use(admin));
+  } finally {
+    admin.close();
+  }
+}
+
+/** An item's error as a field of JSON; nothing if there is none. */
+export function errorField(
+  error: Error | null,
+): { readonly error?: string } {
+  return error === null ? {} : { error: errorText(error) };
+}
+
+/** An error with its name of the protocol, which scripts look for. */
+export function errorText(error: Error): string {
+  return "errorName" in error && !error.message.includes(`${error.errorName}`)
+    ? `${error.message} (${error.errorName})`
+    : error.message;
+}
+
+/**
+ * Prints the errors of items on stderr.
+ *
+ * @returns The exit code.
+ */
+export function reportItems(
+  context: CommandContext,
+  items: readonly { readonly name: string; readonly error: Error | null }[],
+): number {
+  for (const { name, error } of items) {
+    if (error !== null) context.fail(`${name}: ${errorText(error)}`);
+  }
+  return exitCodeOfItems(items.map(({ error }) => error));
+}
+
+/** Reads `KEY=VALUE` items of a flag, in their order. */
+export function parsePairs(
+  flag: string,
+  items: readonly string[],
+): [key: string, value: string][] {
+  return items.map((item) => {
+    const end = item.indexOf("=");
+    const key = item.slice(0, end).trim();
+    if (end < 1 || key === "") {
+      throw new UsageError(
+        `${flag}: expected KEY=VALUE, got ${JSON.stringify(item)}`,
+      );
+    }
+    return [key, item.slice(end + 1)];
+  });
+}
+
+/** Reads `KEY=VALUE` items of a flag; the last of a key wins. */
+export function parseKeyValues(
+  flag: string,
+  items: readonly string[],
+): Map<string, string> {
+  return new Map(parsePairs(flag, items));
+}
+
+/** Names of topics, each checked, each once. */
+export function topicNames(args: readonly string[]): string[] {
+  for (const name of args) checkTopicName(name);
+  return [...new Set(args)];
+}
+
+/**
+ * The topics meant: as they stand, or all whose whole name a pattern matches.
+ *
+ * @throws {UsageError} If a pattern is none.
+ */
+export async function chosenTopics(
+  admin: Admin,
+  args: readonly string[],
+  isRegex: boolean,
+): Promise<string[]> {
+  if (!isRegex) {
+    const pattern = args.find((text) => /[*+?|^$()[\]\\]/.test(text));
+    if (pattern === undefined) return topicNames(args);
+    throw new UsageError(
+      `${JSON.stringify(pattern)} is not a valid topic name; use --regex for ` +
+        "a pattern",
+    );
+  }
+  const patterns = args.map((text) => topicPattern(text));
+  const topics = await admin.listTopics({ includeInternal: true });
+  return topics.map(({ name }) => name)
+    .filter((name) => patterns.some((pattern) => pattern.test(name)));
+}
+
+/** An anchored pattern. */
+export function topicPattern(text: string): RegExp {
+  try {
+    return new RegExp(`^(?:${text})$`);
+  } catch (error) {
+    throw new UsageError(
+      `${JSON.stringify(text)} is not a valid pattern: ` +
+        `${(error as Error).message}`,
+    );
+  }
+}
+
+/**
+ * Asks before something is lost: on a terminal by a question, elsewhere by
+ * `--yes`.
+ *
+ * @returns False if the answer is no.
+ */
+export async function isConfirmed(
+  context: CommandContext,
+  yes: boolean,
+  question: string,
+): Promise<boolean> {
+  if (yes) return true;
+  if (!context.process.stdinIsTerminal) {
+    throw new UsageError(`${question} Confirm with --yes`);
+  }
+  return await context.confirm(question);
+}

@@ -1,0 +1,95 @@
+// What kq brokers report about their coordinator and about data that is lost or not served.
+
+import type { Admin } from "../../client/admin.ts";
+import { isNetworkFailure } from "../../client/client_error.ts";
+import { called, figureOf, mbeansOf } from "./broker_metrics.ts";
+
+export const DATA_HEALTH_MBEANS: readonly string[] = [
+  "kafka.server:type=SessionExpireListener,name=SessionState",
+  "kq:type=SetAsideLogs",
+  "kq:type=DataLoss,*",
+  "kq:type=Recovery",
+  "kq:type=LogDirectory,*",
+];
+
+export interface DataHealth {
+  /** One line each: what keeps the cluster from working until it is repaired. */
+  readonly problems: string[];
+  /** One line each: lost records and logs set aside. Waiting does not repair these. */
+  readonly dataProblems: string[];
+}
+
+/** Brokers that are not kq's report nothing. One that does not respond is a problem. */
+export async function dataHealth(
+  admin: Admin,
+  brokerIds: Iterable<number>,
+): Promise<DataHealth> {
+  const brokers = await Promise.all(
+    [...brokerIds].sort((a, b) => a - b).map(async (id) => ({
+      id,
+      ...await mbeansOf(admin, id, DATA_HEALTH_MBEANS),
+    })),
+  );
+  return judgeDataHealth(brokers);
+}
+
+/** What a broker has reported of `DATA_HEALTH_MBEANS`. */
+export type BrokerReport =
+  & { readonly id: number }
+  & Awaited<ReturnType<typeof mbeansOf>>;
+
+export function judgeDataHealth(brokers: readonly BrokerReport[]): DataHealth {
+  const problems: string[] = [];
+  const dataProblems: string[] = [];
+  for (const { id, error } of brokers) {
+    if (error !== null && isNetworkFailure(error)) {
+      problems.push(`broker ${id} does not respond: ${error.message}`);
+    }
+  }
+  const cutOff = brokers.filter(({ mbeans }) =>
+    called(mbeans, "SessionState").some(({ attributes }) =>
+      attributes.Value !== "CONNECTED"
+    )
+  ).map(({ id }) => id);
+  if (cutOff.length > 0) {
+    problems.push(
+      `no connection to the coordinator on broker ${cutOff.join(", ")}: ` +
+        "no leader can be elected, and a stopped broker cannot start",
+    );
+  }
+  for (const { id, mbeans } of brokers) {
+    for (const { attributes } of called(mbeans, "LogDirectory")) {
+      if (Number(attributes.Stalled)) {
+        problems.push(
+          `broker ${id}: the disk of "${attributes.Path}" does not take writes (check the device and its free space)`,
+        );
+      } else if (Number(attributes.Full)) {
+        problems.push(
+          `broker ${id}: the disk of "${attributes.Path}" is nearly full, and producers get errors (free some space)`,
+        );
+      }
+    }
+    const waiting = figureOf(
+      called(mbeans, "Recovery"),
+      "WaitingPartitionCount",
+    );
+    if (waiting) {
+      problems.push(
+        `partitions whose election waits for offline replicas: ${waiting} (start them, or kq election unclean)`,
+      );
+    }
+    const count = figureOf(called(mbeans, "SetAsideLogs"), "LogCount");
+    if (count) {
+      dataProblems.push(
+        `broker ${id} has set aside ${count} log${
+          count === 1 ? "" : "s"
+        } that the metadata does not list ` +
+          "(see the broker's log; kq cluster recover restores missing topics)",
+      );
+    }
+    for (const { attributes } of called(mbeans, "DataLoss")) {
+      dataProblems.push(`broker ${id}: ${attributes.Message}`);
+    }
+  }
+  return { problems, dataProblems };
+}

@@ -1,0 +1,238 @@
+// Shared code of the commands that inspect groups: selects groups and computes their
+// lag.
+
+import type { Int64 } from "../../platform/base/int64.ts";
+import { UsageError } from "../cli/usage_error.ts";
+import type {
+  Admin,
+  GroupDescription,
+  GroupMemberDescription,
+} from "../../client/admin.ts";
+import { exactOffset } from "../../client/group/group_offsets.ts";
+import { OffsetAt } from "../../client/list_offsets.ts";
+import { partitionKey, type TopicPartition } from "../../client/metadata.ts";
+import { topicPattern } from "./connect.ts";
+import { groupPositions, SHARE } from "./group_positions.ts";
+
+/** How groups are named: the flags of every command that takes several. */
+export const groupFlags = {
+  group: { kind: "text", many: true, doc: "A group; same as GROUP" },
+  regex: {
+    kind: "switch",
+    short: "r",
+    doc: "Treat the names as regular expressions",
+  },
+  "all-groups": { kind: "switch", doc: "All groups" },
+} as const;
+
+/** States of a group that holds no partitions, in lower case. */
+const IDLE_STATES = ["empty", "dead"];
+
+/** True while a group has members, so that its offsets are theirs. */
+export function isActive(group: GroupDescription): boolean {
+  return group.members.length > 0 ||
+    !IDLE_STATES.includes(group.state.toLowerCase());
+}
+
+/** A label that identifies a member: client and host, and its fixed name. */
+export function memberLabel(member: GroupMemberDescription): string {
+  const { clientId, host, instanceId, memberId } = member;
+  const name = instanceId ?? (clientId === "" ? memberId : clientId);
+  return `${name}${host}`;
+}
+
+/**
+ * The groups meant: as they stand, all whose whole name a pattern matches, or all.
+ *
+ * @throws {UsageError} If none are named, or a pattern is none.
+ */
+export async function chosenGroups(
+  admin: Admin,
+  args: readonly string[],
+  flags: {
+    readonly group: readonly string[];
+    readonly regex: boolean;
+    readonly "all-groups": boolean;
+  },
+  /** Which of the groups that a pattern finds: all, those that commit offsets, or share groups. */
+  kind: "any" | "committing" | "share" = "any",
+): Promise<string[]> {
+  const names = [...args, ...flags.group];
+  if (flags["all-groups"] && names.length > 0) {
+    throw new UsageError("specify groups, or use --all-groups");
+  }
+  if (names.length === 0 && !flags["all-groups"]) {
+    throw new UsageError(
+      "GROUP is missing: specify groups, or use --all-groups",
+    );
+  }
+  if (!flags.regex && !flags["all-groups"]) return [...new Set(names)];
+  const patterns = names.map((text) => topicPattern(text));
+  const groups = (await admin.listGroups()).filter(({ type }) =>
+    kind === "any" || (type === SHARE) === (kind === "share")
+  );
+  return groups.map(({ group }) => group).filter((name) =>
+    flags["all-groups"] || patterns.some((pattern) => pattern.test(name))
+  );
+}
+
+/** A partition of a group: where it stands, how far that is from the end. */
+export interface PartitionLag extends TopicPartition {
+  /** `null` if nothing is committed. Of a share group, its start offset. */
+  readonly committed: Int64 | null;
+  readonly metadata: string;
+  /** First offset there is; `null` if the leader did not tell. */
+  readonly start: number | null;
+  readonly end: number | null;
+  /** Records to the end; `null` if either is not known. */
+  readonly lag: number | null;
+  readonly member: GroupMemberDescription | null;
+}
+
+export interface GroupLag {
+  readonly group: GroupDescription;
+  readonly error: null;
+  readonly partitions: readonly PartitionLag[];
+}
+
+/** A group that could not be looked at. */
+export interface FailedGroup {
+  readonly name: string;
+  readonly error: Error;
+}
+
+/**
+ * Groups with their members and how far they are behind, in as few requests as may be.
+ *
+ * @param leaderless `skip` leaves the lag of partitions without a leader unknown at once.
+ */
+export async function groupLags(
+  admin: Admin,
+  names: readonly string[],
+  leaderless: "wait" | "skip" = "wait",
+): Promise<(GroupLag | FailedGroup)[]> {
+  if (names.length === 0) return [];
+  const describing = admin.describeGroups(names);
+  const [described, offsets] = await Promise.all([
+    describing,
+    groupPositions(admin, names, describing),
+  ]);
+  const places = new Map<string, TopicPartition>();
+  const wholes = described.map(({ value, error }, index) => {
+    const failure = error ?? offsets[index].error;
+    if (failure !== null) return { name: names[index], error: failure };
+    const rows = new Map<string, PartitionLag>();
+    const add = (row: PartitionLag) => {
+      rows.set(partitionKey(row), row);
+      places.set(partitionKey(row), row);
+    };
+    const nothing = { metadata: "", start: null, end: null, lag: null };
+    for (
+      const found of offsets[index].value!
+    ) {
+      const { topic, partition, metadata, lag = null } = found;
+      const committed = found.offset < 0 ? null : exactOffset(found);
+      add({
+        ...nothing,
+        topic,
+        partition,
+        committed,
+        metadata,
+        lag,
+        member: null,
+      });
+    }
+    for (const member of value!.members) {
+      for (const place of member.partitions) {
+        const row = rows.get(partitionKey(place)) ??
+          { ...nothing, ...place, committed: null };
+        add({ ...row, member });
+      }
+    }
+    return { group: value!, rows };
+  });
+  const all = [...places.values()];
+  const bounds = await boundsOf(
+    admin,
+    leaderless === "wait" ? all : await withLeaders(admin, all),
+  );
+  return wholes.map((whole): GroupLag | FailedGroup => {
+    if (whole.rows === undefined) return whole;
+    const partitions = [...whole.rows.values()].map((row): PartitionLag => {
+      const { start, end } = bounds.get(partitionKey(row)) ?? row;
+      const lag = row.committed === null || end === null
+        ? null
+        // A share group's own lag may include records that retention has deleted.
+        : Math.min(
+          row.lag ?? Infinity,
+          Math.max(end - Math.max(Number(row.committed), start ?? 0), 0),
+        );
+      return { ...row, start, end, lag };
+    });
+    return {
+      group: whole.group,
+      error: null,
+      partitions: partitions.sort((a, b) =>
+        a.topic === b.topic
+          ? a.partition - b.partition
+          : a.topic < b.topic
+          ? -1
+          : 1
+      ),
+    };
+  });
+}
+
+async function withLeaders(
+  admin: Admin,
+  places: readonly TopicPartition[],
+): Promise<TopicPartition[]> {
+  const topics = await admin.describeTopics([
+    ...new Set(places.map(({ topic }) => topic)),
+  ]);
+  const led = new Set(
+    topics.flatMap(({ partitions }) => partitions).filter(({ leader }) =>
+      leader >= 0
+    ).map(partitionKey),
+  );
+  return places.filter((place) => led.has(partitionKey(place)));
+}
+
+export interface Bounds {
+  readonly start: number | null;
+  readonly end: number | null;
+  /** Why one of them is not known. */
+  readonly error: Error | null;
+}
+
+/** First and last offsets by `partitionKey`; `null` for what is not there any more. */
+export async function boundsOf(
+  admin: Admin,
+  partitions: readonly TopicPartition[],
+): Promise<Map<string, Bounds>> {
+  if (partitions.length === 0) return new Map();
+  const queries = [OffsetAt.earliest, OffsetAt.latest].flatMap((timestampMs) =>
+    partitions.map(({ topic, partition }) => ({
+      topic,
+      partition,
+      timestampMs,
+    }))
+  );
+  const found = await admin.listOffsets(queries);
+  return new Map(partitions.map((place, index) => {
+    const [start, end] = [found[index], found[partitions.length + index]];
+    return [partitionKey(place), {
+      start: start.value?.offset ?? null,
+      end: end.value?.offset ?? null,
+      error: start.error ?? end.error,
+    }];
+  }));
+}
+
+/** Sums what is known; `null` if nothing is. */
+export function sumOf(values: readonly (number | null)[]): number | null {
+  const known = values.filter((value) => value !== null);
+  return known.length === 0
+    ? null
+    : known.reduce((sum, value) => sum + value, 0);
+}

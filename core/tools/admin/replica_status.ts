@@ -1,0 +1,106 @@
+// Classifies replica problems of partitions, by the same rules as Kafka's
+// kafka-topics.sh.
+//
+// Source: Kafka documentation, "Basic Kafka Operations"; KIP-351.
+
+import { type Admin, ConfigResourceType } from "../../client/admin.ts";
+import type { DescribedPartition } from "../../client/admin/types.ts";
+import { isUnsupported } from "../../client/client_error.ts";
+import { isInternalTopic } from "../../replication/metadata/topic_name.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
+
+export type Trouble =
+  /** A replica is not in sync; those that a reassignment adds do not count. */
+  | "underReplicated"
+  /** There is no live leader. */
+  | "unavailable"
+  /** The ISR is smaller than `min.insync.replicas`: acks=all is rejected. */
+  | "underMinIsr"
+  /**
+   * The ISR is exactly at its minimum: acks=all is rejected once another replica goes
+   * offline.
+   */
+  | "atMinIsr";
+
+/** What a partition's own description does not say. */
+export interface ReplicaFacts {
+  /** -1 if there is none. */
+  readonly controllerId: number;
+  readonly liveBrokers: ReadonlySet<number>;
+  /** `min.insync.replicas` by topic; a broker that does not tell leaves it out. */
+  readonly minInSync: ReadonlyMap<string, number>;
+  /** How many replicas a reassignment adds, by `TOPIC:PARTITION`. */
+  readonly adding: ReadonlyMap<string, number>;
+}
+
+/** Asks for the facts about some topics. */
+export async function replicaFacts(
+  admin: Admin,
+  topics: readonly string[],
+): Promise<ReplicaFacts> {
+  const { nodes, controllerId } = await admin.describeCluster();
+  const [minInSync, moves] = await Promise.all([
+    minInSyncOf(admin, topics),
+    // Only a controller knows; where there is none, nothing moves.
+    controllerId < 0 ? [] : whereTold(admin.listPartitionReassignments()),
+  ]);
+  return {
+    controllerId,
+    liveBrokers: new Set(nodes.map(({ id }) => id)),
+    minInSync,
+    adding: new Map(moves.map(({ topic, partition, addingReplicas }) => [
+      `${topic}:${partition}`,
+      addingReplicas.length,
+    ])),
+  };
+}
+
+async function minInSyncOf(
+  admin: Admin,
+  topics: readonly string[],
+): Promise<Map<string, number>> {
+  const key = "min.insync.replicas";
+  const type = ConfigResourceType.topic;
+  const described = await whereTold(admin.describeConfigs(
+    topics.map((name) => ({ type, name })),
+    { keys: [key] },
+  ));
+  const found = new Map<string, number>();
+  for (const { resource, entries } of described) {
+    const value = entries.find(({ name }) => name === key)?.value;
+    if (value) found.set(resource.name, Number(value));
+  }
+  return found;
+}
+
+/** Nothing from brokers that lack the call, or deny it to this user. */
+export async function whereTold<T>(answer: Promise<T[]>): Promise<T[]> {
+  try {
+    return await answer;
+  } catch (error) {
+    const isRefused = error instanceof KafkaError &&
+      error.errorName === "CLUSTER_AUTHORIZATION_FAILED";
+    if (isRefused || isUnsupported(error)) return [];
+    throw error;
+  }
+}
+
+/** All that is wrong with a partition. */
+export function troublesOf(
+  partition: DescribedPartition,
+  { liveBrokers, minInSync, adding }: ReplicaFacts,
+): Set<Trouble> {
+  const { topic, leader, replicas, isr } = partition;
+  const troubles = new Set<Trouble>();
+  const added = adding.get(`${topic}:${partition.partition}`) ?? 0;
+  if (isr.length < replicas.length - added) troubles.add("underReplicated");
+  if (!liveBrokers.has(leader)) troubles.add("unavailable");
+  const wanted = minInSync.get(topic) ?? 0;
+  // The brokers' own topics make do with fewer replicas while there are fewer brokers.
+  const least = isInternalTopic(topic)
+    ? Math.min(wanted, replicas.length - added)
+    : wanted;
+  if (leader < 0 || isr.length < least) troubles.add("underMinIsr");
+  if (isr.length === least) troubles.add("atMinIsr");
+  return troubles;
+}

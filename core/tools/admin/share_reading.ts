@@ -1,0 +1,235 @@
+// Shared code of the commands that read as a member of a share group.
+
+import type { CommandContext } from "../cli/command.ts";
+import { UsageError } from "../cli/usage_error.ts";
+import { Admin, ConfigResourceType } from "../../client/admin.ts";
+import { settingOnBroker } from "../../client/admin/configs.ts";
+import { asError, isRetriable } from "../../client/client_error.ts";
+import {
+  createShareConsumer,
+  type ShareConsumer,
+  type ShareRecord,
+} from "../../client/share/share_consumer.ts";
+import { NOT_FOR_SHARE_GROUPS } from "../../client/share/share_settings.ts";
+import { INT_MAX } from "../../platform/config/row.ts";
+import { errorText } from "./connect.ts";
+import { SHARE } from "./group_positions.ts";
+import { partitionsOf } from "./topic_partitions.ts";
+import { LAST_WAIT_MS, sayingWaits } from "./wait_reporter.ts";
+
+const OFFSET_RESET = "share.auto.offset.reset";
+const DELIVERY_LIMIT = "share.delivery.count.limit";
+const DEAD_LETTER_TOPIC = "errors.deadletterqueue.topic.name";
+/** How long the group's settings are cached. */
+const SETTINGS_MS = 5000;
+/** How long no record must have arrived before the remaining lag is reported. */
+const REPORT_LAG_MS = 10_000;
+/** How long no record must have arrived before the lag is checked. */
+const QUIET_MS = 500;
+/** A partition without a start offset after so long has no records for the group. */
+const NO_START_MS = 5000;
+
+export interface ShareReading {
+  readonly config: ReadonlyMap<string, string>;
+  readonly group: string;
+  readonly topics: readonly string[];
+  /** Sets `share.auto.offset.reset=earliest` on the group. */
+  readonly fromBeginning: boolean;
+}
+
+/** A share consumer with explicit acknowledgements, a strict record limit and lock renewal. */
+export class ShareReader {
+  readonly consumer: ShareConsumer;
+  readonly #context: CommandContext;
+  readonly #reading: ShareReading;
+  readonly #admin: Admin;
+  /** Since when partitions are assigned and no record has arrived. */
+  #quietSinceMs: number;
+  #isFailing = false;
+  #hasReportedLag = false;
+  #settings:
+    | { expiresMs: number; values: Promise<Map<string, string | null>> }
+    | null = null;
+
+  constructor(context: CommandContext, reading: ShareReading) {
+    this.#context = context;
+    this.#reading = reading;
+    // A profile may have settings for consumer groups.
+    const config = [...reading.config].filter(([key]) =>
+      !(key in NOT_FOR_SHARE_GROUPS)
+    );
+    this.consumer = createShareConsumer(
+      context.host,
+      new Map([
+        ["allow.auto.create.topics", "false"],
+        ["max.poll.interval.ms", `${INT_MAX}`],
+        ["share.lock.renewal.enable", "true"],
+        ...config,
+        ["group.id", reading.group],
+        ["share.acknowledgement.mode", "explicit"],
+        ["share.acquire.mode", "record_limit"],
+      ]),
+    );
+    this.#admin = new Admin(this.consumer.cluster);
+    this.#quietSinceMs = context.host.clock.monotonicMs();
+  }
+
+  /** Checks the topics and the group, and subscribes. */
+  start(): Promise<void> {
+    const { group, topics, fromBeginning } = this.#reading;
+    const admin = this.#admin;
+    return sayingWaits(this.#context, admin.cluster, async () => {
+      await partitionsOf(
+        admin,
+        topics.map((topic) => ({ topic, partitions: null })),
+      );
+      const [{ value }] = await admin.describeGroups([group]);
+      if (value !== null && value.type !== SHARE) {
+        throw new UsageError(
+          `${group} is a consumer group, not a share group: choose another name`,
+        );
+      }
+      const resource = { type: ConfigResourceType.group, name: group };
+      const [{ entries }] = await admin.describeConfigs([resource], {
+        keys: [OFFSET_RESET],
+      });
+      const reset = entries[0]?.value;
+      if (fromBeginning && reset !== "earliest") {
+        const changes = [{
+          name: OFFSET_RESET,
+          operation: "set",
+          value: "earliest",
+        }] as const;
+        const [{ error }] = await admin.incrementalAlterConfigs([{
+          resource,
+          changes,
+        }]);
+        if (error !== null) throw error;
+        await this.#awaitEarliest();
+        if (value !== null) await this.#noteStartedTopics();
+      } else if (value === null && reset === "latest") {
+        this.#context.note(
+          `new group ${group} starts at the end of the topic; --from-beginning would include older records`,
+        );
+      }
+      this.consumer.subscribe(topics);
+    });
+  }
+
+  /** As the consumer's `poll`, but it outlasts an unavailable cluster. */
+  async poll(timeoutMs: number, maxRecords: number): Promise<ShareRecord[]> {
+    let records: ShareRecord[] = [];
+    try {
+      records = await this.consumer.poll(timeoutMs, { maxRecords });
+    } catch (error) {
+      if (!isRetriable(error)) throw error;
+      if (!this.#isFailing) {
+        this.#context.note(`waiting: ${errorText(asError(error))}`);
+      }
+      this.#isFailing = true;
+    }
+    if (records.length > 0) this.#isFailing = false;
+    if (records.length > 0 || this.consumer.assignment.length === 0) {
+      this.#quietSinceMs = this.#context.host.clock.monotonicMs();
+    }
+    return records;
+  }
+
+  /** Whether the group has finished all records of the topics, by any of its members. */
+  async isEmpty(): Promise<boolean> {
+    const { group, topics } = this.#reading;
+    const quietMs = this.#context.host.clock.monotonicMs() - this.#quietSinceMs;
+    if (quietMs < QUIET_MS) return false;
+    const [{ error, value }] = await this.#admin.listShareGroupOffsets([group])
+      .catch((error) => [{ error: asError(error), value: null }]);
+    if (isRetriable(error)) return false;
+    if (error !== null) throw error;
+    const own = value!.filter(({ topic }) => topics.includes(topic));
+    const lag = own.reduce((sum, { lag }) => sum + Math.max(0, lag ?? 0), 0);
+    if (lag > 0 && quietMs >= REPORT_LAG_MS && !this.#hasReportedLag) {
+      this.#hasReportedLag = true;
+      this.#context.note(
+        `waiting for a lag of ${lag}: the records are locked by other members, delayed, or cannot be written to the dead-letter topic (kq doctor)`,
+      );
+    }
+    return own.length > 0 &&
+      own.every(({ startOffset, lag, error }) =>
+        error === null &&
+        (lag === 0 || (startOffset < 0 && quietMs >= NO_START_MS))
+      );
+  }
+
+  /** Where a failed record goes; `null` if it is delivered again, or the group's settings are unknown. */
+  async fateOf(
+    { deliveryCount }: ShareRecord,
+    type: "release" | "reject",
+  ): Promise<string | null> {
+    const settings = await this.#failureSettings();
+    const limit = settings.get(DELIVERY_LIMIT);
+    if (!limit || (type === "release" && deliveryCount < Number(limit))) {
+      return null;
+    }
+    const topic = settings.get(DEAD_LETTER_TOPIC);
+    return (type === "release" ? "this was the last attempt, so " : "") +
+      (topic
+        ? `the record goes to ${topic}`
+        : "the record is discarded (the group has no dead-letter topic)");
+  }
+
+  close(): Promise<void> {
+    return this.consumer.close({ timeoutMs: LAST_WAIT_MS });
+  }
+
+  #failureSettings(): Promise<Map<string, string | null>> {
+    const nowMs = this.#context.host.clock.monotonicMs();
+    if (this.#settings === null || nowMs >= this.#settings.expiresMs) {
+      const values = this.#admin.describeConfigs(
+        [{ type: ConfigResourceType.group, name: this.#reading.group }],
+        { keys: [DELIVERY_LIMIT, DEAD_LETTER_TOPIC] },
+      ).then(([{ entries }]) => entries, () => []).then((entries) =>
+        new Map(entries.map(({ name, value }) => [name, value]))
+      );
+      this.#settings = { expiresMs: nowMs + SETTINGS_MS, values };
+    }
+    return this.#settings.values;
+  }
+
+  /** `share.auto.offset.reset` does not move a start offset. */
+  async #noteStartedTopics(): Promise<void> {
+    const { group, topics } = this.#reading;
+    const [{ value }] = await this.#admin.listShareGroupOffsets([group]);
+    for (const topic of topics) {
+      if (value?.some((each) => each.topic === topic && each.startOffset > 0)) {
+        this.#context.note(
+          `--from-beginning does not move the start offsets of group ${group}; ` +
+            `use kq offset reset ${group} --topic ${topic} --to-earliest --execute`,
+        );
+      }
+    }
+  }
+
+  /** The first fetch fixes the start offset, so each broker must have the setting by then. */
+  async #awaitEarliest(): Promise<void> {
+    const { cluster } = this.#admin;
+    const resource = {
+      type: ConfigResourceType.group,
+      name: this.#reading.group,
+    };
+    const deadlineMs = cluster.deadline();
+    for (const nodeId of cluster.metadata.nodes.keys()) {
+      for (let attempt = 1;; attempt++) {
+        // An offline broker reads the setting when it starts.
+        const value = await settingOnBroker(
+          cluster,
+          nodeId,
+          resource,
+          OFFSET_RESET,
+          { deadlineMs },
+        ).catch(() => "earliest");
+        if (value === "earliest" || !await cluster.pause(attempt, deadlineMs)) {
+          break;
+        }
+      }
+    }
+  }
+}

@@ -1,0 +1,163 @@
+// Reports, once, what a reading command is waiting for if the wait is long, and ends
+// the command if it is too long.
+
+import type { WaitContext } from "../cli/command.ts";
+import { ExitCode, exitCodeOf } from "../cli/exit_code.ts";
+import { ExitError } from "../cli/usage_error.ts";
+import type { Cluster } from "../../client/cluster.ts";
+import type { Obstacle } from "../../client/stall_reason.ts";
+
+/** What passes sooner is not worth a word; groups let their first members wait for 3 s. */
+const WORD_AFTER_MS = { cluster: 3000, others: 5000 };
+
+const LOOK_MS = 1000;
+
+/** How long failures of the cluster may last, and what other clients are at. */
+export interface WaitLimits {
+  readonly clusterMs: number;
+  readonly othersMs: number;
+}
+
+/**
+ * The limits of a command: `--timeout` holds for all that it waits for. Without it a
+ * command that has an end gives the cluster ten seconds, as others do, and one that
+ * goes on forever waits forever.
+ */
+export function waitLimits(
+  timeoutMs: number | undefined,
+  hasEnd: boolean,
+): WaitLimits {
+  return {
+    clusterMs: timeoutMs ?? (hasEnd ? 10_000 : Infinity),
+    othersMs: timeoutMs ?? Infinity,
+  };
+}
+
+export class WaitReporter {
+  readonly #context: WaitContext;
+  readonly #limits: WaitLimits;
+  /** Places that are waited for, as far as that has been said. */
+  #said = new Set<string>();
+
+  constructor(context: WaitContext, limits: WaitLimits) {
+    this.#context = context;
+    this.#limits = limits;
+  }
+
+  /**
+   * Looks at what is in the way now.
+   *
+   * @throws {ExitError} If something has been for longer than the limit.
+   */
+  look(obstacles: readonly Obstacle[]): void {
+    const nowMs = this.#context.host.clock.monotonicMs();
+    const { clusterMs, othersMs } = this.#limits;
+    for (const obstacle of obstacles) {
+      const limitMs = obstacle.kind === "cluster" ? clusterMs : othersMs;
+      if (nowMs - obstacle.sinceMs < limitMs) continue;
+      throw new ExitError(
+        codeOf(obstacle.reason),
+        `gave up after ${limitMs} ms: ${textOf([obstacle])}`,
+      );
+    }
+    const lasting = obstacles.filter(({ kind, sinceMs }) =>
+      nowMs - sinceMs >= WORD_AFTER_MS[kind]
+    );
+    const news = lasting.filter((each) => !this.#said.has(placeOf(each)));
+    this.#said = new Set(lasting.map(placeOf));
+    if (news.length > 0) this.#context.note(`waiting: ${textOf(news)}`);
+  }
+}
+
+/**
+ * Says what is waited for while `use` runs, as far as it lasts.
+ *
+ * @param obstacles What is in the way of more than single calls; these count first.
+ */
+export async function sayingWaits<T>(
+  context: WaitContext,
+  cluster: Cluster,
+  use: () => Promise<T>,
+  obstacles: () => readonly Obstacle[] = () => [],
+): Promise<T> {
+  const { clock } = context.host;
+  const waits = new WaitReporter(context, {
+    clusterMs: Infinity,
+    othersMs: Infinity,
+  });
+  let saidOfMs: number | null = null;
+  const look = () => {
+    cancel = clock.after(LOOK_MS, look);
+    const found = obstacles();
+    waits.look(found);
+    const wait = cluster.waits.current;
+    const isShort = wait === null ||
+      clock.monotonicMs() - wait.sinceMs < WORD_AFTER_MS.cluster;
+    if (isShort || wait.sinceMs === saidOfMs || found.length > 0) return;
+    saidOfMs = wait.sinceMs;
+    context.note(`waiting: ${wait.text}`);
+  };
+  let cancel = clock.after(LOOK_MS, look);
+  try {
+    return await use();
+  } finally {
+    cancel();
+  }
+}
+
+/** How long a command that was interrupted waits for what is on its way. */
+export const LAST_WAIT_MS = 3000;
+
+/**
+ * The same for what a command looks up before its work begins.
+ *
+ * @throws {ExitError} If the user interrupts it.
+ */
+export function lookingUp<T>(
+  context: WaitContext,
+  cluster: Cluster,
+  use: () => Promise<T>,
+): Promise<T> {
+  return untilInterrupted(context, sayingWaits(context, cluster, use));
+}
+
+/** Waits for something. @throws {ExitError} If the user interrupts it. */
+export async function untilInterrupted<T>(
+  { interrupted }: WaitContext,
+  something: Promise<T>,
+): Promise<T> {
+  const cut = Promise.withResolvers<never>();
+  const end = () => cut.reject(new ExitError(ExitCode.INTERRUPTED));
+  if (interrupted.aborted) end();
+  interrupted.addEventListener("abort", end);
+  try {
+    return await Promise.race([something, cut.promise]);
+  } finally {
+    interrupted.removeEventListener("abort", end);
+    // Nobody waits for it any more, and it may fail.
+    something.catch(() => {});
+  }
+}
+
+function codeOf(reason: Error): number {
+  const code = exitCodeOf(reason);
+  const isTelling = code === ExitCode.NOT_FOUND ||
+    code === ExitCode.UNREACHABLE;
+  return isTelling ? code : ExitCode.TIMED_OUT;
+}
+
+function placeOf({ partition }: Obstacle): string {
+  return partition === null ? "" : `${partition.topic}:${partition.partition}`;
+}
+
+/** The first one, and how many others there are. */
+function textOf(obstacles: readonly Obstacle[]): string {
+  const [first] = obstacles;
+  const place = placeOf(first);
+  const others = obstacles.length - 1;
+  return (place === "" ? "" : `${place}: `) +
+    first.reason.message.replace(/\.$/, "") +
+    (others === 0
+      ? ""
+      : ` (and ${others} more partition${others === 1 ? "" : "s"})`);
+}

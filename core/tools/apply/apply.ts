@@ -1,0 +1,339 @@
+// Plans a definition against a cluster, has the cluster validate the plan, and carries it out.
+
+import { errorText } from "../admin/connect.ts";
+import { encodeUtf8 } from "../../platform/base/bytes.ts";
+import type { CommandContext } from "../cli/command.ts";
+import { ExitCode } from "../cli/exit_code.ts";
+import { printable } from "../cli/formats/rows.ts";
+import { textOf } from "../cli/read_text.ts";
+import { ExitError } from "../cli/usage_error.ts";
+import { type Admin, ConfigResourceType } from "../../client/admin.ts";
+import { asError } from "../../client/client_error.ts";
+import {
+  ConfigError,
+  formatPosition,
+} from "../../platform/config/config_error.ts";
+import { Secret } from "../../platform/config/secret.ts";
+import { sleep } from "../../platform/host/host.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
+import { readAcls, readGroups, readTopics } from "./cluster_state.ts";
+import type { Definition, UserDefinition } from "./definition.ts";
+import { type Change, plan, type PlanOptions, type Step } from "./plan.ts";
+
+type Environment = Pick<CommandContext, "host" | "process">;
+
+/** Starts the reassignments for a new replication factor, or only checks that it can. */
+export type ChangeFactor = (
+  request: { names: readonly string[]; factor: number; validateOnly: boolean },
+) => Promise<Map<string, Error>>;
+
+/** Brokers learn of a change a moment after the controller has accepted it. */
+const VISIBLE_TIMEOUT_MS = 5000;
+const POLL_MS = 50;
+
+export function describeChange({ action, kind, name, detail }: Change): string {
+  return printable(`${action} ${kind} ${name}${detail && ` (${detail})`}`);
+}
+
+/** @throws {ConfigError} If the cluster cannot have what the file asks for. */
+export async function readPlan(
+  admin: Admin,
+  file: Definition,
+  options: PlanOptions,
+): Promise<Change[]> {
+  const listed = new Set(file.topics?.map(({ name }) => name));
+  const acls = !file.acls ? [] : await readAcls(admin).catch((error) => {
+    if (error.errorName !== "SECURITY_DISABLED") throw error;
+    if (file.acls!.length === 0) return [];
+    throw new ConfigError(
+      "acls: the cluster has no authorizer: set authorizer.class.name on its brokers",
+      file.acls![0],
+    );
+  });
+  return plan(file, {
+    topics: file.topics
+      ? await readTopics(admin, (name) => listed.has(name))
+      : new Map(),
+    groups: file.groups
+      ? await readGroups(
+        admin,
+        options.prune ? null : file.groups.map(({ name }) => name),
+      )
+      : new Map(),
+    users: file.users ? await admin.listUsers() : [],
+    acls,
+    quotas: file.quotas ? await admin.describeQuotas() : [],
+  }, options);
+}
+
+/** Validates and applies one plan. */
+export class Execution {
+  readonly #passwords = new Map<string, Secret>();
+  #appliedCount = 0;
+
+  constructor(
+    private readonly environment: Environment,
+    private readonly admin: Admin,
+    private readonly changes: readonly Change[],
+    private readonly changeFactor?: ChangeFactor,
+  ) {}
+
+  /** Reads the passwords, and asks the cluster whether it would accept the topic and group changes. */
+  async validate(): Promise<void> {
+    for (const { step: { user } } of this.#of("setUser")) {
+      this.#passwords.set(user.name, readPassword(this.environment, user));
+    }
+    await this.#changeTopics(true);
+    await this.#changeGroups(true);
+  }
+
+  /** Stops at the first rejection. Deletions come last, ACLs the very last: they may be the caller's own. */
+  async apply(): Promise<void> {
+    const { admin } = this;
+    await this.#changeTopics(false);
+    await this.#changeGroups(false);
+    await this.#each(
+      this.#of("setUser"),
+      async ({ step: { user } }) =>
+        (await admin.setPasswords([{
+          ...user,
+          password: this.#passwords.get(user.name)!,
+        }]))[0].error,
+    );
+    await this.#batch(
+      this.#of("createAcl"),
+      false,
+      (all) => admin.createAcls(all.map(({ step }) => step.entry)),
+    );
+    await this.#each(
+      this.#of("setQuota"),
+      ({ step }) =>
+        admin.alterQuotas(step.entity, step.values).then(() => null),
+    );
+    await this.#batch(
+      this.#of("deleteTopic"),
+      false,
+      (all) => admin.deleteTopics(all.map(({ name }) => name)).then(errorsOf),
+    );
+    await this.#each(
+      this.#of("deleteUser"),
+      async ({ step }) => (await admin.deleteUsers([step.user]))[0].error,
+    );
+    await this.#each(this.#of("deleteAcl"), async ({ step: { entry } }) => {
+      const [result] = await admin.deleteAcls({
+        resourceTypeFilter: entry.resourceType,
+        resourceNameFilter: entry.resourceName,
+        patternTypeFilter: entry.resourcePatternType,
+        principalFilter: entry.principal,
+        hostFilter: entry.host,
+        operation: entry.operation,
+        permissionType: entry.permissionType,
+      });
+      return result?.error ?? null;
+    });
+  }
+
+  #changeGroups(validateOnly: boolean): Promise<void> {
+    return this.#batch(
+      this.#of("configureGroup"),
+      validateOnly,
+      (all) =>
+        this.admin.incrementalAlterConfigs(
+          all.map(({ name, step }) => ({
+            resource: { type: ConfigResourceType.group, name },
+            changes: step.changes,
+          })),
+          { validateOnly },
+        ).then(errorsOf),
+    );
+  }
+
+  async #changeTopics(validateOnly: boolean): Promise<void> {
+    const { admin, changeFactor } = this;
+    const options = { validateOnly };
+    await this.#batch(
+      this.#of("createTopic"),
+      validateOnly,
+      (all) =>
+        admin.createTopics(
+          all.map(({ name, step: { topic } }) => ({
+            name,
+            partitionCount: topic.partitions?.count,
+            replicationFactor: topic.replicationFactor?.count,
+            configs: Object.fromEntries(
+              [...topic.config].map(([key, { text }]) => [key, text]),
+            ),
+          })),
+          options,
+        ).then(errorsOf),
+    );
+    await this.#batch(
+      this.#of("configure"),
+      validateOnly,
+      (all) =>
+        admin.incrementalAlterConfigs(
+          all.map(({ name, step }) => ({
+            resource: { type: ConfigResourceType.topic, name },
+            changes: step.changes,
+          })),
+          options,
+        ).then(errorsOf),
+    );
+    await this.#batch(
+      this.#of("addPartitions"),
+      validateOnly,
+      (all) =>
+        admin.createPartitions(
+          all.map(({ name, step }) => ({ name, partitionCount: step.count })),
+          options,
+        ).then(errorsOf),
+    );
+    for (
+      const [factor, group] of Map.groupBy(
+        this.#of("setReplicas"),
+        ({ step }) => step.count,
+      )
+    ) {
+      await this.#batch(group, validateOnly, async () => {
+        const names = group.map(({ name }) => name);
+        try {
+          if (!changeFactor) {
+            throw new Error(
+              "this needs a reassignment: run kq apply on the running cluster",
+            );
+          }
+          const errors = await changeFactor({ names, factor, validateOnly });
+          return names.map((name) => errors.get(name) ?? null);
+        } catch (error) {
+          return names.map(() => asError(error));
+        }
+      });
+    }
+  }
+
+  #of<T extends Step["type"]>(type: T) {
+    return this.changes.filter(({ step }) => step.type === type) as Change<
+      Step & { type: T }
+    >[];
+  }
+
+  async #each<C extends Change>(
+    changes: readonly C[],
+    send: (change: C) => Promise<Error | null>,
+  ): Promise<void> {
+    for (const change of changes) {
+      await this.#batch([change], false, async () => [await send(change)]);
+    }
+  }
+
+  async #batch<C extends Change>(
+    changes: readonly C[],
+    validateOnly: boolean,
+    send: (changes: readonly C[]) => Promise<(Error | null)[]>,
+  ): Promise<void> {
+    if (changes.length === 0) return;
+    const errors = await send(changes).catch((error) => {
+      if (error instanceof KafkaError) return changes.map(() => error);
+      throw error;
+    });
+    if (!validateOnly) {
+      this.#appliedCount += errors.filter((error) => error === null).length;
+    }
+    const index = errors.findIndex((error) => error !== null);
+    if (index < 0) return;
+    const { action, kind, name } = changes[index];
+    const position = positionOf(changes[index], errors[index]!);
+    throw new ExitError(
+      ExitCode.FAILED,
+      `${
+        position ? `${formatPosition(position)} ` : ""
+      }cannot ${action} ${kind} ${name}: ${errorText(errors[index]!)}; ` +
+        `${this.#appliedCount} of ${this.changes.length} changes were applied`,
+    );
+  }
+}
+
+function errorsOf(
+  results: readonly { readonly error: Error | null }[],
+): (Error | null)[] {
+  return results.map(({ error }) => error);
+}
+
+/** The line of the setting that the error names, or else that of the item. */
+function positionOf({ step, position }: Change, error: Error) {
+  const config = "topic" in step
+    ? step.topic.config
+    : "group" in step
+    ? step.group?.config
+    : undefined;
+  if (config === undefined) return position;
+  if (
+    "topic" in step &&
+    error instanceof KafkaError &&
+    error.errorName === "INVALID_REPLICATION_FACTOR"
+  ) {
+    return step.topic.replicationFactor?.position ?? position;
+  }
+  const key = error.message.match(/[\w-]+(\.[\w-]+)*/g)?.find((word) =>
+    config.has(word)
+  );
+  return key === undefined ? position : config.get(key)!.position;
+}
+
+/** A relative path starts at the directory of the definition file. */
+function readPassword(
+  { host, process: own }: Environment,
+  { password }: UserDefinition,
+): Secret {
+  const { from, name, position } = password;
+  const path = name.startsWith("/")
+    ? name
+    : position.source.replace(/[^/]*$/, "") + name;
+  try {
+    const text = from === "env"
+      ? own.env(name)
+      : textOf(host.readFile(path), path).replace(/\r?\n$/, "");
+    if (!text) {
+      throw new Error(
+        from === "env" ? `the variable ${name} is not set` : `${path} is empty`,
+      );
+    }
+    if (/[\r\n\0]/.test(text)) {
+      throw new Error(`${name} has more than one line`);
+    }
+    return new Secret(text);
+  } catch (error) {
+    throw new ConfigError(`password: ${asError(error).message}`, { position });
+  }
+}
+
+/** Waits briefly until the changes can be read back, so that the next command sees them. */
+export async function awaitVisible(
+  admin: Admin,
+  file: Definition,
+): Promise<void> {
+  const { clock } = admin.cluster.host;
+  const deadlineMs = clock.monotonicMs() + VISIBLE_TIMEOUT_MS;
+  while (clock.monotonicMs() < deadlineMs) {
+    const rest = await readPlan(admin, file, {}).catch(() => null);
+    if (rest?.length === 0) return;
+    await sleep(clock, POLL_MS);
+  }
+}
+
+/** For `--apply`: logs the plan and applies it. Never deletes. */
+export async function applyAtStartup(
+  environment: Environment,
+  admin: Admin,
+  file: Definition,
+): Promise<void> {
+  const changes = await readPlan(admin, file, {});
+  if (changes.length === 0) return;
+  const execution = new Execution(environment, admin, changes);
+  await execution.validate();
+  environment.process.writeStderr(
+    encodeUtf8(changes.map((change) => `${describeChange(change)}\n`).join("")),
+  );
+  await execution.apply();
+  await awaitVisible(admin, file);
+}

@@ -1,0 +1,318 @@
+// The file of `kq apply`: topics, group settings, users, ACLs and quotas, each with its line.
+
+import { parseRate } from "../cli/expressions/rate_expression.ts";
+import { checkTopicName } from "../cli/expressions/topic_spec.ts";
+import type {
+  AclEntry,
+  QuotaDescription,
+  QuotaEntityPart,
+} from "../../client/admin/acls_and_quotas.ts";
+import type { ScramUser } from "../../client/admin/types.ts";
+import type { ConfigPosition } from "../../platform/config/config_error.ts";
+import { didYouMean } from "../../platform/config/did_you_mean.ts";
+import { INT_MAX } from "../../platform/config/row.ts";
+import {
+  CLUSTER_NAME,
+  findWord,
+  operations,
+  patternTypes,
+  permissions,
+  resourceTypes,
+  wordOf,
+} from "../../platform/security/acl/rule.ts";
+import { parseYaml, type Value } from "./yaml_value.ts";
+
+interface Positioned {
+  readonly position: ConfigPosition;
+}
+
+/** A topic or group with its settings. */
+export interface ConfiguredDefinition extends Positioned {
+  readonly name: string;
+  readonly config: ReadonlyMap<string, Positioned & { readonly text: string }>;
+}
+
+export interface TopicDefinition extends ConfiguredDefinition {
+  readonly partitions?: Positioned & { readonly count: number };
+  readonly replicationFactor?: Positioned & { readonly count: number };
+}
+
+export interface UserDefinition extends Positioned, ScramUser {
+  readonly password: Positioned & {
+    readonly from: "env" | "file";
+    readonly name: string;
+  };
+}
+
+/** A section that the file leaves out is `undefined`, and is neither read nor pruned. */
+export interface Definition {
+  readonly topics?: readonly TopicDefinition[];
+  readonly groups?: readonly ConfiguredDefinition[];
+  readonly users?: readonly UserDefinition[];
+  readonly acls?: readonly (Positioned & { readonly entry: AclEntry })[];
+  readonly quotas?: readonly (Positioned & QuotaDescription)[];
+}
+
+export const SECTIONS = [
+  "topics",
+  "groups",
+  "users",
+  "acls",
+  "quotas",
+] as const;
+export const DEFAULT_ENTITY = "<default>";
+
+/** The file's keys for Kafka's ACL resource types and quota entity types. */
+export const ACL_RESOURCES = {
+  topic: resourceTypes.Topic,
+  group: resourceTypes.Group,
+  cluster: resourceTypes.Cluster,
+  transactionalId: resourceTypes.TransactionalId,
+  delegationToken: resourceTypes.DelegationToken,
+  user: resourceTypes.User,
+} as const;
+export const QUOTA_ENTITIES = {
+  user: "user",
+  clientId: "client-id",
+  ip: "ip",
+} as const;
+
+const QUOTAS = [
+  "producer_byte_rate",
+  "consumer_byte_rate",
+  "request_percentage",
+  "controller_mutation_rate",
+  "connection_creation_rate",
+] as const;
+const MECHANISMS = { "SCRAM-SHA-256": 0, "SCRAM-SHA-512": 1 } as const;
+
+/** @throws {ConfigError} For the first mistake, with its line. */
+export async function parseDefinition(
+  text: string,
+  source: string,
+): Promise<Definition> {
+  const root = await parseYaml(text, source);
+  const { topics, groups, users, acls, quotas } = root.isNull
+    ? {} as Record<string, undefined>
+    : root.fields(SECTIONS);
+  if (!topics && !groups && !users && !acls && !quotas) {
+    root.fail(`expected at least one of ${SECTIONS.join(", ")}`);
+  }
+  return {
+    topics: distinct(topics, (v) => [readTopic(v)], ({ name }) => name),
+    groups: distinct(groups, (v) => [readGroup(v)], ({ name }) => name),
+    users: distinct(users, (v) => [readUser(v)], ({ name }) => name),
+    acls: distinct(acls, readAcls, ({ entry }) => aclName(entry)),
+    quotas: distinct(quotas, (v) => [readQuota(v)], (q) => quotaName(q.entity)),
+  };
+}
+
+/** Identifies an ACL, in plans and errors too. */
+export function aclName(acl: AclEntry): string {
+  const word = (words: Readonly<Record<string, number>>, code: number) =>
+    wordOf(words, code) ?? code;
+  return [
+    word(permissions, acl.permissionType),
+    JSON.stringify(acl.principal),
+    word(operations, acl.operation),
+    "on",
+    word(patternTypes, acl.resourcePatternType),
+    word(resourceTypes, acl.resourceType),
+    JSON.stringify(acl.resourceName),
+    "from",
+    acl.host,
+  ].join(" ");
+}
+
+export function quotaName(entity: readonly QuotaEntityPart[]): string {
+  return entity.map(({ entityType, entityName }) =>
+    `${entityType}=${
+      entityName === null ? DEFAULT_ENTITY : JSON.stringify(entityName)
+    }`
+  ).sort().join(" ");
+}
+
+function distinct<T extends Positioned>(
+  section: Value | undefined,
+  read: (value: Value) => T[],
+  nameOf: (item: T) => string,
+): T[] | undefined {
+  const seen = new Map<string, T>();
+  return section?.list().flatMap((value) =>
+    read(value).map((item) => {
+      const name = nameOf(item);
+      const first = seen.get(name)?.position.line;
+      if (first !== undefined) {
+        value.fail(`${name} is a duplicate of line ${first}`);
+      }
+      seen.set(name, item);
+      return item;
+    })
+  );
+}
+
+function wordIn<T extends string>(
+  words: Readonly<Record<T, number>>,
+  value: Value,
+): T {
+  const text = value.text();
+  const names = Object.keys(words).map((name) => name.toLowerCase());
+  return findWord(words, text) ??
+    value.fail(
+      `unknown value "${text}"${
+        didYouMean(text, names) || `; expected one of ${names.join(", ")}`
+      }`,
+    );
+}
+
+function readTopic(value: Value): TopicDefinition {
+  const fields = value.fields([
+    "name",
+    "partitions",
+    "replicationFactor",
+    "config",
+  ]);
+  const name = (fields.name ?? value.fail("name is missing")).text();
+  try {
+    checkTopicName(name);
+  } catch (error) {
+    fields.name!.fail((error as Error).message);
+  }
+  const count = (field: Value | undefined, max: number) =>
+    field && { count: field.integer(1, max), position: field.position };
+  return {
+    name,
+    position: value.position,
+    partitions: count(fields.partitions, INT_MAX),
+    replicationFactor: count(fields.replicationFactor, 32_767),
+    config: readSettings(fields.config),
+  };
+}
+
+function readGroup(value: Value): ConfiguredDefinition {
+  const { name, config } = value.fields(["name", "config"]);
+  return {
+    name: name?.text() || value.fail("name is missing"),
+    position: value.position,
+    config: readSettings(config),
+  };
+}
+
+function readSettings(
+  config: Value | undefined,
+): ConfiguredDefinition["config"] {
+  const settings = config?.isNull === false ? [...config.entries()] : [];
+  return new Map(settings.map(([key, setting]) => [key, {
+    text: setting.oneOrMore().map((item) => item.text()).join(),
+    position: setting.position,
+  }]));
+}
+
+function readUser(value: Value): UserDefinition {
+  const { name, password, mechanisms, iterations } = value.fields([
+    "name",
+    "password",
+    "mechanisms",
+    "iterations",
+  ]);
+  const expected =
+    "expected a password as {env: VARIABLE} or {file: PATH}, not in this file";
+  if (!password?.isMap) return (password ?? value).fail(expected);
+  const { env, file } = password.fields(["env", "file"]);
+  if (!env === !file) password.fail(expected);
+  const names =
+    mechanisms?.oneOrMore().map((each) => wordIn(MECHANISMS, each)) ??
+      Object.keys(MECHANISMS) as (keyof typeof MECHANISMS)[];
+  if (names.length === 0) mechanisms!.fail("expected at least one mechanism");
+  return {
+    name: name?.text() || value.fail("name is missing"),
+    position: value.position,
+    password: {
+      from: env ? "env" : "file",
+      name: (env ?? file)!.text(),
+      position: password.position,
+    },
+    credentials: [...new Set(names)].map((mechanism) => ({
+      mechanism,
+      iterations: iterations?.integer(4096, 16_384) ?? 4096,
+    })),
+  };
+}
+
+/** One entry of the file stands for one ACL per resource name and operation. */
+function readAcls(value: Value): (Positioned & { entry: AclEntry })[] {
+  const kinds = Object.keys(ACL_RESOURCES) as (keyof typeof ACL_RESOURCES)[];
+  const fields = value.fields([
+    "principal",
+    "operations",
+    "pattern",
+    "permission",
+    "host",
+    ...kinds,
+  ]);
+  const [kind, second] = kinds.filter((each) => fields[each] !== undefined);
+  if (!kind || second) {
+    value.fail(`expected exactly one of ${kinds.join(", ")}`);
+  }
+  const resource = fields[kind]!;
+  if (kind === "cluster" && !/^true$/i.test(resource.text())) {
+    resource.fail("expected true");
+  }
+  const names = kind === "cluster"
+    ? [CLUSTER_NAME]
+    : resource.oneOrMore().map((name) =>
+      name.text() || name.fail("the name is empty")
+    );
+  const principal = fields.principal?.text() ||
+    value.fail("principal is missing");
+  const wanted = (fields.operations ?? value.fail("operations is missing"))
+    .oneOrMore();
+  const { pattern, permission, host } = fields;
+  return names.flatMap((resourceName) =>
+    wanted.map((operation) => ({
+      position: value.position,
+      entry: {
+        resourceType: ACL_RESOURCES[kind],
+        resourceName,
+        resourcePatternType:
+          patternTypes[pattern ? wordIn(patternTypes, pattern) : "Literal"],
+        principal: principal.includes(":") ? principal : `User:${principal}`,
+        host: host?.text() ?? "*",
+        operation: operations[wordIn(operations, operation)],
+        permissionType:
+          permissions[permission ? wordIn(permissions, permission) : "Allow"],
+      },
+    }))
+  );
+}
+
+function readQuota(value: Value): Positioned & QuotaDescription {
+  const kinds = Object.keys(QUOTA_ENTITIES) as (keyof typeof QUOTA_ENTITIES)[];
+  const fields = value.fields([...kinds, ...QUOTAS]);
+  const entity = kinds.flatMap((kind) => {
+    const name = fields[kind]?.text();
+    if (name === undefined) return [];
+    return [{
+      entityType: QUOTA_ENTITIES[kind],
+      entityName: name === DEFAULT_ENTITY ? null : name,
+    }];
+  });
+  if (entity.length === 0) value.fail("expected user, clientId or ip");
+  const values = QUOTAS.flatMap((key) => {
+    const text = fields[key]?.text();
+    if (text === undefined) return [];
+    const amount = key.endsWith("_byte_rate")
+      ? parseRate(text) ?? NaN
+      : Number(text);
+    if (!(amount > 0 && Number.isFinite(amount))) {
+      fields[key]!.fail(`expected a positive number, got "${text}"`);
+    }
+    return [[key, amount]];
+  });
+  if (values.length === 0) value.fail(`expected one of ${QUOTAS.join(", ")}`);
+  return {
+    position: value.position,
+    entity,
+    values: Object.fromEntries(values),
+  };
+}

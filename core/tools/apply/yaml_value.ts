@@ -1,0 +1,155 @@
+// Reads YAML or JSON into values that know their line. Every scalar stays the text that was
+// written, so that `007`, `no` and 9223372036854775807 arrive unchanged.
+
+import type { Document, LineCounter, Node } from "yaml";
+import {
+  ConfigError,
+  type ConfigPosition,
+} from "../../platform/config/config_error.ts";
+import { didYouMean } from "../../platform/config/did_you_mean.ts";
+
+interface Source {
+  readonly name: string;
+  readonly yaml: typeof import("yaml");
+  readonly document: Document;
+  readonly lines: LineCounter;
+}
+
+const MERGE_DEPTH_MAX = 8;
+
+/** @throws {ConfigError} For a syntax error, with its line. */
+export async function parseYaml(text: string, name: string): Promise<Value> {
+  const yaml = await import("yaml");
+  const lines = new yaml.LineCounter();
+  const document = yaml.parseDocument(text.replaceAll(/\r\n?/g, "\n"), {
+    schema: "failsafe",
+    lineCounter: lines,
+    prettyErrors: false,
+    uniqueKeys: false,
+  });
+  const [error] = [...document.errors, ...document.warnings];
+  if (error !== undefined) {
+    const reason = error.code === "TAB_AS_INDENT"
+      ? "a tab is used for indentation: use spaces"
+      : error.code === "MULTIPLE_DOCS"
+      ? "expected one YAML document, got several"
+      : `invalid YAML or JSON: ${error.message}`;
+    const { line } = lines.linePos(error.pos[0]);
+    throw new ConfigError(reason, { position: { source: name, line } });
+  }
+  return new Value(
+    { name, yaml, document, lines },
+    "the file",
+    document.contents,
+  );
+}
+
+/** A node of the document. Each accessor throws a `ConfigError` if it has another type. */
+export class Value {
+  readonly position: ConfigPosition;
+  readonly #node: unknown;
+
+  constructor(
+    private readonly source: Source,
+    readonly label: string,
+    node: unknown,
+    key: unknown = node,
+  ) {
+    const { line } = source.lines.linePos(
+      (key as Node | null)?.range?.[0] ?? 0,
+    );
+    this.position = { source: source.name, line };
+    this.#node = source.yaml.isAlias(node)
+      ? node.resolve(source.document) ??
+        this.fail(
+          `unknown alias *${node.source}; quote values that start with *`,
+        )
+      : node;
+  }
+
+  fail(reason: string): never {
+    throw new ConfigError(`${this.label}: ${reason}`, {
+      position: this.position,
+    });
+  }
+
+  /** True for an unquoted `null`, `~` or nothing. */
+  get isNull(): boolean {
+    const node = this.#node;
+    return node === null ||
+      (this.source.yaml.isScalar(node) && node.type === "PLAIN" &&
+        /^(|~|null)$/.test(String(node.value ?? "")));
+  }
+
+  get isMap(): boolean {
+    return this.source.yaml.isMap(this.#node);
+  }
+
+  text(): string {
+    const node = this.#node;
+    if (this.isNull) this.fail("the value is missing");
+    return this.source.yaml.isScalar(node)
+      ? String(node.value)
+      : this.fail("expected a single value");
+  }
+
+  integer(min: number, max: number): number {
+    const text = this.text();
+    const value = /^\d+$/.test(text) ? Number(text) : NaN;
+    if (value >= min && value <= max) return value;
+    return this.fail(
+      `expected an integer from ${min} to ${max}, got ${JSON.stringify(text)}`,
+    );
+  }
+
+  list(): Value[] {
+    const node = this.#node;
+    return this.source.yaml.isSeq(node)
+      ? node.items.map((item) => new Value(this.source, this.label, item))
+      : this.fail("expected a list ([] for an empty one)");
+  }
+
+  /** A list, or a single value as a list of one. */
+  oneOrMore(): Value[] {
+    return this.source.yaml.isSeq(this.#node) ? this.list() : [this];
+  }
+
+  /** The entries of a mapping, including those merged with `<<`. */
+  entries(depth = 0): Map<string, Value> {
+    const node = this.#node;
+    if (!this.source.yaml.isMap(node)) {
+      return this.fail("expected `key: value` pairs");
+    }
+    if (depth > MERGE_DEPTH_MAX) this.fail("merges are nested too deeply");
+    const own = new Map<string, Value>();
+    for (const pair of node.items) {
+      const key = new Value(this.source, this.label, pair.key).text();
+      const value = new Value(this.source, key, pair.value, pair.key);
+      const first = own.get(key)?.position.line;
+      if (first !== undefined) value.fail(`duplicate of line ${first}`);
+      own.set(key, value);
+    }
+    const bases = own.get("<<")?.oneOrMore().toReversed() ?? [];
+    own.delete("<<");
+    return new Map([
+      ...bases.flatMap((base) => [...base.entries(depth + 1)]),
+      ...own,
+    ]);
+  }
+
+  /** A mapping with known keys. Keys that start with `x-` are free, for anchors. */
+  fields<const K extends string>(
+    keys: readonly K[],
+  ): Partial<Record<K, Value>> {
+    const entries = this.entries();
+    for (const [key, value] of entries) {
+      if (keys.includes(key as K) || key.startsWith("x-")) continue;
+      value.fail(
+        `unknown key${
+          didYouMean(key, keys) || `; expected one of ${keys.join(", ")}`
+        }`,
+      );
+    }
+    return Object.fromEntries(entries) as Partial<Record<K, Value>>;
+  }
+}

@@ -1,0 +1,365 @@
+// One run of `kq backup create`: it writes one backup, or many with `--follow`.
+//
+// An attempt finds a cut, copies every partition up to it, and writes the manifest. Any
+// failure ends the attempt, and the next one continues from what was copied, to a new cut.
+
+import { hash } from "../../../platform/base/hash.ts";
+import { encodeHex, encodeUtf8 } from "../../../platform/base/bytes.ts";
+import { KIB, MIB, SECOND_MS } from "../../../platform/base/units.ts";
+import { ExitCode } from "../../cli/exit_code.ts";
+import { ExitError } from "../../cli/usage_error.ts";
+import type { Admin } from "../../../client/admin.ts";
+import { OffsetAt } from "../../../client/list_offsets.ts";
+import { partitionKey, type TopicMetadata } from "../../../client/metadata.ts";
+import { mayBeSameTopic, sum } from "../../mirror/link.ts";
+import { splitBatches } from "../../mirror/source/batches.ts";
+import {
+  checkInterrupted,
+  delay,
+  forEachSettled,
+  isTransient,
+  type Job,
+  RetryError,
+  retrying,
+} from "../errors.ts";
+import type {
+  Manifest,
+  PartitionState,
+  TopicState,
+} from "../format/manifest.ts";
+import type { Repository } from "../format/repository.ts";
+import type { TopicDefinition } from "../snapshot.ts";
+import {
+  readAccessSettings,
+  readAllGroupSettings,
+  readDefinitions,
+  readLayout,
+} from "./cluster_settings.ts";
+import { findCut, listOffsetsAt } from "./consistent_cut.ts";
+import { doubtsAbout } from "./doubts.ts";
+import { fetchBatches } from "./fetch_batches.ts";
+import { emptyPartition, PartitionCopy } from "./partition_copy.ts";
+import { Publisher } from "./publisher.ts";
+import { withoutLostData } from "./reused_data.ts";
+
+/** A restore reads each extent with one request. Two fit a pack, encrypted or not. */
+const EXTENT_BYTES = 4 * MIB - 64 * KIB;
+const FETCH_SIZES = { maxBytes: EXTENT_BYTES, partitionMaxBytes: EXTENT_BYTES };
+const ONE_BATCH = { maxBytes: 1, partitionMaxBytes: 1 };
+const PARTITIONS_PER_FETCH = 200;
+const BROKERS_AT_ONCE = 6;
+const COMPARISONS_AT_ONCE = 16;
+const CHECKPOINT_EVERY_MS = 10 * SECOND_MS;
+/** How many cuts are tried before a doubt about them becomes a warning. */
+const CUT_ATTEMPTS = 5;
+const CUT_BACKOFF_MS = 100;
+
+export interface BackupOptions {
+  readonly isWanted: (topic: string) => boolean;
+  /** Copies everything again instead of reusing earlier backups. */
+  readonly isFull: boolean;
+  /** Accepts a location that holds the backups of another cluster. */
+  readonly allowsNewCluster: boolean;
+  readonly allowsTornTransactions: boolean;
+  /** Called as offsets are copied. */
+  readonly onProgress?: (progress: BackupProgress) => void;
+}
+
+export interface BackupProgress {
+  readonly copiedBytes: number;
+  /** Of the offsets that this attempt has to copy, from 0 to 1. */
+  readonly doneShare: number;
+}
+
+export interface CreatedBackup {
+  readonly id: string;
+  readonly manifest: Manifest;
+  /** The record data that was new. */
+  readonly uploadedBytes: number;
+}
+
+interface LastBackup {
+  readonly digest: string;
+  /** By this run, up to that backup. */
+  readonly uploadedBytes: number;
+  readonly doubts: readonly string[];
+}
+
+export class BackupRun {
+  readonly #job: Job;
+  readonly #admin: Admin;
+  readonly #repository: Repository;
+  readonly #options: BackupOptions;
+  readonly #compared = new WeakSet<PartitionState>();
+  /** What happened to records since the last manifest. */
+  readonly #losses = new Set<string>();
+  #publisher: Publisher | null = null;
+  #clusterId: string | null = null;
+  #topics: readonly TopicState[] = [];
+  #hasUnpublishedData = false;
+  #cutMs = 0;
+  #checkpointDueMs = 0;
+  #copiedBytes = 0;
+  #last: LastBackup | null = null;
+
+  constructor(
+    job: Job,
+    admin: Admin,
+    repository: Repository,
+    options: BackupOptions,
+  ) {
+    this.#job = job;
+    this.#admin = admin;
+    this.#repository = repository;
+    this.#options = options;
+  }
+
+  /** Writes a backup. Returns `null` if nothing has changed since this run's last one. */
+  backUp(shouldRetry = isTransient): Promise<CreatedBackup | null> {
+    return retrying(this.#job, async (progressed) => {
+      const publisher = await this.#open();
+      for (let attempt = 1;; attempt++) {
+        const { manifest, doubts } = await this.#copy(publisher, progressed);
+        const isNew = (doubt: string) => !this.#last?.doubts.includes(doubt);
+        if (attempt < CUT_ATTEMPTS && doubts.some(isNew)) {
+          await delay(this.#job, attempt * CUT_BACKOFF_MS);
+          continue;
+        }
+        return await this.#publish(publisher, {
+          ...manifest,
+          warnings: [...manifest.warnings, ...doubts, ...this.#losses],
+        }, doubts);
+      }
+    }, shouldRetry);
+  }
+
+  /** Saves the progress of an unfinished backup, or else deletes the run's checkpoint. */
+  async close(): Promise<void> {
+    const publisher = this.#publisher;
+    if (publisher === null) return;
+    await publisher.discardUnconfirmed();
+    if (this.#hasUnpublishedData && !publisher.isOrphaned) {
+      await this.#writeCheckpoint(publisher);
+    } else await publisher.deleteCheckpoint();
+  }
+
+  async #open(): Promise<Publisher> {
+    await this.#publisher?.discardUnconfirmed();
+    if (this.#publisher?.isOrphaned === false) return this.#publisher;
+    const { isFull } = this.#options;
+    const publisher = new Publisher(this.#admin.cluster.host, this.#repository);
+    const warn = (message: string) => this.#job.note(`warning: ${message}`);
+    const base = await publisher.readBase(isFull, warn);
+    this.#clusterId = base?.clusterId ?? null;
+    this.#topics = await withoutLostData(
+      this.#repository,
+      isFull ? [] : base?.topics ?? [],
+      this.#job.clock.wallMs(),
+      warn,
+    );
+    this.#last = null;
+    return this.#publisher = publisher;
+  }
+
+  async #copy(publisher: Publisher, progressed: () => void) {
+    const admin = this.#admin, { isWanted } = this.#options;
+    // Index pages must be readable.
+    await publisher.packs.flush();
+    const { topics, fingerprint } = await readLayout(admin, isWanted);
+    this.#checkCluster();
+    const warnings: string[] = [];
+    const definitions = await readDefinitions(admin, topics);
+    const access = await readAccessSettings(admin, warnings);
+    const groupSettings = await readAllGroupSettings(admin, warnings);
+    const sources = topics.flatMap(({ partitions }) => partitions);
+    const cut = await findCut(
+      admin,
+      sources,
+      this.#options.allowsTornTransactions,
+    );
+    const starts = await listOffsetsAt(admin, sources, OffsetAt.earliest);
+    if ((await readLayout(admin, isWanted)).fingerprint !== fingerprint) {
+      throw new RetryError("topics or leaders keep changing during the backup");
+    }
+    this.#cutMs = cut.timeMs;
+    const states = this.#updateTopics(definitions, topics);
+    const context = {
+      repository: this.#repository,
+      packs: publisher.packs,
+      compared: this.#compared,
+      nowMs: () => this.#job.clock.wallMs(),
+      warn: (message: string) => this.#losses.add(message),
+    };
+    const copies = sources.map((source, index) =>
+      new PartitionCopy(context, states.get(source.topic)!, source, {
+        startOffset: Math.min(starts[index], cut.ends[index]),
+        endOffset: cut.ends[index],
+        commitEnd: (producerId) => cut.commitEnds(producerId)[index],
+      })
+    );
+    await forEachSettled(
+      copies,
+      COMPARISONS_AT_ONCE,
+      (copy) =>
+        copy.reconcile(async (offset) => {
+          const [{ bytes }] = await fetchBatches(
+            admin.cluster,
+            [[copy, offset]],
+            ONE_BATCH,
+          );
+          return splitBatches(bytes)[0];
+        }),
+    );
+    await this.#fetchAll(publisher, copies, progressed);
+    for (const copy of copies) copy.complete(cut.timeMs);
+    const ends = new Map(
+      copies.map((
+        { source, state },
+      ) => [partitionKey(source), state.endOffset]),
+    );
+    const manifest: Manifest = {
+      clusterId: this.#clusterId,
+      timeMs: cut.timeMs,
+      topics: this.#topics,
+      offsets: cut.offsets.flatMap((each) => {
+        const end = ends.get(partitionKey(each));
+        if (end === undefined) return [];
+        return [{ ...each, offset: Math.min(each.offset, end) }];
+      }),
+      groupSettings,
+      hasExactOffsets: cut.isJoint,
+      ...access,
+      warnings: [...warnings, ...cut.warnings],
+    };
+    return { manifest, doubts: doubtsAbout(cut, copies) };
+  }
+
+  /** The newest backup of an empty new cluster would make pruning delete the real ones. */
+  #checkCluster(): void {
+    const { clusterId } = this.#admin.cluster.metadata;
+    if (this.#clusterId !== null && clusterId !== this.#clusterId) {
+      if (!this.#options.allowsNewCluster) {
+        throw new ExitError(
+          ExitCode.REFUSED,
+          `${this.#repository.url} has backups of cluster ${this.#clusterId}, ` +
+            `but this is cluster ${clusterId}: use another location, or ` +
+            "--new-cluster if it replaces that one",
+        );
+      }
+      this.#topics = [];
+    }
+    this.#clusterId = clusterId;
+  }
+
+  /** Keeps the partitions of the topics that still exist with the same id. */
+  #updateTopics(
+    definitions: readonly TopicDefinition[],
+    topics: readonly TopicMetadata[],
+  ): Map<string, TopicState> {
+    const known = new Map(this.#topics.map((topic) => [topic.name, topic]));
+    const nowMs = this.#job.clock.wallMs();
+    this.#topics = definitions.map((definition, index) => {
+      const old = known.get(definition.name);
+      const kept = old && mayBeSameTopic(old.topicId, definition.topicId)
+        ? old.partitions
+        : [];
+      const partitions = topics[index].partitions.map(({ partition }) =>
+        kept[partition] ?? emptyPartition(nowMs)
+      );
+      return { ...definition, partitions };
+    });
+    return new Map(this.#topics.map((topic) => [topic.name, topic]));
+  }
+
+  async #fetchAll(
+    publisher: Publisher,
+    copies: readonly PartitionCopy[],
+    progressed: () => void,
+  ): Promise<void> {
+    const { cluster } = this.#admin, { clock } = this.#job;
+    const behind = copies.filter(({ remainingCount }) => remainingCount > 0);
+    if (behind.length === 0) return;
+    if (!publisher.hasCheckpoint) await this.#writeCheckpoint(publisher);
+    this.#checkpointDueMs = clock.monotonicMs() + CHECKPOINT_EVERY_MS;
+    const totalCount = sum(behind.map(({ remainingCount }) => remainingCount));
+    let doneCount = 0;
+    const byLeader = Map.groupBy(behind, ({ source }) => source.leader);
+    const fetchFrom = async (
+      own: PartitionCopy[],
+      hasFailed: () => boolean,
+    ) => {
+      let deadlineMs = cluster.deadline();
+      while (own.length > 0 && !hasFailed()) {
+        const doneBefore = sum(own.map(({ state }) => state.endOffset));
+        checkInterrupted(this.#job);
+        const results = await fetchBatches(
+          cluster,
+          own.slice(0, PARTITIONS_PER_FETCH)
+            .map((copy) => [copy, copy.state.endOffset]),
+          FETCH_SIZES,
+        );
+        await publisher.packs.waitForRoom();
+        for (const [index, result] of results.entries()) {
+          const { copy, bytes, highWatermark } = result;
+          // The response was full before it reached this partition.
+          if (index > 0 && splitBatches(bytes).length === 0) continue;
+          doneCount += copy.remainingCount;
+          this.#hasUnpublishedData = true;
+          copy.append(bytes, highWatermark);
+          doneCount -= copy.remainingCount;
+          this.#copiedBytes += bytes.length;
+        }
+        cluster.settings.memory?.fetched.give(results[0].bytes);
+        if (sum(own.map(({ state }) => state.endOffset)) === doneBefore) {
+          if (await cluster.pause(1, deadlineMs)) continue;
+          throw own[0].stalled();
+        }
+        deadlineMs = cluster.deadline();
+        own = own.filter(({ remainingCount }) => remainingCount > 0);
+        progressed();
+        this.#options.onProgress?.({
+          copiedBytes: this.#copiedBytes,
+          doneShare: Math.max(0, doneCount / totalCount),
+        });
+        if (clock.monotonicMs() < this.#checkpointDueMs) continue;
+        this.#checkpointDueMs = Infinity;
+        await this.#writeCheckpoint(publisher);
+        this.#checkpointDueMs = clock.monotonicMs() + CHECKPOINT_EVERY_MS;
+      }
+    };
+    await forEachSettled([...byLeader.values()], BROKERS_AT_ONCE, fetchFrom);
+  }
+
+  #writeCheckpoint(publisher: Publisher): Promise<void> {
+    return publisher.writeCheckpoint({
+      clusterId: this.#clusterId,
+      timeMs: this.#cutMs,
+      topics: this.#topics,
+    });
+  }
+
+  async #publish(
+    publisher: Publisher,
+    manifest: Manifest,
+    doubts: readonly string[],
+  ): Promise<CreatedBackup | null> {
+    const digest = digestOf(manifest);
+    if (digest === this.#last?.digest) return null;
+    const id = await publisher.writeManifest(manifest);
+    const { uploadedBytes } = publisher.packs;
+    const newBytes = uploadedBytes - (this.#last?.uploadedBytes ?? 0);
+    this.#last = { digest, uploadedBytes, doubts };
+    this.#hasUnpublishedData = false;
+    this.#losses.clear();
+    return { id, manifest, uploadedBytes: newBytes };
+  }
+}
+
+/** Equal for manifests that differ only in their times. */
+function digestOf(manifest: Manifest): string {
+  const json = JSON.stringify(
+    manifest,
+    (key, value) => key === "timeMs" || key === "completeMs" ? 0 : value,
+  );
+  return encodeHex(hash("SHA-256", encodeUtf8(json)));
+}

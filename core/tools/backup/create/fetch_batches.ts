@@ -1,0 +1,105 @@
+// Fetches record batches for a backup. Requests carry the topic id and the leader epoch of
+// the cut, so a recreated topic or a new leader fails the attempt instead of mixing logs.
+
+import { NO_BYTES } from "../../../platform/base/bytes.ts";
+import type { Cluster } from "../../../client/cluster.ts";
+import { sizeOfCutBatch } from "../../../client/consumer/fetched_data.ts";
+import { NO_TOPIC_ID } from "../../../client/metadata.ts";
+import { sleep } from "../../../platform/host/host.ts";
+import {
+  FETCH,
+  fetchRequestOf,
+  NAMES_VERSION_MAX,
+} from "../../mirror/source/fetching.ts";
+import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
+import { RetryError } from "../errors.ts";
+import type { PartitionCopy } from "./partition_copy.ts";
+
+const MAX_WAIT_MS = 500;
+
+export interface FetchedPartition {
+  readonly copy: PartitionCopy;
+  readonly bytes: Uint8Array;
+  readonly highWatermark: number;
+}
+
+export interface FetchSizes {
+  readonly maxBytes: number;
+  readonly partitionMaxBytes: number;
+}
+
+/**
+ * Sends one request for partitions of the same leader. The first of them gets a whole
+ * batch if it has one; the others may get nothing.
+ */
+export async function fetchBatches(
+  cluster: Cluster,
+  wanted: readonly (readonly [copy: PartitionCopy, offset: number])[],
+  { maxBytes, partitionMaxBytes }: FetchSizes,
+): Promise<FetchedPartition[]> {
+  const partitions = wanted.map(([{ topic, source }, fetchOffset]) => ({
+    ...source,
+    topicId: topic.topicId,
+    fetchOffset,
+    maxBytes: partitionMaxBytes,
+  }));
+  const hasIds = partitions.every(({ topicId }) => topicId !== NO_TOPIC_ID);
+  const response = await cluster.callNode(
+    partitions[0].leader,
+    FETCH,
+    fetchRequestOf({ sessionId: 0, epoch: -1, partitions, forgotten: [] }, {
+      maxWaitMs: MAX_WAIT_MS,
+      maxBytes,
+      isCommittedOnly: false,
+    }),
+    {
+      deadlineMs: cluster.deadline(cluster.settings.requestTimeoutMs),
+      lane: "fetch",
+      versionMax: hasIds ? undefined : NAMES_VERSION_MAX,
+    },
+  );
+  if (response.errorCode !== ErrorCode.NONE) {
+    throw KafkaError.ofCode(response.errorCode);
+  }
+  if (response.throttleTimeMs > 0 && response.responses.length === 0) {
+    await sleep(cluster.host.clock, response.throttleTimeMs);
+    return await fetchBatches(cluster, wanted, { maxBytes, partitionMaxBytes });
+  }
+  const byKey = new Map(
+    response.responses.flatMap(({ topic, topicId, partitions }) =>
+      partitions.map((data) =>
+        [`${topic || topicId}:${data.partitionIndex}`, data] as const
+      )
+    ),
+  );
+  const results = wanted.map(([copy, offset]) => {
+    const { topic: { name, topicId }, source: { partition } } = copy;
+    const data = byKey.get(`${topicId}:${partition}`) ??
+      byKey.get(`${name}:${partition}`);
+    const errorCode = data?.errorCode ?? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+    if (errorCode === ErrorCode.NONE) {
+      const { records, highWatermark } = data!;
+      return { copy, bytes: records ?? NO_BYTES, highWatermark };
+    }
+    const { errorName, message } = KafkaError.ofCode(errorCode);
+    const text = `cannot fetch ${copy.name} at offset ${offset}: ${message}`;
+    if (errorCode === ErrorCode.CORRUPT_MESSAGE) {
+      throw new KafkaError(
+        errorName,
+        `cannot fetch ${copy.name} at offset ${offset}: the records are ` +
+          "corrupt or missing in the source cluster; see kq doctor, or " +
+          "--exclude the topic",
+      );
+    }
+    throw errorCode === ErrorCode.OFFSET_OUT_OF_RANGE
+      ? new RetryError(text)
+      : new KafkaError(errorName, text);
+  });
+  // Brokers before 0.10.1 cut off a batch that exceeds the limit.
+  const neededBytes = sizeOfCutBatch(results[0].bytes) ?? 0;
+  if (neededBytes <= partitionMaxBytes) return results;
+  return await fetchBatches(cluster, [wanted[0]], {
+    maxBytes: neededBytes,
+    partitionMaxBytes: neededBytes,
+  });
+}

@@ -1,0 +1,285 @@
+// Brings the backup of one partition up to a cut: reconciles what earlier backups hold
+// with the source, and turns fetched batches into extents.
+
+import { DAY_MS, MIB } from "../../../platform/base/units.ts";
+import { ExitCode } from "../../cli/exit_code.ts";
+import { ExitError } from "../../cli/usage_error.ts";
+import type { PartitionMetadata } from "../../../client/metadata.ts";
+import {
+  joinBatches,
+  seamOf,
+  splitBatches,
+} from "../../mirror/source/batches.ts";
+import {
+  batchBaseOffset,
+  batchCrcIsValid,
+  batchIsTransactional,
+  batchLastOffset,
+  batchMaxTimestampMs,
+  batchRecordCount,
+} from "../../../platform/record/batch_header.ts";
+import { RetryError } from "../errors.ts";
+import {
+  appendExtent,
+  extentsUpTo,
+  lastExtent,
+  withoutExtentsBefore,
+} from "../format/extent_index.ts";
+import {
+  dataBytesOf,
+  type EndedTransaction,
+  type Extent,
+  type PartitionState,
+  type TopicState,
+} from "../format/manifest.ts";
+import type { Repository } from "../format/repository.ts";
+import { TransactionTracker } from "../format/transaction_tracker.ts";
+import type { PackWriter } from "./pack_writer.ts";
+
+/** A compacted partition is copied again when its backup has doubled, plus this much. */
+const RECOPY_SLACK_BYTES = 64 * MIB;
+
+export function emptyPartition(nowMs: number): PartitionState {
+  return {
+    startOffset: 0,
+    endOffset: 0,
+    index: [],
+    rolledBack: [],
+    transactionalEnd: 0,
+    generation: nowMs,
+    leaderEpoch: -1,
+    completeMs: nowMs,
+    fullCopyBytes: null,
+  };
+}
+
+export interface CopyContext {
+  readonly repository: Repository;
+  readonly packs: PackWriter;
+  /** The partitions that this process has compared with the source. */
+  readonly compared: WeakSet<PartitionState>;
+  nowMs(): number;
+  warn(message: string): void;
+}
+
+/** The source's offsets at the cut. */
+export interface CopyTarget {
+  readonly startOffset: number;
+  readonly endOffset: number;
+  /** From which offset on a producer's commit markers count as aborts. */
+  commitEnd(producerId: number): number;
+}
+
+export class PartitionCopy {
+  readonly name: string;
+  readonly state: PartitionState;
+  /** Whether compaction had removed records from what was fetched. */
+  sawCompaction = false;
+
+  constructor(
+    private readonly context: CopyContext,
+    readonly topic: TopicState,
+    readonly source: PartitionMetadata,
+    readonly target: CopyTarget,
+  ) {
+    this.name = `${topic.name}-${source.partition}`;
+    this.state = topic.partitions[source.partition];
+  }
+
+  get remainingCount(): number {
+    return this.target.endOffset - this.state.endOffset;
+  }
+
+  /**
+   * Drops what the source has deleted or no longer has.
+   *
+   * @param fetchBatch Returns the source's first batch that ends at or after an offset.
+   */
+  async reconcile(
+    fetchBatch: (offset: number) => Promise<Uint8Array | undefined>,
+  ): Promise<void> {
+    const { state, target, source, context } = this;
+    state.rolledBack = [];
+    const hasSameLeader = source.leaderEpoch >= 0 &&
+      source.leaderEpoch === state.leaderEpoch;
+    if (
+      !hasSameLeader || !context.compared.has(state) || this.remainingCount < 0
+    ) await this.#dropDiverged(fetchBatch, hasSameLeader);
+    state.leaderEpoch = source.leaderEpoch;
+    context.compared.add(state);
+    if (target.startOffset > state.startOffset) await this.#dropDeleted();
+    const limitBytes = 2 * (state.fullCopyBytes ?? Infinity) +
+      RECOPY_SLACK_BYTES;
+    const isBloated = this.#isCompacted && dataBytesOf(state) > limitBytes;
+    if (isBloated && this.remainingCount > 0) this.#restart();
+  }
+
+  /** Adds the records of a fetch at `state.endOffset`. */
+  append(bytes: Uint8Array, highWatermark: number): void {
+    const { state, target } = this;
+    const fetched = splitBatches(bytes);
+    const batches = fetched.filter((batch) =>
+      batchLastOffset(batch) >= state.endOffset &&
+      batchBaseOffset(batch) < target.endOffset
+    );
+    const last = batches.at(-1);
+    if (last === undefined) {
+      const isPastEnd = fetched.length > 0
+        ? batchBaseOffset(fetched.at(-1)!) >= target.endOffset
+        : this.#isCompacted && highWatermark >= target.endOffset;
+      // A response is also empty while the records are read from tiered storage.
+      if (!isPastEnd) return;
+    }
+    const endOffset = last ? batchLastOffset(last) + 1 : target.endOffset;
+    if (endOffset > target.endOffset) {
+      throw new RetryError(`${this.name} has changed during the backup`);
+    }
+    let recordCount = 0;
+    for (const batch of batches) recordCount += batchRecordCount(batch);
+    if (recordCount < endOffset - state.endOffset) {
+      this.sawCompaction = true;
+      if (this.#mayHaveMissedTombstones()) return this.#restart();
+    }
+    if (last !== undefined) this.#addExtent(batches);
+    state.endOffset = endOffset;
+  }
+
+  stalled(offset = this.state.endOffset): RetryError {
+    return new RetryError(
+      `the leader of ${this.name} returns no records at offset ${offset}`,
+    );
+  }
+
+  /** Records that the partition is complete as of a cut. */
+  complete(timeMs: number): void {
+    this.state.completeMs = timeMs;
+    this.state.fullCopyBytes ??= dataBytesOf(this.state);
+  }
+
+  #addExtent(batches: readonly Uint8Array[]): void {
+    const { state, target, context: { packs } } = this;
+    const corrupt = batches.find((batch) => !batchCrcIsValid(batch));
+    if (corrupt !== undefined) {
+      throw new ExitError(
+        ExitCode.FAILED,
+        `the batch at offset ${batchBaseOffset(corrupt)} of ${this.name} is ` +
+          "corrupt in the source cluster: repair it, or --exclude the topic",
+      );
+    }
+    const tracker = new TransactionTracker(lastExtent(state.index)?.open ?? []);
+    const aborted: EndedTransaction[] = [];
+    let maxTimestampMs = -1;
+    for (const batch of batches) {
+      const timestampMs = Number(batchMaxTimestampMs(batch));
+      maxTimestampMs = Math.max(maxTimestampMs, timestampMs);
+      if (!batchIsTransactional(batch)) continue;
+      state.transactionalEnd = batchLastOffset(batch) + 1;
+      const ended = tracker.track(batch);
+      if (ended === null) continue;
+      const [producerId, , markerOffset] = ended.transaction;
+      if (!ended.isCommit) aborted.push(ended.transaction);
+      else if (markerOffset >= target.commitEnd(producerId)) {
+        state.rolledBack.push(ended.transaction);
+      }
+    }
+    const bytes = joinBatches(batches), seam = seamOf(batches.at(-1)!);
+    appendExtent(state.index, {
+      level: 0,
+      blob: packs.add(bytes),
+      baseOffset: batchBaseOffset(batches[0]),
+      endOffset: seam.lastOffset + 1,
+      dataBytes: bytes.length,
+      maxTimestampMs,
+      lastChecksum: seam.checksum,
+      open: tracker.open,
+      aborted,
+    }, (page) => packs.add(page));
+  }
+
+  /** Drops extents from the end until the source has the same last batch. */
+  async #dropDiverged(
+    fetchBatch: (offset: number) => Promise<Uint8Array | undefined>,
+    hasSameLeader: boolean,
+  ): Promise<void> {
+    const { state, target, context } = this;
+    const compare = async ({ endOffset, lastChecksum }: Extent) => {
+      if (endOffset > target.endOffset) return "differs";
+      if (endOffset <= target.startOffset) return "same";
+      const batch = await fetchBatch(endOffset - 1);
+      if (!batch && !this.#isCompacted) throw this.stalled(endOffset - 1);
+      if (!batch || batchBaseOffset(batch) >= endOffset) return "compacted";
+      const { lastOffset, checksum } = seamOf(batch);
+      if (lastOffset !== endOffset - 1) return "differs";
+      if (checksum === null || lastChecksum === null) return "compacted";
+      return checksum === lastChecksum ? "same" : "differs";
+    };
+    let { index } = state;
+    for (let last; (last = lastExtent(index)) !== undefined;) {
+      const result = await compare(last);
+      if (result === "same") break;
+      if (result === "compacted") {
+        if (hasSameLeader && index === state.index) break;
+        // Without a batch to compare, nothing shows that the new leader has the same log.
+        return this.#restart();
+      }
+      index = await extentsUpTo(context.repository, index, last.endOffset - 1);
+    }
+    if (index === state.index && this.remainingCount >= 0) return;
+    context.warn(
+      `${this.name} has lost or replaced records below offset ${state.endOffset} ` +
+        "since they were backed up; earlier backups still have them",
+    );
+    if (index.length === 0) return this.#restart();
+    state.index = index;
+    state.endOffset = lastExtent(index)!.endOffset;
+    state.generation = this.#nextGeneration();
+  }
+
+  async #dropDeleted(): Promise<void> {
+    const { state, context, target: { startOffset } } = this;
+    const isNew = state.fullCopyBytes === null;
+    if (startOffset > state.endOffset && !isNew) {
+      context.warn(
+        `offsets ${state.endOffset} to ${startOffset - 1} of ${this.name} ` +
+          "were deleted before they were backed up: back up more often",
+      );
+    }
+    state.index = await withoutExtentsBefore(
+      context.repository,
+      state.index,
+      startOffset,
+    );
+    state.startOffset = startOffset;
+    state.endOffset = Math.max(state.endOffset, startOffset);
+  }
+
+  /** The cleaner removes tombstones and markers `delete.retention.ms` after they were written. */
+  #mayHaveMissedTombstones(): boolean {
+    const retentionMs = Number(this.#setting("delete.retention.ms") ?? DAY_MS);
+    const { fullCopyBytes, completeMs } = this.state;
+    return fullCopyBytes !== null &&
+      this.context.nowMs() - completeMs >= retentionMs;
+  }
+
+  #restart(): void {
+    const { state, target: { startOffset } } = this;
+    Object.assign(state, emptyPartition(this.context.nowMs()), {
+      startOffset,
+      endOffset: startOffset,
+      generation: this.#nextGeneration(),
+      leaderEpoch: state.leaderEpoch,
+    });
+  }
+
+  #nextGeneration(): number {
+    return Math.max(this.state.generation + 1, this.context.nowMs());
+  }
+
+  get #isCompacted(): boolean {
+    return this.#setting("cleanup.policy")?.includes("compact") === true;
+  }
+
+  #setting(key: string): string | undefined {
+    return this.topic.configs[key] ?? this.topic.defaults[key];
+  }
+}

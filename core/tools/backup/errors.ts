@@ -1,0 +1,110 @@
+// The errors of backups, and the retry policy for those that may pass.
+
+import { backoffMs } from "../../platform/base/backoff.ts";
+import { ExitCode } from "../cli/exit_code.ts";
+import { ExitError } from "../cli/usage_error.ts";
+import { asError, isRetriable } from "../../client/client_error.ts";
+import type { Clock } from "../../platform/host/host.ts";
+import { ObjectStoreError } from "../../platform/objects/object_store.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
+
+/** An object of a backup is missing, truncated or altered. */
+export class CorruptBackupError extends ExitError {
+  constructor(
+    readonly problem: string,
+    advice = "kq backup verify --all shows which backups are intact, " +
+      "--backup-id selects one, and kq backup create --full writes a new one",
+  ) {
+    super(ExitCode.FAILED, `${problem}: ${advice}`);
+  }
+}
+
+/** The cluster or the store changed during a step, which must be repeated. */
+export class RetryError extends Error {}
+
+const BACKOFF = { firstMs: 100, maxMs: 5000 };
+/** Shorter outages are not reported. */
+const REPORT_AFTER_MS = 3000;
+
+export function isTransient(error: unknown): boolean {
+  if (error instanceof ObjectStoreError) return error.kind === "unavailable";
+  return error instanceof RetryError || isRetriable(error) ||
+    (error instanceof KafkaError && error.errorName === "FENCED_LEADER_EPOCH");
+}
+
+/** What a long operation needs from its command. */
+export interface Job {
+  readonly clock: Clock;
+  readonly interrupted: AbortSignal;
+  /** How long transient errors are retried while nothing succeeds. */
+  readonly retryTimeoutMs: number;
+  note(line: string): void;
+}
+
+/** @throws {ExitError} If the user has interrupted the job. */
+export function checkInterrupted({ interrupted }: Job): void {
+  if (interrupted.aborted) throw new ExitError(ExitCode.INTERRUPTED);
+}
+
+/** Waits for a time, or until the job is interrupted. */
+export function delay({ clock, interrupted }: Job, ms: number): Promise<void> {
+  return new Promise((resolve) => {
+    if (interrupted.aborted) return resolve();
+    const end = () => {
+      cancel();
+      interrupted.removeEventListener("abort", end);
+      resolve();
+    };
+    const cancel = clock.after(ms, end);
+    interrupted.addEventListener("abort", end);
+  });
+}
+
+/**
+ * Repeats `attempt` after transient errors. It calls `progressed` to restart the timeout.
+ *
+ * @throws The last error, once the timeout has passed.
+ */
+export async function retrying<T>(
+  job: Job,
+  attempt: (progressed: () => void) => Promise<T>,
+  shouldRetry: (error: unknown) => boolean = isTransient,
+): Promise<T> {
+  let sinceMs = job.clock.monotonicMs(), failureCount = 0, reported = "";
+  const progressed = () => {
+    sinceMs = job.clock.monotonicMs();
+    failureCount = 0;
+  };
+  for (;;) {
+    checkInterrupted(job);
+    try {
+      return await attempt(progressed);
+    } catch (error) {
+      checkInterrupted(job);
+      const stalledMs = job.clock.monotonicMs() - sinceMs;
+      if (!shouldRetry(error) || stalledMs >= job.retryTimeoutMs) throw error;
+      const { message } = asError(error);
+      if (stalledMs >= REPORT_AFTER_MS && message !== reported) {
+        job.note(`retrying: ${reported = message}`);
+      }
+      await delay(job, backoffMs(BACKOFF, ++failureCount));
+    }
+  }
+}
+
+/** Like `inTurns`, but after an error it also waits for the items in progress. */
+export async function forEachSettled<T>(
+  items: readonly T[],
+  concurrency: number,
+  run: (item: T, hasFailed: () => boolean) => Promise<void>,
+): Promise<void> {
+  const errors: unknown[] = [];
+  const hasFailed = () => errors.length > 0;
+  let next = 0;
+  await Promise.all(Array.from({ length: concurrency }, async () => {
+    while (next < items.length && !hasFailed()) {
+      await run(items[next++], hasFailed).catch((error) => errors.push(error));
+    }
+  }));
+  if (hasFailed()) throw errors[0];
+}

@@ -1,0 +1,84 @@
+// A partition's index: a tree of extents whose older parts are stored in pages, so that a
+// manifest grows only with the logarithm of the data.
+
+import { encodeUtf8 } from "../../../platform/base/bytes.ts";
+import { sum } from "../../mirror/link.ts";
+import type { Blob, Extent, IndexEntry, IndexPage } from "./manifest.ts";
+import type { Repository } from "./repository.ts";
+
+const ENTRIES_PER_PAGE = 16;
+
+type PageReader = Pick<Repository, "readPage">;
+
+/** Appends an extent, after moving full runs of entries into pages. */
+export function appendExtent(
+  index: IndexEntry[],
+  extent: Extent,
+  writeBlob: (bytes: Uint8Array) => Blob,
+): void {
+  while (index.length >= ENTRIES_PER_PAGE) {
+    const run = index.slice(-ENTRIES_PER_PAGE);
+    if (run.some(({ level }) => level !== run[0].level)) break;
+    index.splice(-ENTRIES_PER_PAGE, ENTRIES_PER_PAGE, {
+      level: run[0].level + 1 as IndexPage["level"],
+      blob: writeBlob(encodeUtf8(JSON.stringify(run))),
+      baseOffset: run[0].baseOffset,
+      endOffset: run.at(-1)!.endOffset,
+      dataBytes: sum(run.map(({ dataBytes }) => dataBytes)),
+      maxTimestampMs: Math.max(...run.map((entry) => entry.maxTimestampMs)),
+      abortedCount: sum(run.map(abortedCountOf)),
+    });
+  }
+  index.push(extent);
+}
+
+export function abortedCountOf(entry: IndexEntry): number {
+  return entry.level === 0 ? entry.aborted.length : entry.abortedCount;
+}
+
+export function lastExtent(index: readonly IndexEntry[]): Extent | undefined {
+  return index.at(-1) as Extent | undefined;
+}
+
+/** The extents in offset order. A page is read only if `isWanted` accepts it. */
+export async function* extentsOf(
+  pages: PageReader,
+  index: readonly IndexEntry[],
+  isWanted: (entry: IndexEntry) => boolean,
+): AsyncGenerator<Extent, void> {
+  for (const entry of index) {
+    if (!isWanted(entry)) continue;
+    if (entry.level === 0) yield entry;
+    else yield* extentsOf(pages, await pages.readPage(entry), isWanted);
+  }
+}
+
+/** The index without the extents that end at or before an offset. */
+export async function withoutExtentsBefore(
+  pages: PageReader,
+  index: readonly IndexEntry[],
+  offset: number,
+): Promise<IndexEntry[]> {
+  const [first, ...rest] = index.filter(({ endOffset }) => endOffset > offset);
+  if (first === undefined) return [];
+  if (first.level === 0 || first.baseOffset >= offset) return [first, ...rest];
+  const children = await pages.readPage(first);
+  return [...await withoutExtentsBefore(pages, children, offset), ...rest];
+}
+
+/** The index of the extents that end at or before an offset. */
+export async function extentsUpTo(
+  pages: PageReader,
+  index: readonly IndexEntry[],
+  offset: number,
+): Promise<IndexEntry[]> {
+  const kept = index.filter(({ baseOffset }) => baseOffset < offset);
+  for (let last; (last = kept.at(-1)) !== undefined;) {
+    if (last.level === 0 && last.endOffset <= offset) break;
+    kept.pop();
+    if (last.level === 0) continue;
+    const children = await pages.readPage(last);
+    kept.push(...children.filter(({ baseOffset }) => baseOffset < offset));
+  }
+  return kept;
+}

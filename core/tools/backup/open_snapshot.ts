@@ -1,0 +1,247 @@
+// Chooses what to read from a location: one backup, or the state at a point in time.
+
+import { inTurns } from "../../platform/base/in_turns.ts";
+import { ExitCode } from "../cli/exit_code.ts";
+import { formatMoment } from "../cli/expressions/time_expression.ts";
+import { ExitError } from "../cli/usage_error.ts";
+import { CorruptBackupError, type Job, retrying } from "./errors.ts";
+import { BackupPartition } from "./format/backup_partition.ts";
+import { lastExtent } from "./format/extent_index.ts";
+import {
+  type Manifest,
+  type PartitionState,
+  timeOfId,
+  type TopicState,
+} from "./format/manifest.ts";
+import type { Repository } from "./format/repository.ts";
+import {
+  firstRecordAt,
+  type Snapshot,
+  type SnapshotPartition,
+  type SnapshotTopic,
+} from "./snapshot.ts";
+import { openTieredSnapshot } from "./tiered_snapshot.ts";
+
+const PARTITIONS_AT_ONCE = 4;
+
+export interface SnapshotChoice {
+  /** The newest backup if omitted. */
+  readonly id?: string;
+  readonly untilMs?: number;
+  /** With `untilMs`: cuts topics with transactions by timestamp, too. */
+  readonly allowsTornTransactions?: boolean;
+  /** With `untilMs`: the other topics are left out. */
+  readonly isWanted?: (topic: string) => boolean;
+}
+
+/** @throws {ExitError} If the location has no such backup. */
+export async function openSnapshot(
+  job: Job,
+  repository: Repository,
+  choice: SnapshotChoice,
+): Promise<Snapshot> {
+  const { untilMs } = choice;
+  const ids = choice.id === undefined
+    ? await retrying(job, () => repository.listBackups())
+    : [choice.id];
+  if (ids.length === 0) {
+    // Tiered storage is neither encrypted nor of one moment.
+    const tiered = repository.key === null && untilMs === undefined
+      ? await openTieredSnapshot(job, repository.store)
+      : null;
+    if (tiered === null) throw noBackups(repository);
+    return tiered;
+  }
+  const read = async (id: string | undefined) => {
+    if (id === undefined) return null;
+    const manifest = await retrying(job, () => repository.readManifest(id))
+      .catch((error) => {
+        const previous = ids[ids.indexOf(id) - 1];
+        if (!(error instanceof CorruptBackupError) || !previous) throw error;
+        throw new CorruptBackupError(
+          error.problem,
+          `--backup-id ${previous} selects the backup before it, and kq backup list shows all`,
+        );
+      });
+    for (const warning of manifest.warnings) job.note(`warning: ${warning}`);
+    return manifest;
+  };
+  const isEarly = (id: string) => (timeOfId(id) ?? 0) <= (untilMs ?? Infinity);
+  const beforeId = ids.findLast(isEarly);
+  const afterId = ids.find((id) => !isEarly(id));
+  const [before, after] = [await read(beforeId), await read(afterId)];
+  if (after !== null) {
+    const cut = new TimeCut(job, repository, untilMs!, choice);
+    return await cut.snapshot(`${afterId}@${untilMs}`, before, after);
+  }
+  return {
+    ...before!,
+    id: beforeId!,
+    topics: before!.topics.map((topic) => wholeTopic(job, repository, topic)),
+  };
+}
+
+export function noBackups({ url }: Repository): ExitError {
+  return new ExitError(ExitCode.NOT_FOUND, `${url} has no complete backup`);
+}
+
+function wholeTopic(
+  job: Job,
+  repository: Repository,
+  topic: TopicState,
+): SnapshotTopic {
+  return {
+    ...topic,
+    partitions: topic.partitions.map((state) =>
+      new BackupPartition(job, repository, state)
+    ),
+  };
+}
+
+/**
+ * The state between two backups: the earlier one, plus the later one's records up to the
+ * first that is after the time. Timestamps cannot prove that a transaction is whole, so
+ * topics with transactions stay as the earlier backup has them. So do group offsets.
+ */
+class TimeCut {
+  constructor(
+    private readonly job: Job,
+    private readonly repository: Repository,
+    private readonly untilMs: number,
+    private readonly choice: SnapshotChoice,
+  ) {}
+
+  async snapshot(
+    id: string,
+    before: Manifest | null,
+    after: Manifest,
+  ): Promise<Snapshot> {
+    const byName = (manifest: Manifest | null) =>
+      new Map(manifest?.topics.map((topic) => [topic.name, topic]));
+    const [earlier, later] = [byName(before), byName(after)];
+    const topics: SnapshotTopic[] = [];
+    const recreated = new Set<string>();
+    for (const name of new Set([...earlier.keys(), ...later.keys()])) {
+      if (this.choice.isWanted?.(name) === false) continue;
+      const topic = await this.#topic(
+        earlier.get(name),
+        later.get(name),
+        before,
+      );
+      if (topic === null) continue;
+      topics.push(topic);
+      if (topic.topicId !== earlier.get(name)?.topicId) recreated.add(name);
+    }
+    if (before === null) {
+      this.job.note(
+        `warning: no backup is older than ${formatMoment(this.untilMs)}, so ` +
+          "settings, ACLs and group offsets are those of " +
+          formatMoment(after.timeMs),
+      );
+    }
+    const offsets =
+      before?.offsets.filter(({ topic }) => !recreated.has(topic)) ??
+        after.offsets;
+    return { ...before ?? after, id, topics, offsets };
+  }
+
+  async #topic(
+    earlier: TopicState | undefined,
+    later: TopicState | undefined,
+    before: Manifest | null,
+  ): Promise<SnapshotTopic | null> {
+    const keepEarlier = (reason: string) => {
+      const outcome = earlier === undefined
+        ? "is left out: it is not in the backup of"
+        : "ends at the backup of";
+      this.job.note(
+        `${(earlier ?? later)!.name} ${outcome} ${
+          formatMoment(before!.timeMs)
+        }, and ${reason}`,
+      );
+      return earlier ? wholeTopic(this.job, this.repository, earlier) : null;
+    };
+    if (later === undefined) return keepEarlier("the next backup lacks it");
+    const base = earlier?.topicId === later.topicId ? earlier : undefined;
+    const pairs = later.partitions.map((state, index) =>
+      [base?.partitions[index], state] as const
+    );
+    if (pairs.some(([first, second]) => !continues(first, second))) {
+      return keepEarlier("the next backup does not continue it");
+    }
+    const partitions = await inTurns(
+      pairs,
+      PARTITIONS_AT_ONCE,
+      ([first, second]) => this.#partition(first, second),
+    );
+    const isEmpty = partitions.every((each) =>
+      each.endOffset === each.startOffset
+    );
+    if (base === undefined && isEmpty && before !== null) {
+      return earlier ? keepEarlier("it was recreated later") : null;
+    }
+    const mayTear = pairs.some(([first, second]) =>
+      second.transactionalEnd > (first?.endOffset ?? second.startOffset) ||
+      (first?.rolledBack.length ?? 0) > 0
+    );
+    if (!mayTear || this.choice.allowsTornTransactions) {
+      return { ...base ?? later, partitions };
+    }
+    const reason = "it has transactions, which a cut by timestamp could " +
+      "tear; --allow-torn-transactions accepts that";
+    if (before !== null) return keepEarlier(reason);
+    throw new ExitError(
+      ExitCode.REFUSED,
+      `cannot restore ${later.name} to ${formatMoment(this.untilMs)}: no ` +
+        `backup is that old, and ${reason}`,
+    );
+  }
+
+  async #partition(
+    first: PartitionState | undefined,
+    second: PartitionState,
+  ): Promise<SnapshotPartition> {
+    const open = (state: PartitionState, endOffset?: number) =>
+      new BackupPartition(this.job, this.repository, state, endOffset);
+    const from = Math.max(first?.endOffset ?? 0, second.startOffset);
+    const late = await firstRecordAt(open(second), this.untilMs + 1, from);
+    const endOffset = late?.offset ?? second.endOffset;
+    if (first === undefined) return open(second, endOffset);
+    if (endOffset === from) return open(first);
+    return joined(open(first), open(second, endOffset));
+  }
+}
+
+/** Whether the later state has the same history, and the ends of the open transactions. */
+function continues(
+  first: PartitionState | undefined,
+  second: PartitionState,
+): boolean {
+  if (first === undefined) return true;
+  const hasOpen = (lastExtent(first.index)?.open.length ?? 0) > 0;
+  return first.generation === second.generation &&
+    first.endOffset <= second.endOffset &&
+    !(hasOpen && second.startOffset > first.endOffset);
+}
+
+/** The second partition may lack records that were deleted in between. */
+function joined(
+  first: SnapshotPartition,
+  second: SnapshotPartition,
+): SnapshotPartition {
+  const middle = first.endOffset;
+  return {
+    startOffset: first.startOffset,
+    endOffset: second.endOffset,
+    sizeBytes: Math.max(first.sizeBytes, second.sizeBytes),
+    async *read(fromOffset, memory) {
+      yield* first.read(fromOffset, memory);
+      yield* second.read(Math.max(fromOffset, middle), memory);
+    },
+    aborted: async () => [
+      ...(await first.aborted()).filter((each) => each.lastOffset < middle),
+      ...(await second.aborted()).filter((each) => each.lastOffset >= middle),
+    ],
+    seek: (timestampMs) => first.seek(timestampMs),
+  };
+}

@@ -1,0 +1,96 @@
+// Restores users, quotas and ACLs. ACLs are only added.
+
+import type { Admin } from "../../../client/admin.ts";
+import type { QuotaDescription } from "../../../client/admin/acls_and_quotas.ts";
+import { errorOfCode, isUnsupported } from "../../../client/client_error.ts";
+import { exchange } from "../../../platform/rpc/exchange.ts";
+import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
+import {
+  importScramCredentialsRequest,
+  importScramCredentialsResponse,
+} from "../../../platform/wire/kafka/messages/backup.ts";
+import { type Job, retrying } from "../errors.ts";
+import type { AccessSettings } from "../snapshot.ts";
+
+const IMPORT_CREDENTIALS = exchange(
+  importScramCredentialsRequest,
+  importScramCredentialsResponse,
+);
+
+/** Returns false if the cluster has rejected a part; the job's notes say which. */
+export async function restoreAccessSettings(
+  job: Job,
+  admin: Admin,
+  { users, quotas, acls }: AccessSettings,
+  overwrites: boolean,
+): Promise<boolean> {
+  let isComplete = true;
+  const step = (what: string, count: number, run: () => Promise<void>) =>
+    count === 0 ? undefined : retrying(job, run).catch((error) => {
+      if (!(error instanceof KafkaError) || error.retriable) throw error;
+      job.note(`cannot restore the ${what}: ${error.message}`);
+      isComplete = false;
+    });
+  await step("users", users.length, async () => {
+    const existing = overwrites ? [] : await admin.listUsers();
+    const names = new Set(existing.map(({ name }) => name));
+    const wanted = users.filter(({ name }) => !names.has(name));
+    const credentials = wanted.flatMap(({ credential, ...user }) =>
+      credential === null ? [] : [{ ...user, credential }]
+    );
+    const isImported = credentials.length > 0 &&
+      await importCredentials(admin, credentials);
+    const missing = wanted.filter((each) => !isImported || !each.credential);
+    if (missing.length === 0) return;
+    job.note(
+      "warning: passwords can only be restored from kq to kq; create these " +
+        `users again: ${
+          [...new Set(missing.map(({ name }) => name))].join(", ")
+        }`,
+    );
+  });
+  await step("quotas", quotas.length, async () => {
+    const existing = overwrites ? [] : await admin.describeQuotas();
+    const entities = new Set(existing.map(entityKey));
+    for (const quota of quotas) {
+      if (entities.has(entityKey(quota))) continue;
+      await admin.alterQuotas(
+        quota.entity,
+        new Map(Object.entries(quota.values)),
+      );
+    }
+  });
+  await step("ACLs", acls.length, async () => {
+    for (const error of await admin.createAcls(acls)) if (error) throw error;
+  });
+  return isComplete;
+}
+
+/** Returns false if the cluster is not kq. */
+async function importCredentials(
+  { cluster }: Admin,
+  credentials: { name: string; mechanism: string; credential: string }[],
+): Promise<boolean> {
+  try {
+    const response = await cluster.callAny(
+      IMPORT_CREDENTIALS,
+      { credentials },
+      {
+        deadlineMs: cluster.deadline(),
+      },
+    );
+    const error = errorOfCode(response.errorCode, response.errorMessage);
+    if (error !== null) throw error;
+    return true;
+  } catch (error) {
+    if (isUnsupported(error)) return false;
+    throw error;
+  }
+}
+
+function entityKey({ entity }: QuotaDescription): string {
+  return entity.map((part) =>
+    JSON.stringify([part.entityType, part.entityName])
+  )
+    .sort().join();
+}

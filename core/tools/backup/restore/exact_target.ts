@@ -1,0 +1,201 @@
+// Restores into kq with the original offsets, transactions and batches. While it is being
+// restored, a topic is a mirror topic, which rejects producers:
+//
+//   mirror.state=copy     batches are appended at the expected log end offset
+//   mirror.state=closed   open transactions are aborted, group offsets are committed
+//   no mirror.state       clients may write; mirror.source is removed last
+
+import { concatBytes } from "../../../platform/base/bytes.ts";
+import { MIB } from "../../../platform/base/units.ts";
+import type { Admin } from "../../../client/admin.ts";
+import { partitionsOf, valuesOf } from "../../mirror/link.ts";
+import {
+  askCopies,
+  askMarked,
+  type CopyCall,
+  isOtherMark,
+  type Mark,
+  markOf,
+  NO_MARK,
+  setMark,
+} from "../../mirror/sink/mirror_calls.ts";
+import { splitBatches } from "../../mirror/source/batches.ts";
+import { orThrow, readSettings } from "../../mirror/topic_settings.ts";
+import { batchLastOffset } from "../../../platform/record/batch_header.ts";
+import { FrameMemory } from "../../../platform/rpc/frame_memory.ts";
+import { hasName } from "../create/cluster_settings.ts";
+import {
+  checkInterrupted,
+  forEachSettled,
+  isTransient,
+  type Job,
+  retrying,
+} from "../errors.ts";
+import {
+  paddingBatch,
+  type Settings,
+  type SnapshotPartition,
+} from "../snapshot.ts";
+import type {
+  FoundTopic,
+  PartitionWrite,
+  RestoredTopic,
+  RestoreTarget,
+} from "./target.ts";
+
+/** Smaller runs of batches are joined, because every append waits for the replicas. */
+const APPEND_MIN_BYTES = MIB / 2;
+const TOPICS_AT_ONCE = 8;
+
+export class ExactTarget implements RestoreTarget {
+  /** Topics that an earlier run has written completely. */
+  readonly #closed = new Set<string>();
+  readonly #memory = new FrameMemory();
+
+  constructor(private readonly job: Job, private readonly admin: Admin) {}
+
+  async inspect(topics: readonly RestoredTopic[]) {
+    const marks =
+      (await readSettings(this.admin, topics.map(({ name }) => name)))
+        .map((settings) => markOf(orThrow(settings)));
+    const isOwn = (index: number) =>
+      marks[index].source === topics[index].label;
+    // The labels are removed only after every topic is open.
+    const isReleasing = marks.every(({ state }) => state === "none") &&
+      topics.some((_, index) => isOwn(index));
+    return new Map(
+      topics.map(({ name, label }, index): [string, FoundTopic] => {
+        const { state, source } = marks[index];
+        if (isOwn(index) && state === "closed") this.#closed.add(name);
+        return [name, {
+          label: source || (isReleasing ? label : null),
+          isDone: state === "none",
+        }];
+      }),
+    );
+  }
+
+  creationSettings({ label }: RestoredTopic): Settings {
+    return { "mirror.state": "copy", "mirror.source": label };
+  }
+
+  prepare(): Promise<void> {
+    return Promise.resolve();
+  }
+
+  async write(
+    topic: RestoredTopic,
+    partition: number,
+    { groupOffsets, onOffset }: PartitionWrite,
+  ): Promise<number[]> {
+    const source = topic.source.partitions[partition];
+    const call = { topic: topic.name, partition, mark: markIn(topic, "copy") };
+    if (!this.#closed.has(topic.name)) {
+      await retrying(
+        this.job,
+        (progressed) =>
+          this.#append(call, source, (offset) => {
+            progressed();
+            onOffset(offset);
+          }),
+        // An append whose response was lost has moved the log end offset.
+        (error) =>
+          isTransient(error) || hasName(error, "OFFSET_OUT_OF_RANGE") ||
+          isOtherMark(error as Error),
+      );
+    }
+    onOffset(source.endOffset);
+    return [...groupOffsets];
+  }
+
+  seal(topics: readonly RestoredTopic[]): Promise<void> {
+    return this.#forEach(topics, async (topic) => {
+      const mark = markIn(topic, "closed");
+      await setMark(this.admin, topic.name, mark);
+      await askMarked(this.admin, "abort", callsOf(topic, mark));
+    });
+  }
+
+  async release(topics: readonly RestoredTopic[]): Promise<void> {
+    await this.#forEach(
+      topics,
+      (topic) => setMark(this.admin, topic.name, markIn(topic, "none")),
+    );
+    await this.#forEach(topics, async (topic) => {
+      await setMark(this.admin, topic.name, NO_MARK);
+      // A producer that starts right after the restore must not be rejected.
+      await askMarked(this.admin, "describe", callsOf(topic, NO_MARK));
+    });
+  }
+
+  async #append(
+    call: CopyCall,
+    source: SnapshotPartition,
+    onOffset: (offset: number) => void,
+  ): Promise<void> {
+    const ask = async (action: "describe" | "append", own: CopyCall) =>
+      valuesOf(await askCopies(this.admin, action, [own]))[0];
+    const log = await ask("describe", call);
+    let offset = log.endOffset;
+    const append = async (records: Uint8Array) => {
+      checkInterrupted(this.job);
+      const { startOffset } = source;
+      await ask("append", { ...call, offset, startOffset, records });
+      offset = batchLastOffset(splitBatches(records).at(-1)!) + 1;
+      onOffset(offset);
+    };
+    if (offset > 0 && log.startOffset < source.startOffset) {
+      // The first append was interrupted before it had moved the log start offset.
+      valuesOf(
+        await this.admin.deleteRecords([{
+          ...call,
+          beforeOffset: source.startOffset,
+        }]),
+      );
+    }
+    const memory = this.#memory;
+    for await (
+      const records of joinSmall(source.read(offset, memory), memory)
+    ) {
+      await append(records);
+      memory.give(records);
+    }
+    if (offset < source.endOffset) await append(paddingBatch(source));
+  }
+
+  #forEach(
+    topics: readonly RestoredTopic[],
+    step: (topic: RestoredTopic) => Promise<void>,
+  ): Promise<void> {
+    return forEachSettled(
+      topics,
+      TOPICS_AT_ONCE,
+      (topic) => retrying(this.job, () => step(topic)),
+    );
+  }
+}
+
+function markIn({ label }: RestoredTopic, state: Mark["state"]): Mark {
+  return { state, source: label };
+}
+
+function callsOf({ name, source }: RestoredTopic, mark: Mark): CopyCall[] {
+  return partitionsOf(name, source.partitions.length)
+    .map((partition) => ({ ...partition, mark }));
+}
+
+async function* joinSmall(
+  runs: AsyncIterable<Uint8Array>,
+  memory: FrameMemory,
+): AsyncGenerator<Uint8Array, void> {
+  let parts: Uint8Array[] = [], sizeBytes = 0;
+  for await (const run of runs) {
+    parts.push(run);
+    if ((sizeBytes += run.length) < APPEND_MIN_BYTES) continue;
+    const joined = parts.length === 1 ? run : concatBytes(parts);
+    if (joined !== run) { for (const part of parts) memory.give(part); }
+    yield joined;
+    parts = [], sizeBytes = 0;
+  }
+  if (parts.length > 0) yield concatBytes(parts);
+}

@@ -1,0 +1,87 @@
+// Restores the offsets of consumer groups and the start offsets of share groups.
+
+import { ExitCode } from "../../cli/exit_code.ts";
+import { ExitError } from "../../cli/usage_error.ts";
+import type { Admin } from "../../../client/admin.ts";
+import { isUnsupported } from "../../../client/client_error.ts";
+import { throwFirst } from "../../mirror/link.ts";
+import { hasName } from "../create/cluster_settings.ts";
+import { forEachSettled, type Job, retrying } from "../errors.ts";
+import type { GroupOffset } from "../snapshot.ts";
+
+const REQUESTS_AT_ONCE = 8;
+
+/** @throws {ExitError} If one of the groups has members, or exists as the other kind. */
+export async function checkGroups(
+  admin: Admin,
+  offsets: readonly GroupOffset[],
+): Promise<void> {
+  if (offsets.length === 0) return;
+  const wanted = new Map(
+    offsets.map((each) => [each.group, each.isShare === true]),
+  );
+  const consumerGroups: string[] = [];
+  for (const { group, type, state } of await admin.listGroups()) {
+    if (!wanted.has(group)) continue;
+    const isShare = type.toLowerCase() === "share";
+    if (isShare !== wanted.get(group)) {
+      throw refusal(
+        group,
+        `is a ${
+          isShare ? "share" : "consumer"
+        } group here, but not in the backup: delete it`,
+      );
+    }
+    if (!isShare) consumerGroups.push(group);
+    else if (state === "Stable") throw activeGroup(group);
+  }
+  for (const { group, value } of await admin.describeGroups(consumerGroups)) {
+    if (value !== null && value.members.length > 0) throw activeGroup(group);
+  }
+}
+
+/** Returns false if the cluster has no share groups; the job's notes say which are left out. */
+export async function restoreGroupOffsets(
+  job: Job,
+  admin: Admin,
+  offsets: readonly GroupOffset[],
+): Promise<boolean> {
+  const groups = [...Map.groupBy(offsets, ({ group }) => group)];
+  let isComplete = true;
+  await forEachSettled(groups, REQUESTS_AT_ONCE, ([group, own]) => {
+    const { isShare } = own[0];
+    return retrying(job, async () => {
+      throwFirst(
+        isShare
+          ? await admin.alterShareGroupOffsets(group, own)
+          : await admin.alterGroupOffsets(group, own),
+      );
+    }).catch((error) => {
+      if (
+        hasName(error, "UNKNOWN_MEMBER_ID") || hasName(error, "NON_EMPTY_GROUP")
+      ) {
+        throw activeGroup(group);
+      }
+      if (!isShare || !isUnsupported(error)) throw error;
+      job.note(
+        `cannot restore the offsets of share group ${
+          JSON.stringify(group)
+        }: ${error.message}`,
+      );
+      isComplete = false;
+    });
+  });
+  return isComplete;
+}
+
+function activeGroup(group: string): ExitError {
+  return refusal(group, "has members: stop them");
+}
+
+function refusal(group: string, problem: string): ExitError {
+  return new ExitError(
+    ExitCode.REFUSED,
+    `cannot restore the offsets of group ${JSON.stringify(group)}, which ` +
+      `${problem} and run this again, or use --skip-groups`,
+  );
+}

@@ -1,0 +1,265 @@
+// Restores a snapshot into a cluster: topics, then groups, then users, quotas and
+// ACLs. Everything that can be checked is checked before the first change.
+//
+// The progress is kept in the target cluster: each topic has a label that names its
+// source, and continues at its log end offset. So the same command resumes a restore.
+
+import { ExitCode } from "../../cli/exit_code.ts";
+import { ExitError } from "../../cli/usage_error.ts";
+import type { Admin } from "../../../client/admin.ts";
+import { partitionKey, type TopicPartition } from "../../../client/metadata.ts";
+import { knownTopic, refresh, sum } from "../../mirror/link.ts";
+import { canKeepOffsets } from "../../mirror/sink/mirror_calls.ts";
+import { hasName } from "../create/cluster_settings.ts";
+import {
+  checkInterrupted,
+  forEachSettled,
+  type Job,
+  RetryError,
+  retrying,
+} from "../errors.ts";
+import type { GroupOffset, Snapshot } from "../snapshot.ts";
+import { restoreAccessSettings } from "./access_settings.ts";
+import { ExactTarget } from "./exact_target.ts";
+import { checkGroups, restoreGroupOffsets } from "./group_offsets.ts";
+import { restoreGroupSettings } from "./group_settings.ts";
+import type { PlannedTopic, RestoredTopic, RestoreTarget } from "./target.ts";
+import {
+  createTopic,
+  planCreation,
+  type TopicCreation,
+  type TopicOptions,
+} from "./topic_creation.ts";
+import { TranslatingTarget } from "./translating_target.ts";
+
+const PARTITIONS_AT_ONCE = 3;
+const REQUESTS_AT_ONCE = 8;
+
+export interface RestoreOptions extends TopicOptions {
+  /** From the name in the snapshot to the name in the cluster. */
+  readonly names: ReadonlyMap<string, string>;
+  readonly restoresGroups: boolean;
+  readonly restoresGroupSettings?: boolean;
+  readonly restoresAccess: boolean;
+  /** Replaces topics, group settings, users and quotas that exist. */
+  readonly overwrites: boolean;
+  /** Produces the records as for Apache Kafka, even if the target could keep offsets. */
+  readonly translates: boolean;
+}
+
+export interface RestoreProgress {
+  readonly doneBytes: number;
+  readonly totalBytes: number;
+}
+
+export class Restore {
+  private constructor(
+    private readonly job: Job,
+    private readonly admin: Admin,
+    private readonly snapshot: Snapshot,
+    private readonly options: RestoreOptions,
+    private readonly target: RestoreTarget,
+    private readonly creations: ReadonlyMap<string, TopicCreation>,
+    readonly topics: readonly PlannedTopic[],
+    /** With the names of the target, and the offsets of the snapshot. */
+    readonly offsets: readonly GroupOffset[],
+  ) {}
+
+  /** Changes nothing. @throws {ExitError} If a topic exists or is invalid, or a group has members. */
+  static async plan(
+    job: Job,
+    admin: Admin,
+    snapshot: Snapshot,
+    options: RestoreOptions,
+  ): Promise<Restore> {
+    const keepsOffsets = !options.translates && await canKeepOffsets(admin);
+    const target = keepsOffsets
+      ? new ExactTarget(job, admin)
+      : new TranslatingTarget(job, admin);
+    const topics = snapshot.topics.flatMap((source) => {
+      const name = options.names.get(source.name);
+      const label = `backup:${source.name}:${snapshot.id}`;
+      return name === undefined ? [] : [{ name, source, label }];
+    });
+    const counts = new Map(
+      topics.map(({ name, source }) => [name, source.partitions.length]),
+    );
+    const offsets = snapshot.offsets.flatMap((each) => {
+      const topic = options.names.get(each.topic) ?? "";
+      const exists = each.partition < (counts.get(topic) ?? 0);
+      return options.restoresGroups && exists ? [{ ...each, topic }] : [];
+    });
+    const planned = await retrying(
+      job,
+      () => planTopics(admin, target, topics, options.overwrites),
+    );
+    const isFinishing = planned.some(({ action }) => action === "done");
+    if (!isFinishing) await retrying(job, () => checkGroups(admin, offsets));
+    const creations = new Map<string, TopicCreation>();
+    await forEachSettled(planned, REQUESTS_AT_ONCE, async (topic) => {
+      if (topic.action === "done") return;
+      const creation = await planCreation(job, admin, target, topic, options);
+      creations.set(topic.name, creation);
+    });
+    return new Restore(
+      job,
+      admin,
+      snapshot,
+      options,
+      target,
+      creations,
+      planned,
+      offsets,
+    );
+  }
+
+  /**
+   * Reads the records of the topics that `run` would overwrite, so that no topic is
+   * deleted for a corrupt backup.
+   */
+  async verifyReplacements(): Promise<void> {
+    const partitions = this.topics.filter(({ action }) =>
+      action === "overwrite"
+    )
+      .flatMap(({ source }) => source.partitions);
+    await forEachSettled(
+      partitions,
+      PARTITIONS_AT_ONCE,
+      async (partition, hasFailed) => {
+        for await (const _ of partition.read(partition.startOffset)) {
+          checkInterrupted(this.job);
+          if (hasFailed()) return;
+        }
+      },
+    );
+  }
+
+  get keepsOffsets(): boolean {
+    return this.target instanceof ExactTarget;
+  }
+
+  /** Returns whether everything was restored; the job's notes say what was not. */
+  async run(onProgress: (progress: RestoreProgress) => void): Promise<boolean> {
+    const { job, admin, target, options } = this;
+    const pending = this.topics.filter(({ action }) => action !== "done");
+    await forEachSettled(pending, REQUESTS_AT_ONCE, async (topic) => {
+      if (topic.action === "overwrite") await this.#delete(topic.name);
+      const creation = this.creations.get(topic.name)!;
+      await createTopic(job, admin, target, topic, creation, options);
+    });
+    const translated = await this.#writeRecords(pending, onProgress);
+    await target.seal(pending);
+    const hasAllOffsets = await restoreGroupOffsets(job, admin, translated);
+    if (options.restoresGroupSettings) {
+      const groups = this.snapshot.groupSettings ?? [];
+      await restoreGroupSettings(job, admin, groups, options.overwrites);
+    }
+    // Before the topics are released, so that a restore that ends here can be resumed.
+    const isComplete = !options.restoresAccess ||
+      await restoreAccessSettings(
+        job,
+        admin,
+        this.snapshot,
+        options.overwrites,
+      );
+    await target.release(this.topics);
+    return isComplete && hasAllOffsets;
+  }
+
+  async #delete(name: string): Promise<void> {
+    const { admin } = this;
+    await retrying(this.job, async () => {
+      const [{ error }] = await admin.deleteTopics([name]);
+      if (error && !hasName(error, "UNKNOWN_TOPIC_OR_PARTITION")) throw error;
+    });
+    await retrying(this.job, async () => {
+      await refresh(admin, [name]);
+      if (knownTopic(admin, name) === null) return;
+      throw new RetryError(`topic ${name} is still being deleted`);
+    });
+  }
+
+  /** Returns the group offsets as they are in the target. */
+  async #writeRecords(
+    topics: readonly RestoredTopic[],
+    onProgress: (progress: RestoreProgress) => void,
+  ): Promise<GroupOffset[]> {
+    const offsetsOf = Map.groupBy(this.offsets, partitionKey);
+    const partitions = topics.flatMap((topic) =>
+      topic.source.partitions.map((source, partition) => (
+        { topic, partition, source }
+      ))
+    ).sort((a, b) => b.source.sizeBytes - a.source.sizeBytes);
+    const totalBytes = sum(partitions.map(({ source }) => source.sizeBytes));
+    const translated: GroupOffset[] = [];
+    let doneBytes = 0;
+    await forEachSettled(
+      partitions,
+      PARTITIONS_AT_ONCE,
+      async (each, hasFailed) => {
+        const { topic, partition, source } = each;
+        const place: TopicPartition = { topic: topic.name, partition };
+        const offsets = offsetsOf.get(partitionKey(place)) ?? [];
+        const { startOffset, endOffset, sizeBytes } = source;
+        let ownBytes = 0;
+        const results = await this.target.write(topic, partition, {
+          groupOffsets: offsets.map(({ offset }) =>
+            Math.min(offset, endOffset)
+          ),
+          onOffset: (offset) => {
+            if (hasFailed()) throw new Error("another partition has failed");
+            const share = (offset - startOffset) /
+              (endOffset - startOffset || 1);
+            doneBytes += share * sizeBytes - ownBytes;
+            ownBytes = share * sizeBytes;
+            onProgress({ doneBytes, totalBytes });
+          },
+        });
+        translated.push(
+          ...offsets.map((old, index) => ({ ...old, offset: results[index] })),
+        );
+      },
+    );
+    return translated;
+  }
+}
+
+async function planTopics(
+  admin: Admin,
+  target: RestoreTarget,
+  topics: readonly RestoredTopic[],
+  overwrites: boolean,
+): Promise<PlannedTopic[]> {
+  await refresh(admin, null);
+  const existing = topics.filter(({ name }) =>
+    knownTopic(admin, name) !== null
+  );
+  const found = await target.inspect(existing);
+  const planned = topics.map((topic): PlannedTopic => {
+    const state = found.get(topic.name);
+    if (state === undefined) return { ...topic, action: "create" };
+    if (state.label !== topic.label) return { ...topic, action: "overwrite" };
+    return { ...topic, action: state.isDone ? "done" : "resume" };
+  });
+  const conflicts = planned.filter(({ action }) => action === "overwrite");
+  if (conflicts.length === 0 || overwrites) return planned;
+  const { name } = conflicts[0];
+  const other = /^backup:[^:]*:(\d[^@]*)(?:@(\d+))?$/
+    .exec(found.get(name)!.label ?? "");
+  if (other !== null) {
+    const flag = other[2] ? `--until ${other[2]}` : `--backup-id ${other[1]}`;
+    throw new ExitError(
+      ExitCode.REFUSED,
+      `topic ${name} holds another, unfinished restore: resume that with ` +
+        `${flag}, or replace it with --overwrite`,
+    );
+  }
+  const others = conflicts.length > 1
+    ? ` (and ${conflicts.length - 1} more)`
+    : "";
+  throw new ExitError(
+    ExitCode.REFUSED,
+    `topic ${name}${others} already exists: use --rename or --prefix to ` +
+      "restore beside it, --exclude to skip it, or --overwrite to replace it",
+  );
+}

@@ -1,0 +1,184 @@
+// Creates a restored topic, with its settings adapted to the target cluster.
+
+import { formatMoment } from "../../cli/expressions/time_expression.ts";
+import type { Admin } from "../../../client/admin.ts";
+import { knownTopic, refresh } from "../../mirror/link.ts";
+import { replicasAt } from "../../mirror/sink/producing.ts";
+import { explained } from "../../mirror/topic_errors.ts";
+import { changeSettings } from "../../mirror/topic_settings.ts";
+import { hasName } from "../create/cluster_settings.ts";
+import { type Job, RetryError, retrying } from "../errors.ts";
+import type { Settings } from "../snapshot.ts";
+import type { PlannedTopic, RestoredTopic, RestoreTarget } from "./target.ts";
+
+const MIN_ISR = "min.insync.replicas";
+/** Leaves room for a suffix in a topic name. */
+const CHECKED_NAME_LENGTH_MAX = 230;
+
+export interface TopicOptions {
+  /** By default the source's, but at most the number of brokers. */
+  readonly replicationFactor?: number;
+  /** Replaces settings of every topic. */
+  readonly configs: Settings;
+}
+
+/** How a topic is created in the target cluster. */
+export interface TopicCreation {
+  readonly replicationFactor: number;
+  /** The topic's own settings after the restore. */
+  readonly settings: Settings;
+  /** Its settings while the records are written. */
+  readonly initial: Settings;
+}
+
+/**
+ * Adapts the topic to the cluster, and changes nothing.
+ *
+ * @throws If the cluster would reject the topic.
+ */
+export async function planCreation(
+  job: Job,
+  admin: Admin,
+  target: RestoreTarget,
+  topic: PlannedTopic,
+  options: TopicOptions,
+): Promise<TopicCreation> {
+  const { name, source } = topic;
+  const replicationFactor = replicasAt(
+    admin,
+    options.replicationFactor ?? null,
+    source.replicationFactor,
+  )!;
+  // Brokers validate nothing for a name that is taken.
+  const exists = topic.action !== "create";
+  const checked = exists
+    ? `${name.slice(0, CHECKED_NAME_LENGTH_MAX)}-restore-check`
+    : name;
+  const validate = (configs: Settings) =>
+    requestCreation(job, admin, { name: checked, source }, {
+      replicationFactor,
+      configs,
+      validateOnly: true,
+    });
+  const targetDefaults = new Map(
+    (await validate({})).configs?.map(({ name, value }) => [name, value]),
+  );
+  const settings = {
+    ...Object.fromEntries(
+      Object.entries(source.defaults)
+        .filter(([key, value]) => targetDefaults.get(key) !== value),
+    ),
+    ...source.configs,
+    ...options.configs,
+  };
+  const minIsr = settings[MIN_ISR] ?? targetDefaults.get(MIN_ISR);
+  if (Number(minIsr) > replicationFactor) {
+    settings[MIN_ISR] = String(replicationFactor);
+    job.note(`${name}: ${MIN_ISR} is lowered to ${replicationFactor}`);
+  }
+  const initial = { ...settings, ...target.creationSettings(topic, settings) };
+  let { error } = await validate(initial);
+  if (hasName(error, "INVALID_CONFIG")) {
+    for (const [key, value] of Object.entries(initial)) {
+      if (key in options.configs) continue;
+      const { error: problem } = await validate({ [key]: value });
+      if (!hasName(problem, "INVALID_CONFIG")) continue;
+      delete initial[key];
+      if (!(key in settings)) continue;
+      job.note(
+        `warning: ${name}: ${key}=${settings[key]} is left out: ` +
+          problem!.message,
+      );
+      delete settings[key];
+    }
+    ({ error } = await validate(initial));
+  }
+  // Other errors may be due to the substitute name, or to the topic that exists.
+  const isRejected = !exists || hasName(error, "INVALID_CONFIG") ||
+    (topic.action === "overwrite" &&
+      hasName(error, "INVALID_REPLICATION_FACTOR"));
+  if (error && isRejected && !hasName(error, "TOPIC_ALREADY_EXISTS")) {
+    throw explained(error, `cannot create topic ${name}`);
+  }
+  await warnOfRetention(job, topic, { ...source.defaults, ...settings });
+  return { replicationFactor, settings, initial };
+}
+
+/** Creates the topic unless it exists, and prepares it for its records. */
+export async function createTopic(
+  job: Job,
+  admin: Admin,
+  target: RestoreTarget,
+  topic: RestoredTopic,
+  { replicationFactor, settings, initial }: TopicCreation,
+  options: TopicOptions,
+): Promise<void> {
+  const { name } = topic;
+  const { error } = await requestCreation(job, admin, topic, {
+    replicationFactor,
+    configs: initial,
+    validateOnly: false,
+  });
+  const exists = hasName(error, "TOPIC_ALREADY_EXISTS");
+  if (error !== null && !exists) {
+    throw explained(error, `cannot create topic ${name}`);
+  }
+  // A resumed restore may have been given other settings.
+  const changes = new Map(
+    Object.keys(exists ? options.configs : {}).map((
+      key,
+    ) => [key, initial[key]]),
+  );
+  await retrying(job, async () => {
+    await refresh(admin, [name]);
+    if (knownTopic(admin, name) === null) {
+      throw new RetryError(`topic ${name} is still being created`);
+    }
+    await changeSettings(admin, name, changes);
+    await target.prepare(topic, settings);
+  });
+}
+
+function requestCreation(
+  job: Job,
+  admin: Admin,
+  { name, source }: Pick<RestoredTopic, "name" | "source">,
+  { replicationFactor, configs, validateOnly }: {
+    replicationFactor: number;
+    configs: Settings;
+    validateOnly: boolean;
+  },
+) {
+  const partitionCount = source.partitions.length;
+  return retrying(job, async () => {
+    const [result] = await admin.createTopics(
+      [{ name, partitionCount, replicationFactor, configs }],
+      { validateOnly },
+    );
+    if (result.error?.retriable) throw result.error;
+    return result;
+  });
+}
+
+async function warnOfRetention(
+  job: Job,
+  { name, source }: RestoredTopic,
+  settings: Settings,
+): Promise<void> {
+  const retentionMs = Number(settings["retention.ms"] ?? -1);
+  if (retentionMs < 0 || settings["cleanup.policy"] === "compact") return;
+  const limitMs = job.clock.wallMs() - retentionMs;
+  for (const partition of source.partitions) {
+    // Records without a timestamp (-1) expire by the time of the restore.
+    const firstOffset = Math.max(
+      await partition.seek(0),
+      partition.startOffset,
+    );
+    if (await partition.seek(limitMs) <= firstOffset) continue;
+    return job.note(
+      `warning: ${name} has records from before ${formatMoment(limitMs)}, ` +
+        `which retention.ms=${retentionMs} will delete: to keep them, ` +
+        "restore with --config retention.ms=-1",
+    );
+  }
+}

@@ -1,0 +1,208 @@
+// Restores into any Kafka by producing the committed records. They get consecutive offsets
+// from 0, so a partition's log end offset is the number of records that are restored, and
+// a group's new offset is the number of records before its old one.
+//
+// The label of a topic is the metadata of an offset of the group `kq-restore`.
+
+import type { Admin } from "../../../client/admin.ts";
+import { OffsetAt } from "../../../client/list_offsets.ts";
+import { knownTopic, partitionsOf, throwFirst } from "../../mirror/link.ts";
+import { repack } from "../../mirror/sink/repack.ts";
+import { committedOf, splitBatches } from "../../mirror/source/batches.ts";
+import {
+  changeSettings,
+  maxBatchBytes,
+  orThrow,
+  readSettings,
+} from "../../mirror/topic_settings.ts";
+import { batchLastOffset } from "../../../platform/record/batch_header.ts";
+import { hasName } from "../create/cluster_settings.ts";
+import { listOffsetsAt } from "../create/consistent_cut.ts";
+import { type Job, retrying } from "../errors.ts";
+import { abortedBetween, type Settings } from "../snapshot.ts";
+import { foreignRecords, PartitionProducer } from "./partition_producer.ts";
+import type {
+  FoundTopic,
+  PartitionWrite,
+  RestoredTopic,
+  RestoreTarget,
+} from "./target.ts";
+
+const LABEL_GROUP = "kq-restore";
+const INT64_MAX = "9223372036854775807";
+
+/** While these apply, the leader neither rejects nor changes old records. */
+const ACCEPTING_SETTINGS: Settings = {
+  "message.timestamp.type": "CreateTime",
+  "message.timestamp.before.max.ms": INT64_MAX,
+  "message.timestamp.after.max.ms": INT64_MAX,
+  "message.timestamp.difference.max.ms": INT64_MAX,
+};
+
+const SCHEMA_VALIDATION = [
+  "confluent.key.schema.validation",
+  "confluent.value.schema.validation",
+];
+
+/** Records may be older than the validation, and their schemas may not be restored yet. */
+function acceptingSettings(settings: Settings): Settings {
+  const validations = SCHEMA_VALIDATION.filter((key) => key in settings);
+  return {
+    ...ACCEPTING_SETTINGS,
+    ...Object.fromEntries(validations.map((key) => [key, "false"])),
+  };
+}
+
+interface PreparedTopic {
+  readonly maxBatchBytes: number;
+  /** Undoes `acceptingSettings`; `null` deletes a setting. */
+  readonly finalSettings: ReadonlyMap<string, string | null>;
+}
+
+export class TranslatingTarget implements RestoreTarget {
+  readonly #prepared = new Map<string, PreparedTopic>();
+
+  constructor(private readonly job: Job, private readonly admin: Admin) {}
+
+  async inspect(topics: readonly RestoredTopic[]) {
+    const found = new Map<string, FoundTopic>();
+    if (topics.length === 0) return found;
+    const labels = await this.#readLabels();
+    for (const { name, label, source } of topics) {
+      // An empty topic may be one whose restore ended before it got its label.
+      const { partitions } = knownTopic(this.admin, name)!;
+      const isUnused = !labels.has(name) &&
+        partitions.length === source.partitions.length &&
+        (await listOffsetsAt(this.admin, partitions, OffsetAt.latest))
+          .every((end) => end === 0);
+      found.set(name, {
+        label: labels.get(name) ?? (isUnused ? label : null),
+        isDone: false,
+      });
+    }
+    return found;
+  }
+
+  creationSettings(_topic: RestoredTopic, settings: Settings): Settings {
+    return acceptingSettings(settings);
+  }
+
+  async prepare({ name, label }: RestoredTopic, settings: Settings) {
+    const { admin } = this;
+    throwFirst(
+      await admin.alterGroupOffsets(LABEL_GROUP, [
+        { topic: name, partition: 0, offset: 0, metadata: label },
+      ]),
+    );
+    const current = orThrow((await readSettings(admin, [name]))[0]);
+    const accepting = acceptingSettings(settings);
+    const keys = Object.keys(accepting).filter((key) => current.all.has(key));
+    const missing = keys.filter((key) =>
+      current.all.get(key) !== accepting[key]
+    );
+    await changeSettings(
+      admin,
+      name,
+      new Map(missing.map((key) => [key, accepting[key]])),
+    );
+    this.#prepared.set(name, {
+      maxBatchBytes: Number(
+        settings["max.message.bytes"] ?? maxBatchBytes(current),
+      ),
+      finalSettings: new Map(keys.map((key) => [key, settings[key] ?? null])),
+    });
+  }
+
+  async write(
+    { name, source: topic }: RestoredTopic,
+    partition: number,
+    { groupOffsets, onOffset }: PartitionWrite,
+  ): Promise<number[]> {
+    const source = topic.partitions[partition];
+    const place = { topic: name, partition };
+    const endOf = async () =>
+      (await retrying(
+        this.job,
+        () => listOffsetsAt(this.admin, [place], OffsetAt.latest),
+      ))[0];
+    const restoredCount = await endOf();
+    const aborted = await source.aborted();
+    const translated = groupOffsets.map(() => 0);
+    const options = {
+      maxBytes: this.#prepared.get(name)!.maxBatchBytes,
+      compression: "none",
+    } as const;
+    let writer: PartitionProducer | null = null;
+    let count = 0, next = source.startOffset;
+    for await (const bytes of source.read(next)) {
+      const batches = splitBatches(bytes);
+      const end = batchLastOffset(batches.at(-1)!) + 1;
+      const committed = committedOf(
+        batches,
+        abortedBetween(aborted, next, end),
+      );
+      let packs = repack(committed, { ...options, from: next });
+      let resumeAt = count >= restoredCount ? next : end;
+      for (const [first, length] of packs.flatMap(({ runs }) => runs)) {
+        groupOffsets.forEach((offset, index) => {
+          translated[index] += Math.max(0, Math.min(length, offset - first));
+        });
+        if (count <= restoredCount && restoredCount < count + length) {
+          resumeAt = first + restoredCount - count;
+        }
+        count += length;
+      }
+      if (resumeAt > next) {
+        packs = repack(committed, { ...options, from: resumeAt });
+      }
+      if (packs.length > 0) {
+        writer ??= await PartitionProducer.open(
+          this.job,
+          this.admin,
+          place,
+          restoredCount,
+        );
+        await writer.send(packs);
+      }
+      onOffset(next = end);
+    }
+    if (await endOf() !== count) throw foreignRecords(place);
+    onOffset(source.endOffset);
+    return translated;
+  }
+
+  async seal(topics: readonly RestoredTopic[]): Promise<void> {
+    for (const { name } of topics) {
+      const { finalSettings } = this.#prepared.get(name)!;
+      await retrying(
+        this.job,
+        () => changeSettings(this.admin, name, finalSettings),
+      );
+    }
+  }
+
+  release(topics: readonly RestoredTopic[]): Promise<void> {
+    const { admin } = this;
+    const names = new Set(topics.map(({ name }) => name));
+    return retrying(this.job, async () => {
+      const labeled = [...(await this.#readLabels()).keys()];
+      if (labeled.length === 0) return;
+      // Another restore may be running.
+      const results = labeled.every((name) => names.has(name))
+        ? await admin.deleteGroups([LABEL_GROUP])
+        : await admin.deleteGroupOffsets(
+          LABEL_GROUP,
+          [...names].flatMap((name) => partitionsOf(name, 1)),
+        );
+      throwFirst(results);
+    });
+  }
+
+  async #readLabels(): Promise<Map<string, string>> {
+    const [{ error, value }] = await this.admin.listGroupOffsets([
+      { group: LABEL_GROUP, partitions: null },
+    ]);
+    if (error !== null && !hasName(error, "GROUP_ID_NOT_FOUND")) throw error;
+    return new Map(value?.map(({ topic, metadata }) => [topic, metadata]));
+  }
+}

@@ -1,0 +1,133 @@
+// A cluster's contents at one moment, as a restore and the offline reader see them. A
+// backup provides one (`open_snapshot.ts`), and so does tiered storage.
+
+import type {
+  AclEntry,
+  QuotaDescription,
+} from "../../client/admin/acls_and_quotas.ts";
+import type { AbortedTransaction } from "../../client/consumer/fetched_data.ts";
+import { splitBatches } from "../mirror/source/batches.ts";
+import {
+  batchMaxTimestampMs,
+  decodeBatch,
+  encodeBatch,
+  type Record as LogRecord,
+} from "../../platform/record/record_batch.ts";
+import type { FrameMemory } from "../../platform/rpc/frame_memory.ts";
+
+/** A transaction whose records are in a partition but are not committed. */
+export interface AbortedRange extends AbortedTransaction {
+  /** The offset of its abort marker, or the partition's end offset if it is open. */
+  readonly lastOffset: number;
+}
+
+export interface SnapshotPartition {
+  readonly startOffset: number;
+  /** Exclusive. There may be no batch directly before it. */
+  readonly endOffset: number;
+  /** For progress reports; it may be an estimate. */
+  readonly sizeBytes: number;
+  /**
+   * Runs of whole, verified batches of magic 2 in offset order, markers included. The
+   * first batch is the first one that ends at or after `fromOffset`. The caller may
+   * change the bytes.
+   *
+   * @param memory Provides the buffers. The caller may give each run back.
+   */
+  read(fromOffset: number, memory?: FrameMemory): AsyncIterable<Uint8Array>;
+  /** The aborted transactions, and those that are still open at `endOffset`. */
+  aborted(): Promise<readonly AbortedRange[]>;
+  /** An offset before which every record's timestamp is below `timestampMs`. */
+  seek(timestampMs: number): Promise<number>;
+}
+
+export type Settings = Readonly<Record<string, string>>;
+
+export interface TopicDefinition {
+  readonly name: string;
+  readonly topicId: string;
+  readonly replicationFactor: number;
+  /** The topic's own settings. */
+  readonly configs: Settings;
+  /** The broker defaults that decided which records the topic kept. */
+  readonly defaults: Settings;
+}
+
+export interface SnapshotTopic extends TopicDefinition {
+  /** By partition number. */
+  readonly partitions: readonly SnapshotPartition[];
+}
+
+export interface GroupOffset {
+  readonly group: string;
+  readonly topic: string;
+  readonly partition: number;
+  readonly offset: number;
+  readonly metadata: string;
+  /** The start offset of a share group: all earlier records are acknowledged. */
+  readonly isShare?: boolean;
+}
+
+export interface GroupSettings {
+  readonly group: string;
+  /** The group's own settings. */
+  readonly configs: Settings;
+}
+
+export interface UserCredential {
+  readonly name: string;
+  readonly mechanism: string;
+  /** The salt and the derived keys; `null` if the source does not export them. */
+  readonly credential: string | null;
+}
+
+/** What a cluster has besides topics and group offsets. */
+export interface AccessSettings {
+  readonly acls: readonly AclEntry[];
+  readonly quotas: readonly QuotaDescription[];
+  readonly users: readonly UserCredential[];
+}
+
+export interface Snapshot extends AccessSettings {
+  /** Equal for equal contents, so that an interrupted restore can resume. No spaces. */
+  readonly id: string;
+  readonly topics: readonly SnapshotTopic[];
+  readonly offsets: readonly GroupOffset[];
+  readonly groupSettings?: readonly GroupSettings[];
+}
+
+/** The first record whose timestamp is at least `timestampMs`; `null` if there is none. */
+export async function firstRecordAt(
+  partition: SnapshotPartition,
+  timestampMs: number,
+  fromOffset = partition.startOffset,
+): Promise<LogRecord | null> {
+  const from = Math.max(fromOffset, await partition.seek(timestampMs));
+  for await (const bytes of partition.read(from)) {
+    for (const batch of splitBatches(bytes)) {
+      if (batchMaxTimestampMs(batch) < timestampMs) continue;
+      const found = decodeBatch(batch).find((record) =>
+        record.offset >= from && record.timestampMs >= timestampMs
+      );
+      if (found !== undefined) return found;
+    }
+  }
+  return null;
+}
+
+/** The aborted transactions that a reader of the offsets from `from` to before `to` meets. */
+export function abortedBetween(
+  aborted: readonly AbortedRange[],
+  from: number,
+  to: number,
+): AbortedRange[] {
+  return aborted.filter(({ firstOffset, lastOffset }) =>
+    lastOffset >= from && firstOffset < to
+  );
+}
+
+/** An empty batch that moves a reader or a log to the end offset, past deleted records. */
+export function paddingBatch({ endOffset }: SnapshotPartition): Uint8Array {
+  const last = endOffset - 1;
+  return encodeBatch({ records: [], baseOffset: last, lastOffset: last });
+}

@@ -1,0 +1,208 @@
+// Resolves which cluster a command connects to, and how. Flags, the environment, a
+// client config file and profiles are merged into one map of Kafka settings.
+//
+// Precedence, highest first: `-b`, `-X`, `--command-config`, `--profile`,
+// `KQ_BOOTSTRAP_SERVER`, the current profile, the default.
+
+import {
+  ConfigError,
+  type ConfigPosition,
+} from "../../platform/config/config_error.ts";
+import { didYouMean } from "../../platform/config/did_you_mean.ts";
+import { parseProperties } from "../../platform/config/properties.ts";
+import {
+  checkClientValue,
+  isClientKey,
+  likelyClientKey,
+  namesServers,
+} from "../../platform/config/client/client_keys.ts";
+import type { CommandContext } from "./command.ts";
+import { jaasLine } from "../../platform/security/sasl/jaas.ts";
+import { serversOfEnvironment } from "./environment.ts";
+import { javaLogins } from "./jaas_file.ts";
+import { provisionsOf, readNamedFile } from "./read_text.ts";
+import { UsageError } from "./usage_error.ts";
+import { provideValues } from "../../platform/config/providers.ts";
+
+/** The flags of `connectionFlags`. */
+export interface ConnectionFlags {
+  readonly "bootstrap-server": string | undefined;
+  readonly "command-config": string | undefined;
+  readonly profile: string | undefined;
+  readonly X: readonly string[];
+  readonly timeout: number | undefined;
+}
+
+const DEFAULT_SERVER = "127.0.0.1:9092";
+
+/** How long a command waits for a cluster that does not respond, unless told. */
+const DEFAULT_TIMEOUT_MS = 10_000;
+
+/**
+ * The configuration of a command's clients, by Kafka's own key names.
+ *
+ * @throws {UsageError} For an unknown key or profile.
+ * @throws {ConfigError} For a value that does not fit, with its place.
+ */
+export async function clientConfig(
+  context: CommandContext,
+  flags: ConnectionFlags,
+): Promise<Map<string, string>> {
+  const profile = await readProfile(context, flags.profile);
+  const given = new Map([
+    ...readKeyValues(flags.X),
+    ...flags["bootstrap-server"] === undefined
+      ? []
+      : [["bootstrap.servers", flags["bootstrap-server"]] as const],
+  ]);
+  const named = new Map([
+    ...flags.profile === undefined ? [] : profile,
+    ...readCommandConfig(context, flags["command-config"], {
+      needsServers: !given.has("bootstrap.servers"),
+    }),
+    ...given,
+  ]);
+  // What is not asked for cannot be misspelt.
+  const server = named.has("bootstrap.servers")
+    ? undefined
+    : serversOfEnvironment(context.process, "KQ_BOOTSTRAP_SERVER");
+  const config = new Map([["bootstrap.servers", DEFAULT_SERVER]]);
+  config.set("client.id", "kq");
+  const timeoutMs = String(flags.timeout ?? DEFAULT_TIMEOUT_MS);
+  config.set("default.api.timeout.ms", timeoutMs);
+  config.set("max.block.ms", timeoutMs);
+  for (const [key, text] of profile) config.set(key, text);
+  if (server !== undefined) config.set("bootstrap.servers", server);
+  for (const [key, text] of named) config.set(key, text);
+  // Java's clients look there where the configuration does not say.
+  if (asksForLogin(config)) {
+    const [entry] = javaLogins(context).get("KafkaClient") ?? [];
+    if (entry !== undefined) config.set("sasl.jaas.config", jaasLine(entry));
+  }
+  // Lists that a program puts together often end in a comma.
+  const servers = config.get("bootstrap.servers")!.replace(/,\s*$/, "");
+  return config.set("bootstrap.servers", servers);
+}
+
+/** True if a login is asked for, and nobody is named. */
+function asksForLogin(config: ReadonlyMap<string, string>): boolean {
+  return /^SASL_/i.test(config.get("security.protocol") ?? "") &&
+    !config.has("sasl.jaas.config") && !config.has("sasl.username");
+}
+
+function readKeyValues(items: readonly string[]): Map<string, string> {
+  const config = new Map<string, string>();
+  for (const item of items) {
+    const end = item.indexOf("=");
+    if (end < 1) {
+      throw new UsageError(
+        `-X: expected KEY=VALUE, got ${JSON.stringify(item)}`,
+      );
+    }
+    const key = item.slice(0, end).trim();
+    const text = item.slice(end + 1);
+    if (!isClientKey(key)) {
+      throw new UsageError(
+        `-X: unknown client configuration key ${JSON.stringify(key)}` +
+          likelyClientKey(key),
+      );
+    }
+    checkClientValue(key, text);
+    config.set(key, text);
+  }
+  return config;
+}
+
+// A file is often shared with programs of other makers, so that keys which no
+// client of kq knows are only remarked on, unless the command would go to another
+// cluster without them.
+function readCommandConfig(
+  context: CommandContext,
+  path: string | undefined,
+  { needsServers }: { readonly needsServers: boolean },
+): Map<string, string> {
+  if (path === undefined) return new Map();
+  const { texts, positions, doubts } = parseProperties(
+    readNamedFile(context, path),
+    path,
+  );
+  for (const doubt of doubts) context.note(doubt);
+  provideValues({ texts, positions }, provisionsOf(context));
+  for (const [key, text] of texts) {
+    const position = positions.get(key)!;
+    if (!isClientKey(key)) {
+      const isServers = needsServers && !texts.has("bootstrap.servers") &&
+        namesServers(key);
+      // Quotes, or a blank that is none of Java's.
+      const isDressed = isClientKey(key.replaceAll(/[^\w.-]/g, ""));
+      if (isServers || isDressed) {
+        throw new ConfigError(
+          `${key}: no client configuration key${likelyClientKey(key)}`,
+          { key, position },
+        );
+      }
+      context.note(
+        `${path}:${position.line} ${key}: no client configuration key, ignored` +
+          likelyClientKey(key),
+      );
+      continue;
+    }
+    try {
+      checkClientValue(key, text);
+    } catch (error) {
+      throw error instanceof ConfigError ? error.at(position) : error;
+    }
+  }
+  return texts;
+}
+
+/** The profile asked for, or the current one; empty if there is none. */
+async function readProfile(
+  context: CommandContext,
+  name: string | undefined,
+): Promise<ReadonlyMap<string, string>> {
+  const folder = context.process.env("XDG_CONFIG_HOME") ||
+    `${context.process.env("HOME") ?? ""}/.config`;
+  const path = `${folder}/kq/config.toml`;
+  if (context.host.disk.stat(path) === null) {
+    if (name === undefined) return new Map();
+    throw new UsageError(
+      `--profile ${name}: there are no profiles, as ${path} does not exist`,
+    );
+  }
+  const { parseProfiles } = await import("./profiles.ts");
+  const bytes = readNamedFile(context, path);
+  const { current, profiles } = parseProfiles(bytes, path);
+  const wanted = name ?? current;
+  if (wanted === null) return new Map();
+  const chosen = profiles.get(wanted);
+  if (chosen === undefined) {
+    throw new UsageError(
+      `no profile ${JSON.stringify(wanted)} in ${path}` +
+        didYouMean(wanted, profiles.keys()),
+    );
+  }
+  checkProfile(chosen, { source: `${path} profiles.${wanted}` });
+  return chosen;
+}
+
+// Everything in a profile is kq's own, so that an unknown key is a slip: without
+// it the command would go to another cluster, or with other rights.
+function checkProfile(
+  profile: ReadonlyMap<string, string>,
+  position: ConfigPosition,
+): void {
+  for (const [key, text] of profile) {
+    if (!isClientKey(key)) {
+      throw new ConfigError(
+        `${key}: no client configuration key${likelyClientKey(key)}`,
+        { key, position },
+      );
+    }
+    try {
+      checkClientValue(key, text);
+    } catch (error) {
+      throw error instanceof ConfigError ? error.at(position) : error;
+    }
+  }
+}

@@ -1,0 +1,194 @@
+// Conditions on records, as `kq consume --where` takes them:
+//
+//   value.order.id == 7 and not (header.source contains test or key == null)
+//
+//   condition = all *("or" all)
+//   all       = one *("and" one)
+//   one       = "not" one / "(" condition ")" / field [operator literal]
+//   field     = ("key" / "value" / "header" step) *step / "partition" / "offset" / "timestamp"
+//   step      = "." NAME / "[" (NUMBER / TEXT) "]"
+//
+// A field alone tests for its presence. A missing field matches no comparison except
+// `!=`.
+
+import { didYouMean } from "../../../platform/config/did_you_mean.ts";
+import { momentOf } from "./offset_expression.ts";
+import {
+  exactNumber,
+  FIELDS,
+  type RecordFields,
+} from "../formats/record_fields.ts";
+import { UsageError } from "../usage_error.ts";
+
+export type Condition = (record: RecordFields) => boolean;
+
+/** As it was written, and what that means. */
+interface Literal {
+  readonly text: string;
+  readonly value: string | number | bigint | boolean | null;
+}
+
+type Comparison = (found: unknown, literal: Literal) => boolean;
+
+const COMPARISONS: Readonly<Record<string, Comparison>> = {
+  "==": (found, literal) => order(found, literal) === 0,
+  "<": (found, literal) => order(found, literal) < 0,
+  "<=": (found, literal) => order(found, literal) <= 0,
+  ">": (found, literal) => order(found, literal) > 0,
+  ">=": (found, literal) => order(found, literal) >= 0,
+  "contains": (found, literal) =>
+    Array.isArray(found)
+      ? found.some((item) => order(item, literal) === 0)
+      : typeof found === "string" && found.includes(literal.text),
+};
+
+const NAME = /[\p{L}\p{N}_$@-]+/uy;
+const QUOTED = /"(?:[^"\\]|\\.)*"|'[^']*'/y;
+const LENGTH_MAX = 2000;
+
+/** @throws {UsageError} That says what was expected where. */
+export function parseCondition(text: string, nowMs: number): Condition {
+  if (text.length > LENGTH_MAX) {
+    throw new UsageError(`--where: expected ${LENGTH_MAX} characters at most`);
+  }
+  return new Parser(text, nowMs).whole();
+}
+
+/** Negative, 0 or positive; NaN where the two cannot be compared. A text may be a number. */
+function order(found: unknown, { text, value }: Literal): number {
+  if (found === value) return 0;
+  if (typeof found === "string" && typeof value === "string") {
+    return found < value ? -1 : 1;
+  }
+  if (typeof value === "boolean") return found === text ? 0 : NaN;
+  const number = typeof found === "string" ? exactNumber(found) : found;
+  if (!isNumber(number) || !isNumber(value)) return NaN;
+  return number < value ? -1 : number > value ? 1 : 0;
+}
+
+function isNumber(value: unknown): value is number | bigint {
+  return typeof value === "number" || typeof value === "bigint";
+}
+
+class Parser {
+  #position = 0;
+
+  constructor(private readonly text: string, private readonly nowMs: number) {}
+
+  whole(): Condition {
+    const condition = this.#any();
+    this.#need(/$/y, "==, !=, <, <=, >, >=, contains, and, or");
+    return condition;
+  }
+
+  #any(): Condition {
+    const parts = [this.#all()];
+    while (this.#take(/or\b|\|\|/iy)) parts.push(this.#all());
+    return (record) => parts.some((part) => part(record));
+  }
+
+  #all(): Condition {
+    const parts = [this.#one()];
+    while (this.#take(/and\b|&&/iy)) parts.push(this.#one());
+    return (record) => parts.every((part) => part(record));
+  }
+
+  #one(): Condition {
+    if (this.#take(/not\b|!/iy)) {
+      const inner = this.#one();
+      return (record) => !inner(record);
+    }
+    if (!this.#take(/\(/y)) return this.#comparison();
+    const inner = this.#any();
+    this.#need(/\)/y, ")");
+    return inner;
+  }
+
+  #comparison(): Condition {
+    const { field, path } = this.#field();
+    const operator = this.#take(/[=!<>]=|[=<>]|contains\b/iy)?.toLowerCase();
+    if (operator === undefined) {
+      return (record) => record.at(field, path).some((found) => found !== null);
+    }
+    const literal = this.#literal(field === "timestamp");
+    const fits = COMPARISONS[operator] ?? COMPARISONS["=="];
+    const wanted = operator !== "!=";
+    return (record) =>
+      record.at(field, path).some((found) => fits(found, literal)) === wanted;
+  }
+
+  #field() {
+    const name = this.#need(NAME, "a field such as value.order.id");
+    const field = FIELDS.find((each) =>
+      each === (name === "headers" ? "header" : name)
+    );
+    if (field === undefined) {
+      throw new UsageError(
+        `--where: a record has no field ${JSON.stringify(name)}` +
+          (didYouMean(name, FIELDS) ||
+            `; it has ${FIELDS.join(", ")}, and JSON fields as value.${name}`),
+      );
+    }
+    const path: string[] = [];
+    for (let step = this.#step(); step !== null; step = this.#step()) {
+      path.push(step);
+    }
+    if (field === "header" && path.length === 0) this.#fail("header.NAME");
+    return { field, path };
+  }
+
+  #step(): string | null {
+    if (this.#take(/\./y)) return this.#need(NAME, "a name");
+    if (!this.#take(/\[/y)) return null;
+    const step = this.#quoted() ??
+      this.#need(/\d+/y, "a number or a name in quotes");
+    this.#need(/\]/y, "]");
+    return step;
+  }
+
+  #literal(isTime: boolean): Literal {
+    const quoted = this.#quoted();
+    const text = quoted ??
+      this.#need(/[^\s()"'&|=<>~]+/y, "a number, a word or a text in quotes");
+    if (isTime) {
+      return { text, value: momentOf("--where timestamp", text, this.nowMs) };
+    }
+    if (quoted !== null) return { text, value: text };
+    const isKeyword = ["true", "false", "null"].includes(text);
+    return {
+      text,
+      value: isKeyword ? JSON.parse(text) : exactNumber(text) ?? text,
+    };
+  }
+
+  #quoted(): string | null {
+    const quoted = this.#take(QUOTED);
+    if (quoted === null) return null;
+    try {
+      return quoted[0] === "'" ? quoted.slice(1, -1) : JSON.parse(quoted);
+    } catch {
+      this.#position -= quoted.length;
+      this.#fail("a text with the escapes of JSON");
+    }
+  }
+
+  #take(pattern: RegExp): string | null {
+    while (/\s/.test(this.text.charAt(this.#position))) this.#position++;
+    pattern.lastIndex = this.#position;
+    const found = pattern.exec(this.text)?.[0] ?? null;
+    this.#position += found?.length ?? 0;
+    return found;
+  }
+
+  #need(pattern: RegExp, expected: string): string {
+    return this.#take(pattern) ?? this.#fail(expected);
+  }
+
+  #fail(expected: string): never {
+    const rest = this.text.slice(this.#position, this.#position + 20);
+    throw new UsageError(
+      `--where: expected ${expected} at column ${this.#position + 1}, ` +
+        `got ${rest === "" ? "the end" : JSON.stringify(rest)}`,
+    );
+  }
+}

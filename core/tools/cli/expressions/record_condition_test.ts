@@ -1,0 +1,102 @@
+import { equal, ok, throws } from "node:assert/strict";
+import fc from "fast-check";
+import { encodeUtf8 } from "../../../platform/base/bytes.ts";
+import { parseCondition } from "./record_condition.ts";
+import { RecordFields } from "../formats/record_fields.ts";
+import { UsageError } from "../usage_error.ts";
+
+const NOW_MS = Date.UTC(2026, 4, 1, 12);
+const ORDER =
+  '{"order":{"id":7,"sum":12.5,"big":9007199254740993,"zip":"01067","paid":true,"note":null},"tags":["a",2],"a.b":"größer"}';
+
+function holds(text: string, value: string | null = ORDER): boolean {
+  return parseCondition(text, NOW_MS)(
+    new RecordFields({
+      topic: "t",
+      partition: 2,
+      offset: 40,
+      timestampMs: NOW_MS - 60_000,
+      timestampType: "CreateTime",
+      leaderEpoch: 0,
+      key: encodeUtf8("42"),
+      value: value === null ? null : encodeUtf8(value),
+      headers: ["web", '{"v":3}'].map((text) => ({
+        key: "x-via",
+        value: encodeUtf8(text),
+      })),
+    }),
+  );
+}
+
+Deno.test("conditions tell records apart", () => {
+  for (
+    const [yes, no] of [
+      ["value.order.id == 7", "value.order.id == 8"],
+      ["value.order.id=7.0", 'value.order.id == "7"'],
+      ["value.order.sum >= 12.5", "value.order.sum > 12.5"],
+      [
+        "value.order.big == 9007199254740993",
+        "value.order.big == 9007199254740992",
+      ],
+      ["value.order.zip == 01067", "value.order.zip == 1067"],
+      ["value.order.paid == true", "value.order.paid == false"],
+      ["value.order.note == null", "value.order.gone == null"],
+      ["value.order.gone != 1", "value.order.gone <= 1"],
+      ["value.order", "value.constructor"],
+      ["value.tags[1] == 2", "value.tags[2]"],
+      ["value.tags contains a", "value.tags contains b"],
+      ['value["a.b"] contains öß', "value.a.b"],
+      ["key == '42'", "key == null"],
+      ["key < 100", "key < '100'"],
+      ["header.x-via == web", "header.x-via != web"],
+      ["headers.x-via.v == 3", "header.other"],
+      ["partition == 2 && offset <= 40", "partition == 2 and offset < 40"],
+      ["timestamp > -2m", "timestamp > 2026-05-01T11:59:00Z"],
+      [
+        "key == 42 or key == 1 and key == 2",
+        "(key == 42 or key == 1) and key == 2",
+      ],
+      ["NOT key == 1", "!(key == 42)"],
+    ]
+  ) {
+    equal(holds(yes), true, yes);
+    equal(holds(no), false, no);
+  }
+});
+
+Deno.test("null, empty and what is no JSON are told apart", () => {
+  ok(
+    holds("value == null", null) && !holds("value == null", "") &&
+      !holds("value == null", "null"),
+  );
+  ok(
+    holds("value == ''", "") && !holds("value == ''", null) &&
+      !holds("value == 0", ""),
+  );
+  for (const value of [null, "", "text", '{"a":1']) {
+    ok(!holds("value.a == 1", value));
+  }
+  ok(holds("value.a == 1", '\0\0\0\0\x07{"a":1}'));
+});
+
+Deno.test("a mistake in a condition is named with its place", () => {
+  throws(() => holds("value.id =="), /at column 12, got the end/);
+  throws(() => holds("valeu.id == 1"), /no field "valeu".*value/);
+  throws(() => holds("key == a b"), /and, or at column 10, got "b"/);
+  throws(() => holds("header == 1"), /header\.NAME/);
+  throws(() => holds("(".repeat(2000)), UsageError);
+  const word = fc.constantFrom(
+    ...'key value timestamp header . [ ] ( ) " \\ == < 7 a not or'.split(" "),
+    " ",
+  );
+  fc.assert(
+    fc.property(fc.array(word), (words) => {
+      try {
+        return typeof holds(words.join("")) === "boolean";
+      } catch (error) {
+        return error instanceof UsageError;
+      }
+    }),
+    { numRuns: 1000 },
+  );
+});

@@ -1,0 +1,100 @@
+// The record fields that a filter inspects, decoded lazily.
+
+import { decodeUtf8Lossy } from "../../../platform/base/bytes.ts";
+import type { PrintedRecord } from "./printed_record.ts";
+
+export const FIELDS = [
+  "key",
+  "value",
+  "header",
+  "partition",
+  "offset",
+  "timestamp",
+] as const;
+
+/** What a schema registry's serializers put first: a zero and the schema's id. */
+const SCHEMA_ID_BYTES = 5;
+
+export class RecordFields {
+  #documents: Map<Uint8Array, unknown> | null = null;
+
+  constructor(private readonly record: PrintedRecord) {}
+
+  /**
+   * What is at a path: nothing, one value, or one for each header of that name. Bytes are
+   * text, and JSON where the path leads into them.
+   */
+  at(field: typeof FIELDS[number], path: readonly string[]): unknown[] {
+    const { record } = this;
+    switch (field) {
+      case "key":
+      case "value":
+        return this.#inside(record[field], path);
+      case "header":
+        return record.headers.filter(({ key }) => key === path[0])
+          .flatMap(({ value }) => this.#inside(value, path.slice(1)));
+      case "timestamp":
+        return follow(record.wideTimestampMs ?? record.timestampMs, path);
+      default:
+        return follow(record[field], path);
+    }
+  }
+
+  /** Whether key, value or a header has a text in it, in either case. */
+  mentions(lowerCase: string): boolean {
+    const { key, value, headers } = this.record;
+    const inText = (text: string) => text.toLowerCase().includes(lowerCase);
+    const inBytes = (bytes: Uint8Array | null) =>
+      bytes !== null && inText(decodeUtf8Lossy(bytes));
+    return inBytes(value) || inBytes(key) ||
+      headers.some((header) => inText(header.key) || inBytes(header.value));
+  }
+
+  #inside(bytes: Uint8Array | null, path: readonly string[]): unknown[] {
+    if (bytes === null) return follow(null, path);
+    if (path.length === 0) return [decodeUtf8Lossy(bytes)];
+    const documents = this.#documents ??= new Map();
+    if (!documents.has(bytes)) documents.set(bytes, documentOf(bytes));
+    return follow(documents.get(bytes), path);
+  }
+}
+
+/**
+ * The number that a text is in JSON, a whole one to its last digit; `null` if it is
+ * none.
+ */
+export function exactNumber(text: string): number | bigint | null {
+  if (!/^-?(0|[1-9]\d*)(\.\d+)?(e[+-]?\d{1,3})?$/i.test(text)) return null;
+  return /^-?\d{16,100}$/.test(text) ? BigInt(text) : Number(text);
+}
+
+function follow(root: unknown, path: readonly string[]): unknown[] {
+  let found = root;
+  for (const step of path) {
+    if (!(found instanceof Object) || !Object.hasOwn(found, step)) return [];
+    found = (found as Record<string, unknown>)[step];
+  }
+  return [found];
+}
+
+/** `null` for what has no fields. */
+function documentOf(bytes: Uint8Array): unknown {
+  const text = decodeUtf8Lossy(
+    bytes[0] === 0 ? bytes.subarray(SCHEMA_ID_BYTES) : bytes,
+  );
+  // An exception costs more than parsing, and a reviver several times as much.
+  if (!/^\s*[[{]/.test(text)) return null;
+  try {
+    return JSON.parse(text, /\d{16}/.test(text) ? keepDigits : undefined);
+  } catch {
+    return null;
+  }
+}
+
+function keepDigits(
+  _key: string,
+  value: unknown,
+  context?: { source: string },
+): unknown {
+  return typeof value === "number" ? exactNumber(context!.source) : value;
+}

@@ -1,0 +1,105 @@
+// The JAAS file that Java programs are given through JVM options in the environment:
+//
+//   KAFKA_OPTS=-Djava.security.auth.login.config=/etc/kafka/jaas.conf
+//
+// A user who starts kq in place of such a program still has that variable set.
+
+import { Secret } from "../../platform/config/secret.ts";
+import type { DigestLogin } from "../../platform/security/sasl/digest_md5.ts";
+import { parseJaasFile } from "../../platform/security/sasl/jaas.ts";
+import type { JaasSections } from "../../platform/security/sasl/jaas_logins.ts";
+import type { CommandContext } from "./command.ts";
+import { readNamedFile, textOf } from "./read_text.ts";
+import { UsageError } from "./usage_error.ts";
+import type { Setting } from "../../platform/config/coordinator/coordinator_config_load.ts";
+
+const JAAS_PROPERTY = "java.security.auth.login.config";
+
+/** Every JVM reads the first two before its command line, and the last one after it. */
+const withJvmVariables = (
+  variables: readonly string[],
+) => ["JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", ...variables, "_JAVA_OPTIONS"];
+
+/** The `-Dkey=value` flags in environment variables, in the order in which they apply. */
+export function systemProperties(
+  context: Pick<CommandContext, "process">,
+  variables: readonly string[],
+): Setting[] {
+  return withJvmVariables(variables).flatMap((source) =>
+    (context.process.env(source)?.match(/(?:"[^"]*"|'[^']*'|\S)+/g) ?? [])
+      .flatMap(
+        (word) => {
+          const [, key, text = ""] = /^-D([^=]+)(?:=(.*))?$/s
+            .exec(word.replaceAll(/"([^"]*)"|'([^']*)'/g, "$1$2")) ?? [];
+          return key === undefined ? [] : [{ key, text, source }];
+        },
+      )
+  );
+}
+
+/** The server settings among the JVM flags of a ZooKeeper server. */
+export function zookeeperProperties(
+  context: Pick<CommandContext, "process">,
+): Setting[] {
+  return systemProperties(context, ZOOKEEPER_VARIABLES).filter(({ key }) =>
+    /^(zookeeper\.|jute\.maxbuffer$|readonlymode\.enabled$)/.test(key) &&
+    // These are for the scripts, the logger and clients.
+    !/^zookeeper\.(log\.|root\.logger|jmx\.log4j|sasl\.client|clientCnxnSocket|client\.secure)/
+      .test(key)
+  );
+}
+
+/** Where the scripts of ZooKeeper look for Java's options, and those of Apache Kafka. */
+export const ZOOKEEPER_VARIABLES = [
+  "KAFKA_OPTS",
+  "EXTRA_ARGS",
+  "SERVER_JVMFLAGS",
+  "JVMFLAGS",
+];
+
+/**
+ * Its sections by name; none if there is no such file.
+ *
+ * @param variables Of the environment; the last that names a file counts.
+ * @throws {UsageError} If it cannot be read.
+ * @throws {ConfigError} If it is malformed.
+ */
+export function javaLogins(
+  context: CommandContext,
+  variables: readonly string[] = ["KAFKA_OPTS"],
+): JaasSections {
+  const property = systemProperties(context, variables)
+    .findLast(({ key }) => key === JAAS_PROPERTY);
+  if (property === undefined) return new Map();
+  // Java also takes "==FILE" and a file URL.
+  const path = property.text.replace(/^=?(file:(\/\/)?)?/, "");
+  return parseJaasFile(textOf(readNamedFile(context, path), path), path);
+}
+
+const DIGEST = "org.apache.zookeeper.server.auth.DigestLoginModule";
+/** ZooKeeper reads its DIGEST-MD5 passwords from the options of any of these. */
+export const PASSWORD_MODULES = /\.(Digest|Plain|Scram)LoginModule$/;
+
+/**
+ * The credentials with which Java clients authenticate to a coordinator: section
+ * `Client`, or another.
+ *
+ * @throws {UsageError} If they do so by something that is not spoken.
+ */
+export function coordinatorLogin(
+  sections: JaasSections,
+  section = "Client",
+): DigestLogin | null {
+  const [entry] = sections.get(section) ?? [];
+  if (entry === undefined) return null;
+  const { module, options } = entry;
+  const user = options.get("username");
+  const password = options.get("password");
+  if (PASSWORD_MODULES.test(module) && user && password) {
+    return { user, password: new Secret(password) };
+  }
+  throw new UsageError(
+    `logins of section ${section}: expected ${DIGEST} with username and password, ` +
+      `got ${module}`,
+  );
+}

@@ -1,0 +1,141 @@
+// Buffered standard output. It is silent if the reader has closed the pipe, and waits
+// for a slow reader, which it reports once.
+
+import {
+  type Clock,
+  HostError,
+  type Process,
+} from "../../platform/host/host.ts";
+import { ExitCode } from "./exit_code.ts";
+import { BrokenPipeError, ExitError } from "./usage_error.ts";
+
+/** What is collected before it is written. */
+const BUFFER_BYTES = 64 * 1024;
+/** A write that takes longer is worth a word. */
+const SLOW_MS = 3000;
+/** How long an interrupted command still waits for its reader. */
+const LAST_WRITE_MS = 1000;
+
+/** What it takes to wait for a slow reader. */
+export interface OutputPatience {
+  readonly clock: Clock;
+  /** Says one line on standard error. */
+  readonly note: (line: string) => void;
+  /** Aborted where the command is to end. */
+  readonly interrupted: AbortSignal;
+}
+
+/** Writes data to standard output. */
+export class Output {
+  readonly #process: Process;
+  readonly #patience: OutputPatience | null;
+  readonly #encoder = new TextEncoder();
+  #buffer = new Uint8Array(BUFFER_BYTES);
+  #sizeBytes = 0;
+  #failure: unknown = null;
+  #hasSaidSlow = false;
+
+  /** @param patience `null` waits for as long as it takes, without a word. */
+  constructor(process: Process, patience: OutputPatience | null = null) {
+    this.#process = process;
+    this.#patience = patience;
+  }
+
+  /** True if a person looks at it. */
+  get isTerminal(): boolean {
+    return this.#process.stdoutIsTerminal;
+  }
+
+  /** Adds text and the end of the line. */
+  async line(text: string): Promise<void> {
+    await this.bytes(this.#encoder.encode(`${text}\n`));
+  }
+
+  async text(text: string): Promise<void> {
+    await this.bytes(this.#encoder.encode(text));
+  }
+
+  /**
+   * Adds bytes, and writes what has come together once it is much.
+   *
+   * @throws {BrokenPipeError} If the reader has gone.
+   * @throws {ExitError} If the command is to end and the reader takes nothing.
+   */
+  async bytes(bytes: Uint8Array): Promise<void> {
+    if (this.#sizeBytes + bytes.length > BUFFER_BYTES) await this.flush();
+    if (bytes.length > BUFFER_BYTES) {
+      await this.#write(bytes);
+      return;
+    }
+    this.#buffer.set(bytes, this.#sizeBytes);
+    this.#sizeBytes += bytes.length;
+  }
+
+  /** Writes what has been collected; after a failure it fails again. */
+  async flush(): Promise<void> {
+    if (this.#failure !== null) throw this.#failure;
+    if (this.#sizeBytes === 0) return;
+    const bytes = this.#buffer.subarray(0, this.#sizeBytes);
+    this.#sizeBytes = 0;
+    await this.#write(bytes);
+  }
+
+  /**
+   * For commands that wait while there is nothing to write.
+   *
+   * @throws {BrokenPipeError} If the reader has gone.
+   */
+  checkReader(): void {
+    if (!this.#process.stdoutHasReader()) throw brokenPipe();
+  }
+
+  async #write(bytes: Uint8Array): Promise<void> {
+    if (this.#failure !== null) throw this.#failure;
+    try {
+      const writing = this.#process.writeStdout(bytes);
+      await (this.#patience === null
+        ? writing
+        : this.#waitFor(writing, this.#patience));
+    } catch (error) {
+      this.#failure = error instanceof HostError && error.kind === "closed"
+        ? brokenPipe()
+        : error;
+      throw this.#failure;
+    }
+  }
+
+  /** Waits for a write, but for an interrupted command not for long. */
+  async #waitFor(
+    writing: Promise<void>,
+    { clock, note, interrupted }: OutputPatience,
+  ): Promise<void> {
+    const { promise: givenUp, reject } = Promise.withResolvers<never>();
+    const cancels = [clock.after(SLOW_MS, () => {
+      if (this.#hasSaidSlow) return;
+      this.#hasSaidSlow = true;
+      note("waiting for standard output, which is blocked");
+    })];
+    const end = () =>
+      cancels.push(clock.after(LAST_WRITE_MS, () => reject(takesNothing())));
+    if (interrupted.aborted) end();
+    else interrupted.addEventListener("abort", end);
+    try {
+      await Promise.race([writing, givenUp]);
+    } finally {
+      interrupted.removeEventListener("abort", end);
+      for (const cancel of cancels) cancel();
+    }
+  }
+}
+
+function brokenPipe(): BrokenPipeError {
+  return new BrokenPipeError("the reader of standard output has gone");
+}
+
+function takesNothing(): ExitError {
+  return new ExitError(
+    ExitCode.INTERRUPTED,
+    "interrupted while standard output was blocked; the end of the output is " +
+      "missing",
+  );
+}

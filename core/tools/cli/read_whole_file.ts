@@ -1,0 +1,37 @@
+// Reads a small file whole, such as a configuration or a list of offsets.
+
+import { concatBytes } from "../../platform/base/bytes.ts";
+import { type Host, HostError } from "../../platform/host/host.ts";
+
+/** A larger file is not a hand-written one: `/dev/zero`, or records. */
+export const WHOLE_FILE_BYTES_MAX = 256 * 1024 * 1024;
+
+const CHUNK_BYTES = 64 * 1024;
+
+/**
+ * Reads to the end, wherever that is: a pipe does not tell its size.
+ *
+ * @throws {HostError} That names the path.
+ */
+export function readWholeFile(host: Host, path: string): Uint8Array {
+  const file = host.disk.open(path, "read");
+  const chunks: Uint8Array[] = [];
+  let position = 0;
+  try {
+    for (;;) {
+      const chunk = new Uint8Array(CHUNK_BYTES);
+      const count = file.readAt(chunk, position);
+      if (count === 0) return concatBytes(chunks);
+      chunks.push(chunk.subarray(0, count));
+      position += count;
+      if (position > WHOLE_FILE_BYTES_MAX) {
+        throw new HostError(
+          "other",
+          `Cannot take "${path}": more than ${WHOLE_FILE_BYTES_MAX} bytes`,
+        );
+      }
+    }
+  } finally {
+    file.close();
+  }
+}

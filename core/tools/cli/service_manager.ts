@@ -1,0 +1,68 @@
+// Notifies systemd of a server's state: starting, ready, alive, stopping.
+//
+// Source: sd_notify(3), sd_watchdog_enabled(3).
+
+import { nextBackoffMs } from "../../platform/base/backoff.ts";
+import type { Clock, Process } from "../../platform/host/host.ts";
+
+/** Nothing is told while one log is recovered, so each is given this long. */
+const ONE_LOG_US = 600_000_000;
+const PROGRESS_EVERY_MS = 500;
+const RETRY_MS = 100;
+
+export class ServiceManager {
+  readonly #clock: Clock;
+  readonly #send: (text: string) => boolean;
+  /** `null` if no watchdog looks at this process. */
+  readonly #aliveEveryMs: number | null;
+  #progressMs = -Infinity;
+  #cancel = () => {};
+
+  /** @param send Gives false where the text was not taken. */
+  constructor(clock: Clock, process: Process, send: (text: string) => boolean) {
+    this.#clock = clock;
+    this.#send = send;
+    const limitMs = Number(process.env("WATCHDOG_USEC")) / 1000;
+    const watched = Number(process.env("WATCHDOG_PID") ?? process.id);
+    this.#aliveEveryMs = limitMs > 0 && watched === process.id
+      ? limitMs / 3
+      : null;
+  }
+
+  /** A start that gets on is not ended for taking long. */
+  recovering(directory: string, done: number, count: number): void {
+    const nowMs = this.#clock.monotonicMs();
+    if (nowMs - this.#progressMs < PROGRESS_EVERY_MS) return;
+    this.#progressMs = nowMs;
+    const text = `recovering ${done}/${count} in ${directory}`;
+    this.#send(`EXTEND_TIMEOUT_USEC=${ONE_LOG_US}\n${status(text)}`);
+  }
+
+  /** Said until it is taken: the manager's queue may be full while a machine boots. */
+  ready(line: string, retryMs = RETRY_MS): void {
+    if (this.#send(`READY=1\n${status(line)}`)) return this.#stayAlive();
+    this.#cancel = this.#clock.after(
+      retryMs,
+      () => this.ready(line, nextBackoffMs(retryMs, 100 * RETRY_MS)),
+    );
+  }
+
+  stopping(): void {
+    this.#cancel();
+    this.#send(`STOPPING=1\n${status("stopping")}`);
+  }
+
+  /** By a timer of the event loop, so that it ends where that stands still. */
+  #stayAlive(): void {
+    if (this.#aliveEveryMs === null) return;
+    this.#cancel = this.#clock.after(this.#aliveEveryMs, () => {
+      this.#send("WATCHDOG=1");
+      this.#stayAlive();
+    });
+  }
+}
+
+/** A second line would be taken for another order. */
+function status(text: string): string {
+  return `STATUS=${text.replaceAll(/[\r\n]/g, " ")}`;
+}

@@ -1,0 +1,47 @@
+import { deepStrictEqual } from "node:assert/strict";
+import { sleep } from "../../platform/host/host.ts";
+import { FakeProcess } from "../../testing/fakes/fake_process.ts";
+import { simHost } from "../../testing/sim/host.ts";
+import { ServiceManager } from "./service_manager.ts";
+
+/** What is told in a life of 3.5 s; the first `refusals` texts are not taken. */
+async function told(env: Record<string, string>, refusals = 0) {
+  const sim = simHost(1);
+  const { clock } = sim.host;
+  const texts: string[] = [];
+  const manager = new ServiceManager(
+    clock,
+    new FakeProcess({ env }),
+    (text) => refusals-- <= 0 && texts.push(text) > 0,
+  );
+  await sim.run(async () => {
+    for (let done = 0; done < 3; done++) {
+      manager.recovering("/a\nREADY=1", done, 3);
+      await sleep(clock, 300);
+    }
+    manager.ready("up");
+    await sleep(clock, 2600);
+    manager.stopping();
+    await sleep(clock, 5000);
+  });
+  return texts;
+}
+
+const READY = "READY=1\nSTATUS=up";
+const STOPPING = "STOPPING=1\nSTATUS=stopping";
+
+Deno.test("a service manager hears of recovery, readiness, life and the stop", async () => {
+  deepStrictEqual(await told({ WATCHDOG_USEC: "3000000" }), [
+    "EXTEND_TIMEOUT_USEC=600000000\nSTATUS=recovering 0/3 in /a READY=1",
+    "EXTEND_TIMEOUT_USEC=600000000\nSTATUS=recovering 2/3 in /a READY=1",
+    READY,
+    "WATCHDOG=1",
+    "WATCHDOG=1",
+    STOPPING,
+  ]);
+});
+
+Deno.test("readiness is told until it is taken, and another's watchdog is left alone", async () => {
+  const env = { WATCHDOG_USEC: "3000000", WATCHDOG_PID: "1" };
+  deepStrictEqual(await told(env, 4), [READY, STOPPING]);
+});

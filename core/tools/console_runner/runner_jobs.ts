@@ -1,0 +1,140 @@
+// The runner's side: runs the commands that its broker sends, concurrently.
+//
+// A job has no environment and no access to files, so it cannot pick up the profile or
+// credentials of the user who started the broker.
+
+import { decodeUtf8Lossy, encodeUtf8 } from "../../platform/base/bytes.ts";
+import { Serial } from "../../platform/base/serial.ts";
+import { KIB } from "../../platform/base/units.ts";
+import { run, type World } from "../cli/run.ts";
+import {
+  type Disk,
+  type Host,
+  HostError,
+  type Process,
+} from "../../platform/host/host.ts";
+import { inputLines } from "../../platform/host/input_lines.ts";
+import type { CallEvent } from "../../broker/features/console/call.ts";
+import {
+  type Job,
+  type Order,
+  TOKEN_PATH,
+} from "../../broker/features/console/runner_orders.ts";
+
+/** The most output that the broker handles in one turn. */
+const PIECE_BYTES = 64 * KIB;
+
+/** Follows orders until standard input ends. @returns The exit code. */
+export async function runJobs(
+  { host, process, table }: World,
+): Promise<number> {
+  const jobs = new Map<number, JobProcess>();
+  const output = new Serial();
+  const begin = async (id: number, job: Job) => {
+    const tell = (event: CallEvent) => {
+      const line = encodeUtf8(`${id} ${JSON.stringify(event)}\n`);
+      // Where the broker has gone, the input ends as well.
+      output.run(() => process.writeStdout(line)).catch(() => {});
+    };
+    const own = new JobProcess(tell, job.input);
+    jobs.set(id, own);
+    tell({
+      exitCode: await run(job.words, {
+        host: hostOf(host, job),
+        process: own,
+        table,
+      }),
+    });
+    jobs.delete(id);
+  };
+  for await (const line of inputLines(process)) {
+    const order: Order = JSON.parse(line);
+    if (order.kind === "run") void begin(order.id, order.job);
+    else jobs.get(order.id)?.[order.kind]();
+  }
+  return 0;
+}
+
+function refuse(): never {
+  throw new HostError("permission", "The console has no files or processes");
+}
+
+const NO_DISK = new Proxy({} as Disk, {
+  get: (_, name) => name === "stat" ? () => null : refuse,
+});
+
+function hostOf(host: Host, { token = "" }: Job): Host {
+  return {
+    ...host,
+    disk: NO_DISK,
+    // Besides, only the broker names one: the certificates to trust.
+    readFile: (path) =>
+      path === TOKEN_PATH ? encodeUtf8(token) : host.readFile(path),
+  };
+}
+
+/** What one job takes for its process. */
+class JobProcess implements Process {
+  readonly id = 0;
+  readonly workingDirectory = "/";
+  readonly stdinIsTerminal = false;
+  readonly stdoutIsTerminal = false;
+  readonly stderrIsTerminal = false;
+  readonly env = () => undefined;
+  readonly envNames = () => [];
+  readonly residentBytes = () => 0;
+  readonly onSignal = () => () => {};
+  readonly startAnother = refuse;
+  readonly startDaemon = refuse;
+  readonly terminate = refuse;
+  readonly #decoder = new TextDecoder();
+  readonly #stopped = Promise.withResolvers<void>();
+  #hasReader = true;
+  /** Lets the next piece of output go. */
+  more = () => {};
+
+  #input: Uint8Array;
+
+  constructor(
+    private readonly tell: (event: CallEvent) => void,
+    input?: string,
+  ) {
+    this.#input = encodeUtf8(input === undefined ? "" : `${input}\n`);
+  }
+
+  readStdin(target: Uint8Array): Promise<number | null> {
+    const piece = this.#input.subarray(0, target.length);
+    target.set(piece);
+    this.#input = this.#input.subarray(piece.length);
+    return Promise.resolve(piece.length || null);
+  }
+
+  stop(): void {
+    this.#hasReader = false;
+    this.#stopped.resolve();
+    this.more();
+  }
+
+  async writeStdout(bytes: Uint8Array): Promise<void> {
+    for (let start = 0; start < bytes.length; start += PIECE_BYTES) {
+      if (!this.#hasReader) {
+        throw new HostError("closed", "The browser has gone");
+      }
+      const piece = bytes.subarray(start, start + PIECE_BYTES);
+      this.tell({ out: this.#decoder.decode(piece, { stream: true }) });
+      await new Promise<void>((more) => this.more = more);
+    }
+  }
+
+  stdoutHasReader(): boolean {
+    return this.#hasReader;
+  }
+
+  writeStderr(bytes: Uint8Array): void {
+    this.tell({ err: decodeUtf8Lossy(bytes) });
+  }
+
+  onParentEnded(run: () => void): void {
+    this.#stopped.promise.then(run);
+  }
+}

@@ -1,0 +1,145 @@
+// The type of a kq doctor check, and how checks are run.
+
+import { printable } from "../cli/formats/rows.ts";
+import { asError, isUnsupported } from "../../client/client_error.ts";
+import type { LoadedBrokerConfig } from "../../platform/config/broker/broker_config_load.ts";
+import type { LoadedCoordinatorConfig } from "../../platform/config/coordinator/coordinator_config_load.ts";
+import type { Membership } from "../../ensemble/membership.ts";
+import type { Host } from "../../platform/host/host.ts";
+import type { NameService } from "../../platform/host/name_service.ts";
+import type { JaasSections } from "../../platform/security/sasl/jaas_logins.ts";
+import { type ExaminedCluster, NotAvailableError } from "./examined_cluster.ts";
+
+export interface Finding {
+  readonly what: string;
+  /** Why it hurts. */
+  readonly why: string;
+  /** The command that fixes it, or else what to do. */
+  readonly mend: string;
+}
+
+/** Something to know that is no problem. */
+export interface Note {
+  readonly note: string;
+}
+
+/** An error stands for a part that could not be looked at. */
+export type Findings = readonly (Finding | Note | Error)[];
+
+/** A broker's configuration, and the machine that is to run it. */
+export interface ExaminedFile extends LoadedBrokerConfig {
+  readonly path: string;
+  readonly host: Host;
+  readonly names: NameService;
+  /** Reads the JAAS file that `KAFKA_OPTS` names. */
+  readonly readJaas: () => JaasSections;
+}
+
+/** A coordinator's configuration. */
+export interface ExaminedZooCfg extends LoadedCoordinatorConfig {
+  readonly path: string;
+  readonly membership: Membership | null;
+}
+
+/** What there is to look at. */
+export interface Examined {
+  readonly file?: ExaminedFile;
+  readonly zooCfg?: ExaminedZooCfg;
+  readonly cluster?: ExaminedCluster;
+}
+
+export interface Check {
+  readonly name: string;
+  readonly ofFile?: (file: ExaminedFile) => Findings | Promise<Findings>;
+  readonly ofZooCfg?: (file: ExaminedZooCfg) => Findings;
+  readonly ofCluster?: (cluster: ExaminedCluster) => Promise<Findings>;
+}
+
+/** A row of the report. */
+export type Outcome = {
+  readonly check: string;
+  /** `skipped`: it cannot be known here. `failed`: asking for it went wrong. */
+  readonly status: "ok" | "found" | "skipped" | "failed";
+  readonly what: string | null;
+  readonly why: string | null;
+  readonly mend: string | null;
+};
+
+/** Runs checks at once; one that has nothing to look at gives no row. */
+export async function examine(
+  checks: readonly Check[],
+  { file, zooCfg, cluster }: Examined,
+): Promise<Outcome[]> {
+  const all = await Promise.all(checks.map(async (check) => {
+    const { name, ofFile, ofZooCfg, ofCluster } = check;
+    const looks: (() => Findings | Promise<Findings>)[] = [];
+    if (file && ofFile) looks.push(() => ofFile(file));
+    if (zooCfg && ofZooCfg) looks.push(() => ofZooCfg(zooCfg));
+    if (cluster && ofCluster) looks.push(() => ofCluster(cluster));
+    if (looks.length === 0) return [];
+    return outcomesOf(name, await ofEach(looks, (look) => look()));
+  }));
+  return all.flat();
+}
+
+/** Each once: brokers often have the same to say. */
+export function outcomesOf(check: string, findings: Findings): Outcome[] {
+  const ok = {
+    check,
+    status: "ok",
+    what: null,
+    why: null,
+    mend: null,
+  } as const;
+  const rows = findings.map((each): Outcome => {
+    if ("note" in each) return { ...ok, what: each.note };
+    if (!(each instanceof Error)) return { check, status: "found", ...each };
+    const isUnknown = each instanceof NotAvailableError || isUnsupported(each);
+    const status = isUnknown ? "skipped" : "failed";
+    return { ...ok, status, what: each.message };
+  });
+  if (rows.length === 0) return [ok];
+  return [...new Map(rows.map((row) => [row.what, row])).values()];
+}
+
+/** Looks at several things at once; one that fails does not hide the others. */
+export async function ofEach<T>(
+  items: Iterable<T>,
+  look: (item: T) => Findings | Promise<Findings>,
+): Promise<Findings> {
+  const all = await Promise.all([...items].map(async (item) => {
+    try {
+      return await look(item);
+    } catch (error) {
+      return [asError(error)];
+    }
+  }));
+  return all.flat();
+}
+
+/** @param lines As a server says them at its start: what is so, then what to do. */
+export function openFindings(who: string, lines: readonly string[]): Findings {
+  return lines.map((line) => {
+    const [what, ...mend] = line.split("; ");
+    return {
+      what: `${who}: ${what}`,
+      why: "any client that reaches it can access the data",
+      mend: mend.join("; "),
+    };
+  });
+}
+
+/** A command with a name that others chose as its argument, safe to paste into a shell. */
+export function commandOn(command: string, name: string): string {
+  return `${command} ${name.startsWith("-") ? "-- " : ""}${shellWord(name)}`;
+}
+
+function shellWord(text: string): string {
+  if (/^[\w.:-]+$/.test(text)) return text;
+  if (printable(text) === text) return `'${text.replaceAll("'", "'\\''")}'`;
+  // By their bytes, so that it holds in every locale and a shell without $'' runs nothing.
+  const bytes = encodeURIComponent(text.toWellFormed()).replaceAll("'", "%27");
+  return `$'${bytes.replaceAll("%", "\\x")}'`;
+}
+
+export const DAY_MS = 86_400_000;

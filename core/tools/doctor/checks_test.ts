@@ -1,0 +1,525 @@
+// Each check of kq doctor, on real brokers: silent where all is well, and then broken.
+
+import {
+  deepStrictEqual,
+  doesNotMatch,
+  match,
+  strictEqual,
+} from "node:assert/strict";
+import { createAdmin } from "../../client/admin.ts";
+import { denoHost } from "../../platform/host/deno_host.ts";
+import { type Disk, sleep } from "../../platform/host/host.ts";
+import type { NameService } from "../../platform/host/name_service.ts";
+import { shownCertificate } from "../../platform/host/tls/certificates.ts";
+import type { MetadataRecordInput } from "../../log/metadata_log/records.ts";
+import { altered } from "../../testing/altered.ts";
+import {
+  identity,
+  testAuthority,
+} from "../../testing/fixtures/certificates.ts";
+import { DoctorScene } from "../../testing/fixtures/doctor_scene.ts";
+import {
+  configRecord,
+  ordersCluster,
+  writeKafkaNode,
+} from "../../testing/fixtures/kraft_data.ts";
+import { FakeCluster } from "../../testing/fakes/fake_broker.ts";
+import { freePorts } from "../../testing/free_ports.ts";
+import { leaveHanging } from "../../testing/hanging_transaction.ts";
+import { loadLazyModules } from "../../testing/lazy_modules.ts";
+import { limitToRelease } from "../../testing/fakes/old_broker.ts";
+import { simHost } from "../../testing/sim/host.ts";
+import { waitUntil } from "../../testing/wait_until.ts";
+import { DAY_MS, examine } from "./check.ts";
+import { CHECKS } from "./checks.ts";
+import { ExaminedCluster } from "./examined_cluster.ts";
+
+type Found = (
+  ...rest: [words?: string[], host?: typeof real]
+) => Promise<string>;
+type Breakage = (scene: DoctorScene, found: Found) => Promise<void>;
+
+const KQ = new URL("../../../scripts/kq", import.meta.url).pathname;
+const real = denoHost();
+const another = () => `127.0.0.1:${freePorts()}`;
+const withDisk = (changes: Partial<Disk>) =>
+  altered(real, { disk: altered(real.disk, changes) });
+const ahead = (ms: number) =>
+  altered(real, {
+    clock: altered(real.clock, { wallMs: () => Date.now() + ms }),
+  });
+const configured = (scene: DoctorScene, ...lines: string[]) => [
+  scene.file("server.properties", `log.dirs=${scene.directory}/new`, ...lines),
+];
+const zooCfg = (scene: DoctorScene, ...lines: string[]) => [
+  scene.file(
+    "zoo.cfg",
+    `dataDir=${scene.directory}`,
+    "clientPort=2181",
+    ...lines,
+  ),
+];
+
+/** @returns How to stop the second. */
+async function twoBrokers(scene: DoctorScene, ...keysOfSecond: string[]) {
+  const connect = await scene.coordinator();
+  await scene.broker([connect, "broker.id=1"]);
+  const keys = [connect, "broker.id=2", ...keysOfSecond];
+  const stop = await scene.broker(keys, real, another());
+  await scene.kq("wait cluster --brokers 2 --interval 20ms");
+  return stop;
+}
+
+/** Expects a finding, runs the command that it names, and waits for it to go. */
+async function mended(
+  scene: DoctorScene,
+  found: Found,
+  what: RegExp,
+  more = "",
+) {
+  const text = await found();
+  match(text, what);
+  await scene.kq(text.split(" kq ").at(-1) + more);
+  for (let i = 0; i < 1000 && await found() !== ""; i++) {
+    await sleep(real.clock, 20);
+  }
+  strictEqual(await found(), "");
+}
+
+async function groupBehind(scene: DoctorScene): Promise<void> {
+  await scene.broker();
+  await scene.kq("produce t", "a\nb\n");
+  await scene.kq("offset reset done --topic t --to-latest --execute");
+  await scene.kq("offset reset g --topic t --to-earliest --execute");
+}
+
+/** What a check says of simulated brokers of these releases. */
+async function ofReleases(check: string, releases: string[], names = {}) {
+  await loadLazyModules();
+  const sim = simHost(1);
+  const fake = new FakeCluster(sim, releases.length);
+  return await sim.run(async () => {
+    releases.forEach((release, i) => limitToRelease(fake.brokers[i], release));
+    await fake.start();
+    const admin = createAdmin(sim.host, {
+      "bootstrap.servers": fake.bootstrap,
+    });
+    const cluster = await ExaminedCluster.open(
+      sim.host,
+      names as NameService,
+      admin,
+    );
+    const rows = await examine(
+      CHECKS.filter(({ name }) => name === check),
+      { cluster },
+    );
+    admin.close();
+    return rows.map(({ what }) => what).join("\n");
+  });
+}
+
+const BREAKAGES: Record<string, Breakage> = {
+  addresses: async (scene, found) => {
+    const told = another();
+    await scene.broker([`advertised.listeners=PLAINTEXT://${told}`]);
+    match(await found(), new RegExp(`to ${told}, which is unreachable`));
+    match(
+      (await scene.run(["doctor"])).stderr,
+      /health.*no broker is reachable/,
+    );
+    await scene.broker([], real, told);
+    match(await found(), /where another cluster responds/);
+    strictEqual(await found(["-b", told]), "");
+  },
+  bootstrap: async (scene, found) => {
+    const other = another();
+    await scene.broker();
+    await scene.broker([], real, other);
+    strictEqual(await found(), "");
+    match(await found([`-b${scene.address},${other}`]), /another cluster/);
+  },
+  dns: async () => {
+    const answer = <T>(value: T | null) =>
+      value === null ? Promise.reject(new Error()) : Promise.resolve(value);
+    const found = (addresses: string[] | null, back: string | null) =>
+      ofReleases("dns", ["2.3"], {
+        addressesOf: (name: string) =>
+          answer(name === "other" ? [] : addresses),
+        nameOf: () => answer(back),
+      });
+    strictEqual(await found(["127.0.0.7"], "alias"), "");
+    match(await found(null, null), /does not resolve here/);
+    match(
+      await found(["127.0.0.7"], null),
+      /127.0.0.7, which has no reverse DNS name/,
+    );
+    match(
+      await found(["127.0.0.7"], "other"),
+      /name other resolves to another address/,
+    );
+  },
+  "fault-injection": async (scene, found) => {
+    strictEqual(await found(configured(scene)), "");
+    await scene.broker(["fault.injection.enable=true"]);
+    match(await found(), /fault injection is enabled/);
+    const file = configured(scene, "fault.injection.enable=true");
+    match(await found(file), /fault injection is enabled/);
+  },
+  "open-listeners": async (scene, found) => {
+    // It believes to listen everywhere, and does on loopback.
+    const net = altered(real.net, {
+      listen: ({ port }, ...rest) =>
+        real.net.listen({ host: "127.0.0.1", port }, ...rest),
+    });
+    await scene.broker([
+      `listeners=PLAINTEXT://${scene.address.replace("127.0.0.1", "0.0.0.0")}`,
+      `advertised.listeners=PLAINTEXT://${scene.address}`,
+    ], altered(real, { net }));
+    const open = /listener PLAINTEXT is open .* clients are not authenticated/;
+    match(await found(), open);
+    match(await found(configured(scene)), open);
+    match(await ofReleases("open-listeners", ["0.10.2"]), open);
+    const own = configured(scene, `listeners=PLAINTEXT://${another()}`);
+    strictEqual(await found(own), "");
+  },
+  certificates: async (scene, found) => {
+    const { chain, privateKey } = identity(testAuthority(), "mine");
+    const port = freePorts();
+    const keys = [
+      `listeners=PLAINTEXT://${scene.address},SSL://127.0.0.1:${port}`,
+      "ssl.keystore.type=PEM",
+      `ssl.keystore.location=${scene.file("key.pem", privateKey, chain)}`,
+    ];
+    await scene.broker(keys);
+    for (const words of [[], configured(scene, ...keys)]) {
+      strictEqual(await found(words, ahead(-30 * DAY_MS)), "");
+      match(await found(words, ahead(-28 * DAY_MS)), /CN=mine of .* ends on/);
+      match(await found(words, ahead(2 * DAY_MS)), /ended on/);
+    }
+    const shown = await shownCertificate(
+      { host: "127.0.0.1", port },
+      null,
+      60_000,
+    );
+    strictEqual(shown.subject, "CN=mine");
+  },
+  jwks: async (scene, found) => {
+    const port = freePorts();
+    const issuer = Deno.serve(
+      { hostname: "127.0.0.1", port, onListen() {} },
+      () => Response.json({ keys: [{ kty: "RSA" }] }),
+    );
+    const url = `http://127.0.0.1:${port}/keys`;
+    const key = `sasl.oauthbearer.jwks.endpoint.url=${url}?secret`;
+    await scene.broker([key]);
+    strictEqual(await found(), "");
+    await issuer.shutdown();
+    for (const words of [[], configured(scene, key)]) {
+      match(
+        await found(words),
+        new RegExp(`signing keys from ${url} (?!.*secret)`),
+      );
+    }
+  },
+  health: async (scene, found) => {
+    const stop = await twoBrokers(scene);
+    await scene.kq("topic create t --replication-factor 2");
+    await scene.kq("wait cluster --healthy");
+    strictEqual(await found(), "");
+    await stop();
+    match(await found(), /broker 2 is offline|under-replicated: t:0/);
+  },
+  replication: async (scene, found) => {
+    await twoBrokers(scene);
+    await scene.kq("topic create t --replication-factor 1");
+    await mended(scene, found, /topic t has one replica/);
+  },
+  "min-insync": async (scene, found) => {
+    await scene.broker();
+    await scene.kq("topic create t --config min.insync.replicas=2");
+    await mended(scene, found, /t needs 2 in-sync replicas and has only 1/);
+    const of = (factor: number) =>
+      configured(
+        scene,
+        "min.insync.replicas=2",
+        `default.replication.factor=${factor}`,
+      );
+    match(await found(of(2)), /needs 2 in-sync replicas and has only 2/);
+    strictEqual(await found(of(3)), "");
+  },
+  "unclean-election": async (scene, found) => {
+    const key = "unclean.leader.election.enable=true";
+    await scene.broker([key]);
+    await scene.kq("topic create -- -t");
+    await mended(scene, found, /topic -t allows unclean/);
+    match(await found(configured(scene, key)), /allows unclean/);
+  },
+  data: async (scene, found) => {
+    Deno.mkdirSync(`${scene.directory}/new/orders-0`, { recursive: true });
+    strictEqual(await found(configured(scene)), "");
+    scene.file("new/meta.properties", "version=1", "node.id=1");
+    match(await found(configured(scene)), /1 partition of .* in KRaft mode/);
+  },
+  adoption: async (scene, found) => {
+    const words = configured(
+      scene,
+      "process.roles=broker,controller",
+      "node.id=1",
+      "listeners=PLAINTEXT://127.0.0.1:9092,CONTROLLER://127.0.0.1:9093",
+      "controller.listener.names=CONTROLLER",
+      "controller.quorum.voters=1@127.0.0.1:9093",
+    );
+    const write = (...more: MetadataRecordInput[]) =>
+      writeKafkaNode(real.disk, `${scene.directory}/new`, {
+        nodeId: 1,
+        records: [...ordersCluster([1]), ...more],
+        orders: ["a"],
+      });
+    await write();
+    strictEqual(await found(words), "");
+    const { stdout } = await scene.run(["doctor", "--only=adoption", ...words]);
+    match(
+      stdout,
+      /^adoption: kq will adopt .* with 1 topic \(1 partition\), 1 user/,
+    );
+    await write(configRecord(2, "orders", "remote.storage.enable", "true"));
+    match(await found(words), /topic orders uses tiered storage/);
+  },
+  disk: async (scene, found) => {
+    const space = { totalBytes: 9e6, freeBytes: 3.5e6 };
+    const host = withDisk({ space: () => space });
+    await scene.broker(["log.dirs.min.free.bytes=0"], host);
+    await scene.kq("produce t", `${"x".repeat(1000)}\n`.repeat(1000));
+    match(await found(), /3.5 MB of 9 MB free, and will be full within 4 days/);
+    strictEqual(await found([], ahead(2 * DAY_MS)), "", "nothing came today");
+    await scene.kq(`config set topic t retention.ms=${3 * DAY_MS}`);
+    strictEqual(await found(), "", "retention makes room in time");
+    space.freeBytes = 1e5;
+    match(await found(configured(scene), host), /has 100 kB of 9 MB free/);
+  },
+  "tiered-storage": async (scene, found) => {
+    // A file is where the store needs a directory.
+    const store = scene.file("store");
+    await scene.broker([
+      `remote.log.storage.url=${store}`,
+      "remote.log.manager.task.interval.ms=20",
+    ]);
+    strictEqual(await found(), "");
+    await scene.kq("topic create t --config remote.storage.enable=true");
+    await waitUntil(async () => /t-0: Cannot/.test(await found()), "a finding");
+    Deno.removeSync(store);
+    await waitUntil(async () => await found() === "", "no finding");
+  },
+  clocks: async (scene, found) => {
+    await scene.broker([], ahead(60_500));
+    match(await found(), /broker \d+ is [56]\d\.\d s ahead of this machine/);
+    match(
+      await found([], ahead(120_000)),
+      /this machine is .* ahead of broker/,
+    );
+    strictEqual(await found([], ahead(60_000)), "");
+  },
+  "open-files": async (scene, found) => {
+    let limit = 1024;
+    const limits = () => scene.file("limits", `Max open files ${limit}`);
+    const host = withDisk({
+      open: (path, mode) =>
+        real.disk.open(path === "/proc/self/limits" ? limits() : path, mode),
+    });
+    const file = scene.file(
+      "limited",
+      `listeners=PLAINTEXT://${scene.address}`,
+    );
+    await using _limited = new Deno.Command("sh", {
+      args: ["-c", `ulimit -n ${limit}; exec "$0" broker start "$1"`, KQ, file],
+      cwd: scene.directory,
+      stderr: "null",
+    }).spawn();
+    await scene.kq("wait cluster --interval 50ms");
+    match(await found(), /may open 1024 files and has \d+ open/);
+    match(await found(configured(scene), host), /may open 1024 files/);
+    limit = 100_000;
+    strictEqual(await found(configured(scene), host), "");
+  },
+  fsync: async (scene, found) => {
+    let syncMs = 0, nowMs = 0;
+    const host = withDisk({
+      open: (...named) =>
+        altered(real.disk.open(...named), {
+          sync: () => (nowMs += 5 * syncMs, sleep(real.clock, syncMs)),
+        }),
+    });
+    // A clock that only the disk moves, whatever else this machine does.
+    const clock = altered(real.clock, { monotonicMs: () => nowMs });
+    const probed = () => found(configured(scene), altered(host, { clock }));
+    await scene.broker(["log.flush.interval.messages=1"], host);
+    strictEqual(await probed(), "");
+    syncMs = 100;
+    await scene.kq("produce t", "a\n");
+    match(await probed(), /latency is 500 ms in /);
+    match(await found(), /latency is \d+ ms on broker/);
+  },
+  "idle-groups": async (scene, found) => {
+    await groupBehind(scene);
+    await mended(scene, found, /^group "g" .* a lag of 2.*$/, " --yes");
+  },
+  "offset-retention": async (scene, found) => {
+    await groupBehind(scene);
+    strictEqual(await found([], ahead(3 * DAY_MS)), "");
+    match(await found([], ahead(4 * DAY_MS)), /^group "g" .* \(10080\).*$/);
+  },
+  "dead-letters": async (scene, found) => {
+    await scene.broker();
+    await scene.kq("config set group g errors.deadletterqueue.topic.name=dead");
+    match(await found(), /"dead" of group "g" does not start with "dlq."/);
+    await scene.kq(
+      "config set group g errors.deadletterqueue.topic.name=dlq.t",
+    );
+    await mended(scene, found, /"dlq.t" of group "g" does not exist/);
+    await scene.kq(
+      "config unset topic dlq.t errors.deadletterqueue.group.enable",
+    );
+    await mended(
+      scene,
+      found,
+      /does not have errors.deadletterqueue.group.enable=true/,
+    );
+  },
+  transactions: async (scene, found) => {
+    await scene.broker(["transaction.partition.verification.enable=false"]);
+    await scene.kq("produce t", "a\n");
+    await leaveHanging({ broker: scene }, { producerId: 7, ageMs: DAY_MS });
+    strictEqual(await found([], ahead(-DAY_MS)), "");
+    await mended(scene, found, /hangs in t:0 from offset 1/, " --yes");
+  },
+  keys: async (scene, found) => {
+    const of = (line: string) => found(configured(scene, line));
+    strictEqual(await of("num.partitions=3"), "");
+    match(
+      await of("background.threads=8"),
+      /no effect in kq: background.threads/,
+    );
+    match(await of("num.partitions=x"), /server.properties:2 num.partitions/);
+  },
+  "differing-keys": async (scene, found) => {
+    await twoBrokers(scene, "num.partitions=6", "broker.rack=b");
+    const text = await found();
+    match(text, /^num.partitions is 1 on broker 1 but 6 on broker 2.*$/);
+    match(await scene.kq(text.split(" kq ")[1]), /6/);
+  },
+  versions: async () => {
+    strictEqual(await ofReleases("versions", ["2.3", "2.3"]), "");
+    match(
+      await ofReleases("versions", ["2.3", "0.10.2"]),
+      /Kafka 2.3 on broker \d but Kafka 0.10.2 on broker \d/,
+    );
+  },
+  coordinators: async (scene, found) => {
+    const connect = await scene.coordinator();
+    await scene.broker([`${connect},${another()}`]);
+    match(await found(), /2 coordinators vote/);
+    strictEqual(await found(configured(scene, connect)), "");
+    scene.file("myid", "1");
+    const servers = [1, 2].map((id) =>
+      `server.${id}=${another()}:${freePorts()}`
+    );
+    match(await found(zooCfg(scene, ...servers)), /2 coordinators vote/);
+  },
+  "open-coordinators": async (scene, found) => {
+    // Whatever the name, it leads to loopback.
+    const net = altered(real.net, {
+      connect: ({ port }, options) =>
+        real.net.connect({ host: "127.0.0.1", port }, options),
+    });
+    const of = (connect: string) =>
+      found(
+        configured(scene, connect.replace("127.0.0.1", "far")),
+        altered(real, { net }),
+      );
+    match(
+      await of(await scene.coordinator()),
+      /far:\d+ responds without authentication/,
+    );
+    const closed = await scene.coordinator(
+      "enforce.auth.enabled=true",
+      "enforce.auth.schemes=x509",
+    );
+    strictEqual(await of(closed), "");
+    match(await found(zooCfg(scene)), /port 2181 is open to the network/);
+    strictEqual(await found(zooCfg(scene, "clientPortAddress=127.0.0.1")), "");
+  },
+};
+
+Deno.test("every check has a test that breaks it, and a row in the manual", () => {
+  const names = CHECKS.map(({ name }) => name);
+  deepStrictEqual(Object.keys(BREAKAGES), names);
+  const page = Deno.readTextFileSync(
+    new URL("../../../docs/doctor.md", import.meta.url),
+  );
+  deepStrictEqual(names.filter((name) => !page.includes(`| \`${name}\``)), []);
+});
+
+for (const [name, breakage] of Object.entries(BREAKAGES)) {
+  Deno.test(`doctor finds what is wrong: ${name}`, async () => {
+    await using scene = new DoctorScene();
+    await breakage(scene, (words, host) => scene.found(name, words, host));
+  });
+}
+
+Deno.test("certificates reports a listener with a version 1 certificate", async () => {
+  await using scene = new DoctorScene();
+  const { privateKey, chains } = JSON.parse(Deno.readTextFileSync(
+    new URL("../../../testdata/certificates/chains.json", import.meta.url),
+  ));
+  const found = (chain: string) =>
+    scene.found(
+      "certificates",
+      configured(
+        scene,
+        `listeners=PLAINTEXT://${scene.address},SSL://${another()}`,
+        "ssl.keystore.type=PEM",
+        `ssl.keystore.location=${scene.file("key.pem", privateKey, chain)}`,
+      ),
+    );
+  match(
+    await found(chains.version1.chain),
+    /listener SSL: its certificate is X\.509 version 1.* => kq certs reissue/,
+  );
+  doesNotMatch(await found(chains.rsa.chain), /reissue/);
+});
+
+Deno.test("open-coordinators reports open znodes until kq zk secure has run", async () => {
+  await using scene = new DoctorScene();
+  const module = "org.apache.zookeeper.server.auth.DigestLoginModule required";
+  const jaas = scene.file(
+    "kafka.jaas",
+    `Server { ${module} user_kafka="secret"; };`,
+    `Client { ${module} username="kafka" password="secret"; };`,
+  );
+  scene.env.KAFKA_OPTS = `-Djava.security.auth.login.config=${jaas}`;
+  const connect = await scene.coordinator();
+  await scene.broker([connect]);
+  const found = (...lines: string[]) =>
+    scene.found("open-coordinators", configured(scene, connect, ...lines));
+  strictEqual(await found(), "");
+  await mended(
+    scene,
+    () => found("zookeeper.set.acl=true"),
+    /znodes are open despite .*\/brokers\/topics.* => kq zk secure -z /,
+  );
+});
+
+Deno.test("offset-retention does not take compacted records for old ones", async () => {
+  await using scene = new DoctorScene();
+  await scene.broker(["log.cleaner.backoff.ms=50"]);
+  await scene.kq(
+    "topic create kv --config cleanup.policy=compact --config segment.ms=1 --config min.cleanable.dirty.ratio=0",
+  );
+  await scene.kq("produce kv --key k", "first\n");
+  await scene.kq("offset reset g --topic kv --to-earliest --execute");
+  await waitUntil(async () => {
+    await scene.kq("produce kv --key k", "later\n");
+    return !(await scene.kq("consume kv --until-end")).includes("first");
+  }, "compaction");
+  strictEqual(await scene.found("offset-retention"), "");
+});

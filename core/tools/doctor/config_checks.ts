@@ -1,0 +1,100 @@
+// kq doctor checks for settings that have no effect, and for brokers whose
+// configurations differ.
+
+import { ConfigSource } from "../../client/admin.ts";
+import { releaseServing } from "../../platform/wire/kafka/releases.ts";
+import { configRemarks } from "../admin/config_warnings.ts";
+import { type Check, type Findings, ofEach } from "./check.ts";
+import type { ExaminedCluster } from "./examined_cluster.ts";
+
+/** Keys that are each broker's own: who and where it is, its files, its part in a move. */
+const OWN_KEYS = [
+  /^(broker\.(id|rack)|node\.id|process\.roles|zookeeper\.connect)$/,
+  /^new\.replicas\.enable$/,
+  /(^|\.)(listeners|port|host|host\.name|dirs?|location|file|throttled\.rate)$/,
+];
+
+export const configChecks: readonly Check[] = [{
+  name: "keys",
+  ofFile: (file) => ofRemarks(file.path, configRemarks(file)),
+  ofZooCfg: (file) =>
+    ofRemarks(file.path, configRemarks({ ...file, unknown: [] })),
+}, {
+  name: "differing-keys",
+  ofCluster: differingKeys,
+}, {
+  name: "versions",
+  ofCluster: differingVersions,
+}];
+
+interface Told {
+  readonly id: number;
+  readonly value: string;
+}
+
+/** Such as `1 on broker 1, 3 but 6 on broker 2`; `null` if all agree. */
+function disagreement(told: readonly Told[]): string | null {
+  const sorted = told.toSorted((a, b) => a.id - b.id);
+  const sides = [...Map.groupBy(sorted, ({ value }) => value)].map((
+    [value, brokers],
+  ) => `${value} on broker ${brokers.map(({ id }) => id).join(", ")}`);
+  return sides.length < 2 ? null : sides.join(" but ");
+}
+
+async function differingKeys(cluster: ExaminedCluster): Promise<Findings> {
+  const told: (Told & { key: string; isSet: boolean })[] = [];
+  const unknown = await ofEach(cluster.brokers, async ({ id }) => {
+    for (const entry of await cluster.brokerEntries(id)) {
+      const { name: key, value, source, isSensitive } = entry;
+      if (isSensitive || OWN_KEYS.some((own) => own.test(key))) continue;
+      const isSet = source !== ConfigSource.default;
+      told.push({ id, key, isSet, value: value || "not set" });
+    }
+    return [];
+  });
+  const found = [...Map.groupBy(told, ({ key }) => key)].flatMap(
+    ([key, all]) => {
+      // Defaults differ between versions, which another check names.
+      const sides = all.some(({ isSet }) => isSet) ? disagreement(all) : null;
+      return sides === null ? [] : [{
+        what: `${key} is ${sides}`,
+        why: "behavior depends on which broker handles the request",
+        mend: "use the same value on all brokers; to see its source: kq " +
+          `config get broker ${all.find(({ isSet }) => isSet)!.id} ${key}`,
+      }];
+    },
+  );
+  return [...unknown, ...found];
+}
+
+async function differingVersions(cluster: ExaminedCluster): Promise<Findings> {
+  const told: Told[] = [];
+  const brokers = await cluster.admin.apiVersions();
+  const unknown = await ofEach(
+    brokers,
+    async ({ node: { id }, error, apis }) => {
+      if (error !== null) throw error;
+      const beans = await cluster.beans(id, "kafka.server:type=app-info,*");
+      const ranges = new Map(apis.map((api) => [api.key, api]));
+      const value = beans === null
+        ? `Kafka ${releaseServing(ranges)}`
+        : `kq ${beans[0]?.attributes.Version}`;
+      told.push({ id, value });
+      return [];
+    },
+  );
+  const sides = disagreement(told);
+  return sides === null ? unknown : [...unknown, {
+    what: `there is ${sides}`,
+    why: "a rolling upgrade is incomplete",
+    mend: "restart the others, in the order of kq cluster restart-order",
+  }];
+}
+
+function ofRemarks(path: string, remarks: readonly string[]): Findings {
+  return remarks.map((what) => ({
+    what,
+    why: "the server starts, but may not behave as intended",
+    mend: `correct or remove it in ${path}`,
+  }));
+}

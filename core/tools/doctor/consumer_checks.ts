@@ -1,0 +1,111 @@
+// kq doctor checks for problems that block consumers.
+
+import { partitionKey } from "../../client/metadata.ts";
+import { type Check, commandOn, type Findings, ofEach } from "./check.ts";
+import type { ExaminedCluster } from "./examined_cluster.ts";
+import { SHARE } from "../admin/group_positions.ts";
+import { deadLetterFindings } from "./dead_letter_check.ts";
+import { type GroupLag, sumOf } from "../admin/groups.ts";
+import {
+  findOwners,
+  openTransactions,
+  producersOf,
+} from "../admin/transactions.ts";
+
+const RETENTION = "offsets.retention.minutes";
+
+export const readerChecks: readonly Check[] = [{
+  name: "idle-groups",
+  ofCluster: (cluster) =>
+    ofGroupsBehind(cluster, ({ group: { group } }, lag) => [{
+      what: `group ${JSON.stringify(group)} has no members and a lag of ${lag}`,
+      why: "retention may delete those records before they are consumed",
+      mend: `start its consumers, or ${commandOn("kq group delete", group)}`,
+    }]),
+}, {
+  name: "offset-retention",
+  ofCluster: (cluster) => {
+    const nowMs = cluster.host.clock.wallMs();
+    return ofGroupsBehind(cluster, (each) =>
+      // The state of a share group does not expire.
+      each.group.type === SHARE ? [] : longPause(cluster, each, nowMs));
+  },
+}, {
+  name: "dead-letters",
+  ofCluster: deadLetterFindings,
+}, {
+  name: "transactions",
+  ofCluster: hangingTransactions,
+}];
+
+async function ofGroupsBehind(
+  cluster: ExaminedCluster,
+  look: (group: GroupLag, lag: number) => Findings | Promise<Findings>,
+): Promise<Findings> {
+  return ofEach(await cluster.idleGroups(), (group) => {
+    if (group.error !== null) throw group.error;
+    const lag = sumOf(group.partitions.map(({ lag }) => lag)) ?? 0;
+    return lag === 0 ? [] : look(group, lag);
+  });
+}
+
+/** No broker tells since when a group pauses; its oldest unread record stands for that. */
+async function longPause(
+  cluster: ExaminedCluster,
+  { group: { group, coordinator }, partitions }: GroupLag,
+  nowMs: number,
+): Promise<Findings> {
+  const minutes = Number(
+    (await cluster.brokerTexts(coordinator)).get(RETENTION),
+  );
+  const halfWayMs = nowMs - minutes * 60_000 / 2;
+  if (!(halfWayMs > 0)) return [];
+  const younger = await cluster.offsetsAt(halfWayMs);
+  // Compaction and retention may have removed the records at the committed offset.
+  const oldest = await cluster.offsetsAt(0);
+  const isLong = partitions.some((each) => {
+    const first = younger.get(partitionKey(each));
+    if (!each.lag || first === undefined) return false;
+    // They may also have run between the two lookups.
+    const start = oldest.get(partitionKey(each)) ?? NaN;
+    if (first === start || (first >= 0 && first < start)) return false;
+    return first < 0 || first > each.end! - each.lag;
+  });
+  return !isLong ? [] : [{
+    what: `group ${JSON.stringify(group)} has left records unread for more ` +
+      `than half of ${RETENTION} (${minutes})`,
+    why:
+      "after that time its offsets expire, and it skips or reprocesses records",
+    mend: "raise that setting, or save its offsets: " +
+      commandOn("kq offset export", group),
+  }];
+}
+
+async function hangingTransactions(
+  cluster: ExaminedCluster,
+): Promise<Findings> {
+  const { admin, brokers, partitions, host } = cluster;
+  const results = await producersOf(admin, partitions, undefined);
+  const errors = results.flatMap(({ error }) => error ?? []);
+  const open = openTransactions(results);
+  if (open.length === 0) return errors;
+  const texts = await cluster.brokerTexts(brokers[0].id);
+  const beforeMs = host.clock.wallMs() -
+    Number(texts.get("transaction.max.timeout.ms"));
+  const old = open.filter(({ producer }) =>
+    producer.lastTimestampMs < beforeMs
+  );
+  const hanging = (await findOwners(admin, old)).filter(({ owner }) => !owner);
+  return [
+    ...errors,
+    ...hanging.map(({ transaction: { topic, partition, producer } }) => {
+      const offset = producer.currentTransactionStartOffset;
+      const place = `${topic}:${partition}`;
+      return {
+        what: `a transaction hangs in ${place} from offset ${offset}`,
+        why: "read_committed consumers are blocked behind it",
+        mend: commandOn(`kq txn abort --start-offset ${offset}`, place),
+      };
+    }),
+  ];
+}

@@ -1,0 +1,137 @@
+// kq doctor checks for the coordinators that brokers are configured with, and for a
+// coordinator's configuration file.
+
+import { readNamedFile } from "../cli/read_text.ts";
+import type { CommandContext } from "../cli/command.ts";
+import {
+  parseConnectString,
+  serverText,
+} from "../../client/zookeeper/connect_string.ts";
+import { connectZooKeeper } from "../../client/zookeeper/zookeeper_client.ts";
+import { loadCoordinatorConfig } from "../../platform/config/coordinator/coordinator_config_load.ts";
+import { parseProperties } from "../../platform/config/properties.ts";
+import { portsOf } from "../../ensemble/coordinator_server.ts";
+import { membershipOf } from "../../ensemble/membership.ts";
+import { openPorts } from "../../ensemble/open_ports.ts";
+import { ensembleStatus, serverStatus } from "../../ensemble/server_status.ts";
+import type { Address, Host } from "../../platform/host/host.ts";
+import { isLoopback } from "../../platform/base/ip_network.ts";
+import {
+  type Check,
+  type ExaminedZooCfg,
+  type Findings,
+  ofEach,
+  openFindings,
+} from "./check.ts";
+import type { Texts } from "./examined_cluster.ts";
+import { zookeeperProperties } from "../cli/jaas_file.ts";
+import { openZnodes } from "../../client/zookeeper/znode_acl.ts";
+
+const CONNECT = "zookeeper.connect";
+const ANSWER_MS = 3000;
+
+export const coordinatorChecks: readonly Check[] = [{
+  name: "coordinators",
+  ...ofBrokers(async (host, texts) => even(await votersOf(host, texts))),
+  ofZooCfg: ({ membership }) => even(membership?.members.voterCount ?? 1),
+}, {
+  name: "open-coordinators",
+  ...ofBrokers(async (host, texts) => [
+    ...await ofEach(serversOf(texts), (address) => letsIn(host, address)),
+    ...await unsecuredZnodes(host, texts),
+  ]),
+  ofZooCfg: ({ path, config, membership }) =>
+    openFindings(path, openPorts(config, portsOf(config, membership))),
+}];
+
+/**
+ * @returns `null` if the file is a broker's.
+ * @throws {ConfigError} If a coordinator would not start with it.
+ */
+export function readZooCfg(
+  context: CommandContext,
+  path: string,
+): ExaminedZooCfg | null {
+  const read = (name: string) => ({
+    name,
+    bytes: readNamedFile(context, name),
+  });
+  const file = read(path);
+  if (!parseProperties(file.bytes, path).texts.has("dataDir")) return null;
+  const loaded = loadCoordinatorConfig({
+    file,
+    properties: zookeeperProperties(context),
+    readDynamic: read,
+  });
+  const membership = membershipOf({ ...loaded, disk: context.host.disk });
+  return { ...loaded, path, membership };
+}
+
+/** One look for a broker's file and for a running one; all of a cluster name one ensemble. */
+function ofBrokers(
+  look: (host: Host, texts: Texts) => Promise<Findings>,
+): Omit<Check, "name"> {
+  return {
+    ofFile: ({ host, texts }) => look(host, texts),
+    ofCluster: async (cluster) =>
+      look(cluster.host, await cluster.brokerTexts(cluster.brokers[0].id)),
+  };
+}
+
+function serversOf(texts: Texts): readonly Address[] {
+  const connect = texts.get(CONNECT);
+  return connect ? parseConnectString(connect).servers : [];
+}
+
+/** As the ensemble says; as many as are named, where it is not reached or does not say. */
+async function votersOf(host: Host, texts: Texts): Promise<number> {
+  const servers = serversOf(texts);
+  if (servers.length === 0) {
+    return (texts.get("controller.quorum.voters") ?? "").split(",").length;
+  }
+  const statuses = await Promise.all(
+    servers.map((address) => serverStatus(host, address, ANSWER_MS)),
+  );
+  return ensembleStatus(statuses).voterCount ?? servers.length;
+}
+
+function even(count: number): Findings {
+  return count % 2 === 1 ? [] : [{
+    what: `${count} coordinators vote`,
+    why: `they tolerate no more failures than ${count - 1} would`,
+    mend: "add one: kq coordinator grow, or with KRaft a controller",
+  }];
+}
+
+/** Who refuses, or is not reached from here, is not open to here. */
+async function letsIn(host: Host, address: Address): Promise<Findings> {
+  if (isLoopback(address.host)) return [];
+  const connect = serverText(address);
+  const isOpen = await connectZooKeeper({ host, connect, timeoutMs: ANSWER_MS })
+    .then((client) => client.exists("/").finally(() => client.close()))
+    .then(() => true, () => false);
+  return !isOpen ? [] : [{
+    what: `the coordinator ${connect} responds without authentication`,
+    why: "any client that reaches it can read the cluster's metadata, and " +
+      "change znodes without an ACL",
+    mend: "use secureClientPort instead of clientPort, or set " +
+      "sessionRequireClientSASLAuth=true",
+  }];
+}
+
+/** Looks without authentication: an ensemble that rejects such clients exposes nothing. */
+async function unsecuredZnodes(host: Host, texts: Texts): Promise<Findings> {
+  const connect = texts.get(CONNECT);
+  if (
+    !connect || !/^true$/i.test(texts.get("zookeeper.set.acl")?.trim() ?? "")
+  ) return [];
+  const paths = await connectZooKeeper({ host, connect, timeoutMs: ANSWER_MS })
+    .then((client) => openZnodes(client).finally(() => client.close()))
+    .catch(() => []);
+  return paths.length === 0 ? [] : [{
+    what: `znodes are open despite zookeeper.set.acl=true: ${paths.join(", ")}`,
+    why:
+      "the setting applies only to new znodes, so any client can change these",
+    mend: `kq zk secure -z ${connect}`,
+  }];
+}

@@ -1,0 +1,151 @@
+// A cluster as kq doctor's checks see it. Data that several checks need is fetched
+// once.
+
+import {
+  type Admin,
+  type ConfigEntry,
+  ConfigResourceType,
+} from "../../client/admin.ts";
+import type { MbeanValues } from "../../client/admin/mbeans.ts";
+import { isUnsupported } from "../../client/client_error.ts";
+import {
+  type ClusterMetadata,
+  type ClusterNode,
+  partitionKey,
+  type PartitionMetadata,
+  type TopicMetadata,
+} from "../../client/metadata.ts";
+import type { Host } from "../../platform/host/host.ts";
+import type { NameService } from "../../platform/host/name_service.ts";
+import { REDRIVE_GROUP } from "../admin/dead_letters.ts";
+import {
+  type FailedGroup,
+  type GroupLag,
+  groupLags,
+  isActive,
+} from "../admin/groups.ts";
+
+/** What cannot be known of this cluster, which is no fault of it. */
+export class NotAvailableError extends Error {}
+
+/** Values by key, without those that are secret or not set. */
+export type Texts = ReadonlyMap<string, string>;
+
+export class ExaminedCluster {
+  /** As it was at the beginning. */
+  readonly metadata: ClusterMetadata;
+  readonly brokers: readonly ClusterNode[];
+  readonly topics: readonly TopicMetadata[];
+  /** Those with a leader: asking for the others would wait to the end of the time. */
+  readonly partitions: readonly PartitionMetadata[];
+  readonly #asked = new Map<string, Promise<unknown>>();
+
+  /** @throws {ClusterUnreachableError} */
+  static async open(host: Host, names: NameService, admin: Admin) {
+    const { cluster } = admin;
+    await cluster.fetchMetadata(null, { deadlineMs: cluster.deadline() });
+    return new ExaminedCluster(host, names, admin);
+  }
+
+  private constructor(
+    readonly host: Host,
+    readonly names: NameService,
+    readonly admin: Admin,
+  ) {
+    const { nodes, topics } = this.metadata = admin.cluster.metadata;
+    this.brokers = [...nodes.values()].sort((a, b) => a.id - b.id);
+    this.topics = [...topics.values()]
+      .filter(({ partitions }) => partitions.length > 0)
+      .sort((a, b) => a.name < b.name ? -1 : 1);
+    this.partitions = this.topics.flatMap(({ partitions }) => partitions)
+      .filter(({ leader }) => nodes.has(leader));
+  }
+
+  brokerEntries(id: number): Promise<readonly ConfigEntry[]> {
+    return this.#once(`broker ${id}`, async () => {
+      const [{ error, entries }] = await this.admin.describeConfigs([
+        { type: ConfigResourceType.broker, name: String(id) },
+      ]);
+      if (error !== null) throw error;
+      return entries;
+    });
+  }
+
+  async brokerTexts(id: number): Promise<Texts> {
+    return textsOf(await this.brokerEntries(id));
+  }
+
+  /** Empty for a topic that has been deleted since. */
+  async topicTexts(name: string): Promise<Texts> {
+    const all = await this.#once("topics", async () => {
+      const type = ConfigResourceType.topic;
+      const described = await this.admin.describeConfigs(
+        this.topics.map(({ name }) => ({ type, name })),
+      );
+      return new Map(described.map((each) => [each.resource.name, each]));
+    });
+    const { error, entries = [] } = all.get(name) ?? {};
+    if (error && error.errorName !== "UNKNOWN_TOPIC_OR_PARTITION") throw error;
+    return textsOf(entries);
+  }
+
+  /** `null` from a broker that is not kq's. */
+  beans(id: number, ...patterns: string[]): Promise<MbeanValues[] | null> {
+    return this.admin.readMbeans(id, patterns).catch((error) => {
+      if (isUnsupported(error)) return null;
+      throw error;
+    });
+  }
+
+  /** One attribute of one bean. */
+  async measure(id: number, bean: string, attribute: string): Promise<number> {
+    const beans = await this.beans(id, bean);
+    if (beans === null) {
+      throw new NotAvailableError("only kq brokers report this");
+    }
+    const value = beans[0]?.attributes[attribute];
+    if (typeof value === "number") return value;
+    throw new NotAvailableError(
+      `broker ${id} does not report its ${attribute}`,
+    );
+  }
+
+  /** By `partitionKey`; -1 if nothing is that young. */
+  async offsetsAt(timestampMs: number): Promise<Map<string, number>> {
+    return await this.#once(`offsets ${timestampMs}`, async () => {
+      const found = await this.admin.listOffsets(
+        this.partitions.map((
+          { topic, partition },
+        ) => ({ topic, partition, timestampMs })),
+      );
+      return new Map(found.map((each) => {
+        if (each.error !== null) throw each.error;
+        return [partitionKey(each), each.value!.offset];
+      }));
+    });
+  }
+
+  /** Groups without members. */
+  idleGroups(): Promise<(GroupLag | FailedGroup)[]> {
+    return this.#once("groups", async () => {
+      const names = (await this.admin.listGroups())
+        .filter(({ state, group }) =>
+          state !== "Stable" && group !== REDRIVE_GROUP
+        )
+        .map(({ group }) => group);
+      return (await groupLags(this.admin, names))
+        .filter((each) => each.error !== null || !isActive(each.group));
+    });
+  }
+
+  #once<T>(key: string, ask: () => Promise<T>): Promise<T> {
+    if (!this.#asked.has(key)) this.#asked.set(key, ask());
+    return this.#asked.get(key) as Promise<T>;
+  }
+}
+
+function textsOf(entries: readonly ConfigEntry[]): Texts {
+  return new Map(
+    entries.flatMap(({ name, value }) => value === null ? [] : [[name, value]]),
+  );
+}

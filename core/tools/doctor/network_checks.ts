@@ -1,0 +1,118 @@
+// kq doctor checks that brokers are reachable at their advertised addresses.
+
+import { asError } from "../../client/client_error.ts";
+import { Cluster } from "../../client/cluster.ts";
+import type { ClusterMetadata } from "../../client/metadata.ts";
+import { brokerListeners } from "../../platform/config/broker/listeners.ts";
+import type { Address } from "../../platform/host/host.ts";
+import {
+  isAddress,
+  type NameService,
+} from "../../platform/host/name_service.ts";
+import { formatAddress } from "../../platform/rpc/client.ts";
+import { type Check, type Findings, ofEach } from "./check.ts";
+import type { ExaminedCluster } from "./examined_cluster.ts";
+
+export const addressCheck: Check = {
+  name: "addresses",
+  ofCluster: (cluster) =>
+    ofEach(cluster.brokers, async (node) => {
+      const address = formatAddress(node);
+      const twin = cluster.brokers.find((other) =>
+        other.id < node.id && formatAddress(other) === address
+      );
+      const wrong = twin === undefined
+        ? await wrongAt(cluster, node)
+        : `as broker ${twin.id} does`;
+      return wrong === null ? [] : [{
+        what: `broker ${node.id} sends clients to ${address}, ${wrong}`,
+        why: "clients bootstrap, but then fail to produce and consume",
+        mend: "start it, or set its advertised.listeners to an address that " +
+          "clients can reach",
+      }];
+    }),
+};
+
+export const networkChecks: readonly Check[] = [addressCheck, {
+  name: "bootstrap",
+  ofCluster: (cluster) =>
+    ofEach(cluster.admin.cluster.settings.bootstrap, async (address) => {
+      const wrong = await wrongAt(cluster, address);
+      return wrong === null ? [] : [{
+        what: `among the bootstrap servers is ${
+          formatAddress(address)
+        }, ${wrong}`,
+        why: "clients may bootstrap from any of them",
+        mend: "start that broker, or correct the list",
+      }];
+    }),
+}, {
+  name: "dns",
+  ofCluster: ({ brokers, names }) =>
+    ofEach(brokers, ({ host }) => bothWays(names, host)),
+  ofFile: ({ config, names }) =>
+    ofEach(
+      brokerListeners(config),
+      ({ host, advertised }) =>
+        bothWays(names, (advertised?.host ?? host) || names.hostname()),
+    ),
+}];
+
+/** Asks once, by a client of its own: another cluster's answer must not be believed. */
+async function wrongAt(
+  { admin, host, metadata }: ExaminedCluster,
+  address: Address,
+): Promise<string | null> {
+  const { settings } = admin.cluster;
+  const neverMs = 2 * settings.apiTimeoutMs;
+  const there = new Cluster(host, {
+    ...settings,
+    bootstrap: [address],
+    retryBackoff: { firstMs: neverMs, maxMs: neverMs },
+  });
+  try {
+    await there.refreshNodes(there.deadline());
+    const found = identityOf(there.metadata);
+    return found === identityOf(metadata)
+      ? null
+      : `where another cluster responds (${found})`;
+  } catch (error) {
+    const { message } = asError(asError(error).cause ?? error);
+    return `which is unreachable from here (${message})`;
+  } finally {
+    there.close();
+  }
+}
+
+/** Clusters have ids since Kafka 0.10.1. */
+function identityOf({ clusterId, nodes }: ClusterMetadata): string {
+  return clusterId ?? [...nodes.values()].map(formatAddress).sort().join();
+}
+
+async function bothWays(names: NameService, host: string): Promise<Findings> {
+  if (isAddress(host)) return [];
+  const addressesOf = (name: string) =>
+    names.addressesOf(name).catch((): string[] => []);
+  const addresses = await addressesOf(host);
+  if (addresses.length === 0) {
+    return [{
+      what: `${host} does not resolve here`,
+      why: "that name is advertised to clients",
+      mend: "add it to DNS, or use another name in advertised.listeners",
+    }];
+  }
+  return await ofEach(addresses, async (address) => {
+    const name = await names.nameOf(address).catch(() => address);
+    const hasName = name !== address;
+    if (hasName && (await addressesOf(name)).includes(address)) return [];
+    return [{
+      what: `${host} is ${address}, ` +
+        (hasName
+          ? `whose name ${name} resolves to another address`
+          : "which has no reverse DNS name"),
+      why: "clients that do reverse DNS lookups are delayed, or expect " +
+        "another certificate",
+      mend: `set the PTR record of ${address} to ${host}`,
+    }];
+  });
+}

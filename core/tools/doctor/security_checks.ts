@@ -1,0 +1,248 @@
+// kq doctor checks for unauthenticated access, and for problems that will lock out
+// authenticated clients.
+
+import { asError } from "../../client/client_error.ts";
+import type { ClusterNode } from "../../client/metadata.ts";
+import { brokerConfig } from "../../platform/config/broker/broker_config.ts";
+import { configOfListener } from "../../platform/config/broker/listener_keys.ts";
+import { brokerListeners } from "../../platform/config/broker/listeners.ts";
+import { openListeners } from "../../platform/config/broker/open_listeners.ts";
+import { readConfig } from "../../platform/config/table.ts";
+import { type Host, HostError } from "../../platform/host/host.ts";
+import {
+  type CertificateEnd,
+  endOf,
+  shownCertificate,
+} from "../../platform/host/tls/certificates.ts";
+import { formatAddress } from "../../platform/rpc/client.ts";
+import { documentAt } from "../../platform/security/sasl/documents.ts";
+import { parseJaasLine } from "../../platform/security/sasl/jaas.ts";
+import { parseJwks } from "../../platform/security/sasl/jwks.ts";
+import {
+  bearerListeners,
+  hasSignedTokenSetting,
+  unsecuredWarning,
+  usesUnsecuredTokens,
+} from "../../platform/security/sasl/unsecured_listeners.ts";
+import { identityOf } from "../../platform/security/tls/key_store.ts";
+import { pemBlocks } from "../../platform/security/tls/pem.ts";
+import { tlsServerOf } from "../../platform/security/tls/server_tls.ts";
+import {
+  type Check,
+  DAY_MS,
+  type ExaminedFile,
+  type Findings,
+  ofEach,
+  openFindings,
+} from "./check.ts";
+import {
+  type ExaminedCluster,
+  NotAvailableError,
+  type Texts,
+} from "./examined_cluster.ts";
+import { certificatesIn, formProblem } from "../../platform/host/tls/chain.ts";
+
+const SOON_MS = 30 * DAY_MS;
+const JWKS = "sasl.oauthbearer.jwks.endpoint.url";
+const PROTOCOLS = "listener.security.protocol.map";
+const CONTROLLERS = "controller.listener.names";
+
+export const securityChecks: readonly Check[] = [{
+  name: "open-listeners",
+  ofFile: (file) =>
+    openFindings(file.path, [...file.open, ...unsecuredOfFile(file)]),
+  ofCluster: (cluster) =>
+    ofEach(cluster.brokers, (node) => openOfBroker(cluster, node)),
+}, {
+  name: "certificates",
+  ofFile: certificatesOfFile,
+  ofCluster: (cluster) =>
+    ofEach(cluster.brokers, async (node) =>
+      ending(
+        cluster.host,
+        `broker ${node.id}`,
+        await certificatesOfBroker(cluster, node),
+      )),
+}, {
+  name: "jwks",
+  ofFile: ({ host, texts }) =>
+    ofEach(jwksOf(texts), (url) => missingKeys(host, url, trustOf(texts))),
+  ofCluster: (cluster) =>
+    ofEach(
+      cluster.brokers,
+      async ({ id }) =>
+        ofEach(jwksOf(await cluster.brokerTexts(id)), (url) => {
+          if (/^https?:/i.test(url)) {
+            return missingKeys(cluster.host, url, null);
+          }
+          throw new NotAvailableError(`${url} is on the broker's machine`);
+        }),
+    ),
+}];
+
+function unsecuredOfFile(file: ExaminedFile): string[] {
+  return bearerListeners(file).filter(({ name }) =>
+    usesUnsecuredTokens({ ...file, jaas: file.readJaas() }, name)
+  ).map(({ name }) => unsecuredWarning(name));
+}
+
+/** JAAS configs are secret, but kq starts without signing keys only for unsecured tokens. */
+function unsecuredOfBroker(texts: Texts): string[] {
+  const own = listenerTexts(texts, true);
+  const config = readConfig(brokerConfig, own);
+  return bearerListeners({ config, texts: own })
+    .filter(({ name }) => !hasSignedTokenSetting({ config, texts }, name))
+    .map(({ name }) => unsecuredWarning(name));
+}
+
+async function openOfBroker(
+  cluster: ExaminedCluster,
+  node: ClusterNode,
+): Promise<Findings> {
+  const judge = (texts: Texts) =>
+    openFindings(
+      `broker ${node.id}`,
+      openListeners(readConfig(brokerConfig, texts), texts),
+    );
+  try {
+    const texts = await cluster.brokerTexts(node.id);
+    const isKq = await cluster.beans(node.id, "kq:type=Process") !== null;
+    return [
+      ...judge(listenerTexts(texts, isKq)),
+      ...openFindings(
+        `broker ${node.id}`,
+        isKq ? unsecuredOfBroker(texts) : [],
+      ),
+    ];
+  } catch (error) {
+    // One listener is known all the same: that which has let this client in.
+    const { ssl, login } = cluster.admin.cluster.settings;
+    if (ssl !== null || login !== null) throw error;
+    const listeners = `PLAINTEXT://${formatAddress(node)}`;
+    return [asError(error), ...judge(new Map([["listeners", listeners]]))];
+  }
+}
+
+/** Only the keys that decide it: another release's others may be none that kq takes. */
+function listenerTexts(all: Texts, isKq: boolean): Texts {
+  const texts = new Map(
+    [...all].filter(([key]) =>
+      /ssl\.client\.auth$|sasl\.enabled\.mechanisms$/.test(key) ||
+      key === PROTOCOLS ||
+      (isKq && [CONTROLLERS, "process.roles"].includes(key))
+    ),
+  );
+  const former = {
+    host: all.get("host.name") ?? "",
+    port: Number(all.get("port")),
+  };
+  const listeners = all.get("listeners") ??
+    `PLAINTEXT://${formatAddress(former)}`;
+  // The same addresses, in the form that needs no advertised.listeners beside it.
+  texts.set("listeners", listeners.replaceAll(/\/\/0\.0\.0\.0:/g, "//:"));
+  // Apache Kafka's controllers listen, too, and without encryption unless told.
+  for (const name of all.get(CONTROLLERS)?.match(/[^,\s]+/g) ?? []) {
+    const known = texts.get(PROTOCOLS) ?? "";
+    if (known.toUpperCase().includes(`${name.toUpperCase()}:`)) continue;
+    texts.set(PROTOCOLS, `${known},${name}:PLAINTEXT`);
+  }
+  return texts;
+}
+
+function certificatesOfFile(
+  { host, config, texts }: ExaminedFile,
+): Promise<Findings> {
+  return ofEach(brokerListeners(config), async ({ name, securityProtocol }) => {
+    if (!securityProtocol.endsWith("SSL")) return [];
+    const own = configOfListener(config, texts, name);
+    const { identity } = await tlsServerOf(name, own, "none", host);
+    const chain = pemBlocks(identity.chain).map(({ text }) => endOf(text));
+    const problem = formProblem(certificatesIn(identity.chain)[0]);
+    return [
+      ...ending(host, `listener ${name}`, chain),
+      ...problem === null ? [] : [{
+        what: `listener ${name}: ${problem}`,
+        why: "kq's clients and other kq brokers reject it",
+        mend: "kq certs reissue FILE --ca ca.crt --ca-key ca.key",
+      }],
+    ];
+  });
+}
+
+/** Of all listeners where it is kq's; else of the one that this client uses. */
+async function certificatesOfBroker(
+  cluster: ExaminedCluster,
+  node: ClusterNode,
+): Promise<CertificateEnd[]> {
+  const beans = await cluster.beans(node.id, "kq:type=Certificate,*");
+  if (beans !== null) {
+    return beans.map(({ attributes }) => ({
+      subject: String(attributes.Subject),
+      notAfterMs: Number(attributes.NotAfterMs),
+    }));
+  }
+  const { ssl, apiTimeoutMs } = cluster.admin.cluster.settings;
+  if (ssl === null) {
+    throw new NotAvailableError(
+      "these brokers report certificates only over TLS",
+    );
+  }
+  const identity = await identityOf(ssl, cluster.host);
+  return [await shownCertificate(node, identity, apiTimeoutMs)];
+}
+
+function ending(
+  { clock }: Host,
+  who: string,
+  certificates: readonly CertificateEnd[],
+): Findings {
+  const nowMs = clock.wallMs();
+  return certificates.filter(({ notAfterMs }) => notAfterMs < nowMs + SOON_MS)
+    .map(({ subject, notAfterMs }) => ({
+      what: `the certificate ${subject} of ${who} ` +
+        `${notAfterMs < nowMs ? "ended" : "ends"} on ` +
+        new Date(notAfterMs).toISOString().slice(0, 10),
+      why: "after that, clients cannot connect",
+      mend: "replace its file, then kq broker reload",
+    }));
+}
+
+function jwksOf(texts: Texts): Set<string> {
+  const named = [...texts].filter(([key, url]) => key.endsWith(JWKS) && url);
+  return new Set(named.map(([, url]) => url.trim()));
+}
+
+/** Whom a broker believes to be the issuer: that is among the options of its login. */
+function trustOf(texts: Texts): Texts {
+  return new Map(
+    [...texts].filter(([key]) => key.endsWith(".oauthbearer.sasl.jaas.config"))
+      .flatMap(([key, text]) => [...parseJaasLine(text, key).options]),
+  );
+}
+
+/** @param trust `null` where it is not known: brokers keep it secret. */
+async function missingKeys(
+  host: Host,
+  url: string,
+  trust: Texts | null,
+): Promise<Findings> {
+  let reason = "it has no signing keys";
+  try {
+    const read = documentAt(host, JWKS, url, { options: trust ?? new Map() });
+    if (parseJwks(await read()).length > 0) return [];
+  } catch (error) {
+    if (!trust && error instanceof HostError && error.kind === "untrusted") {
+      throw new NotAvailableError(
+        "the issuer responds; the expected issuer is only in the broker's file",
+      );
+    }
+    reason = asError(error).message;
+  }
+  return [{
+    // A password or a query may be a secret.
+    what: `cannot fetch token signing keys from ${url} (${reason})`
+      .replaceAll(/(?<=\/\/)[^/\s]*@|\?[^\s)]*/g, ""),
+    why: "OAUTHBEARER authentication fails after a restart or a key rotation",
+    mend: `restore the endpoint, or correct ${JWKS}`,
+  }];
+}

@@ -1,0 +1,94 @@
+// kq doctor checks that partitions are available and will survive the loss of a broker.
+
+import type { TopicMetadata } from "../../client/metadata.ts";
+import { clusterHealth } from "../admin/cluster_health.ts";
+import { type Check, commandOn, type Findings, ofEach } from "./check.ts";
+
+const MIN_IN_SYNC = "min.insync.replicas";
+const UNCLEAN = "unclean.leader.election.enable";
+const UNCLEAN_HURTS =
+  "an out-of-sync replica may become leader, which loses acknowledged records";
+
+export const topicChecks: readonly Check[] = [{
+  name: "health",
+  ofCluster: async ({ admin }) =>
+    (await clusterHealth(admin)).problems.map((what) => ({
+      what,
+      why: "clients fail now, or will after the next broker failure",
+      mend:
+        "start offline brokers and check the disks, then kq wait cluster --healthy",
+    })),
+}, {
+  name: "replication",
+  ofCluster: ({ topics, brokers }) => {
+    const isAlone = brokers.length === 1;
+    const alter = (isAlone ? "start two more brokers, then " : "") +
+      `kq topic alter --replication-factor ${brokers.length === 2 ? 2 : 3}`;
+    const single = topics.filter((topic) => factorOf(topic) === 1);
+    return Promise.resolve(single.map(({ name }) => ({
+      what: `topic ${name} has one replica`,
+      why: "it is offline while its broker is down, and lost if the disk fails",
+      mend: commandOn(alter, name),
+    })));
+  },
+}, {
+  name: "min-insync",
+  ofCluster: (cluster) =>
+    // An internal topic needs no more in-sync replicas than it has, and grows with the
+    // cluster.
+    ofEach(cluster.topics, async (topic) =>
+      topic.isInternal && cluster.brokers.length < 3 ? [] : tooFewSpare(
+        `topic ${topic.name}`,
+        factorOf(topic),
+        Number((await cluster.topicTexts(topic.name)).get(MIN_IN_SYNC) ?? 1),
+        commandOn("kq config set topic", topic.name),
+      )),
+  ofFile: ({ config, path }) =>
+    tooFewSpare(
+      "a new topic",
+      config["default.replication.factor"],
+      config[MIN_IN_SYNC],
+      `in ${path}, a higher default.replication.factor or`,
+    ),
+}, {
+  name: "unclean-election",
+  ofCluster: (cluster) =>
+    ofEach(
+      cluster.topics,
+      async ({ name }) =>
+        (await cluster.topicTexts(name)).get(UNCLEAN) !== "true" ? [] : [{
+          what: `topic ${name} allows unclean elections`,
+          why: UNCLEAN_HURTS,
+          mend: `${commandOn("kq config set topic", name)} ${UNCLEAN}=false`,
+        }],
+    ),
+  ofFile: ({ config, path }) =>
+    !config[UNCLEAN] ? [] : [{
+      what: `${path} allows unclean elections`,
+      why: UNCLEAN_HURTS,
+      mend: `set ${UNCLEAN}=false`,
+    }],
+}];
+
+function factorOf({ partitions }: TopicMetadata): number {
+  return partitions.reduce(
+    (least, { replicas }) => Math.min(least, replicas.length),
+    Infinity,
+  );
+}
+
+function tooFewSpare(
+  who: string,
+  factor: number,
+  needed: number,
+  howToSet: string,
+): Findings {
+  return needed === 1 || needed < factor ? [] : [{
+    what:
+      `${who} needs ${needed} in-sync replicas and has only ${factor} in total`,
+    why: needed > factor
+      ? "writes with acks=all are rejected"
+      : "writes with acks=all are rejected during each restart",
+    mend: `${howToSet} ${MIN_IN_SYNC}=${Math.max(factor - 1, 1)}`,
+  }];
+}

@@ -1,0 +1,144 @@
+// Mirrors a set of topics from a reader to a sink, round by round, over its own
+// connections. A topic that fails is dropped alone. Any other error ends the copier,
+// and the next one recovers its position from the target: there is no second recovery
+// path.
+
+import { Serial } from "../../platform/base/serial.ts";
+import { Alarm } from "./alarm.ts";
+import { type Link, refresh } from "./link.ts";
+import type { RateLimit } from "./rate_limit.ts";
+import { SourceReader } from "./source/source_reader.ts";
+import type { Pair, Piece, Sink, Track } from "./source/track.ts";
+import type { Troubles } from "./topic_errors.ts";
+
+const VERIFY_MS = 5000;
+
+export interface CopierEvents {
+  /** The topic is not copied any more. */
+  readonly onTrouble: (topic: string, error: Error) => void;
+  /** A broker of the source has responded (`null`), or has not. */
+  readonly onLeader?: (id: number, failure: Error | null) => void;
+  /** Called and awaited before mirroring continues without some records. */
+  readonly onMissed: (topic: string, what: string) => void | Promise<void>;
+}
+
+export class Copier<T extends Track = Track> {
+  readonly #link: Link;
+  readonly #sink: Sink<T>;
+  readonly #reader: SourceReader<T>;
+  readonly #events: CopierEvents;
+  readonly #alarm: Alarm;
+  readonly #turns = new Serial();
+  readonly #topics = new Map<string, T[]>();
+  #verifiedMs: number;
+
+  constructor(
+    link: Link,
+    sink: Sink<T>,
+    pace: RateLimit,
+    events: CopierEvents,
+  ) {
+    this.#link = link;
+    this.#sink = sink;
+    this.#events = events;
+    this.#reader = new SourceReader(link.source, pace, sink.isCommittedOnly);
+    this.#alarm = new Alarm(link.host.clock);
+    this.#verifiedMs = link.host.clock.monotonicMs();
+  }
+
+  /** Their tracks are in the order of the partitions. */
+  get topics(): ReadonlyMap<string, readonly Track[]> {
+    return this.#topics;
+  }
+
+  get isClosed(): boolean {
+    return this.#link.isClosed;
+  }
+
+  async add(pairs: readonly Pair[]): Promise<void> {
+    await refresh(this.#link.source, pairs.map(({ topic }) => topic));
+    await refresh(this.#link.target, pairs.map(({ copy }) => copy));
+    const opened = await this.#inTurn(() => this.#sink.open(pairs));
+    for (const [index, tracks] of opened.entries()) {
+      const { topic } = pairs[index];
+      if (tracks instanceof Error) this.#events.onTrouble(topic, tracks);
+      else if (!this.isClosed) {
+        this.#topics.set(topic, tracks);
+        for (const track of tracks) this.#reader.add(track);
+      }
+    }
+    this.#reader.askLeaders();
+  }
+
+  drop(topic: string): void {
+    for (const track of this.#topics.get(topic) ?? []) this.#reader.drop(track);
+    this.#topics.delete(topic);
+  }
+
+  /** Copies what the source has next, or waits a while for it. */
+  async round(): Promise<void> {
+    const { clock } = this.#link.host;
+    const { pieces, troubles, leaders } = await this.#reader.poll();
+    const beganMs = clock.monotonicMs();
+    const isBehind = pieces.some(({ track, next }) => next < track.sourceEnd);
+    this.#meet(troubles);
+    for (const [id, failure] of leaders) this.#events.onLeader?.(id, failure);
+    await this.#inTurn(async () => {
+      await this.#write(pieces.filter(({ track }) => this.#reader.has(track)));
+      if (this.isClosed || beganMs - this.#verifiedMs < VERIFY_MS) return;
+      this.#verifiedMs = beganMs;
+      this.#meet(await this.#sink.verify([...this.#topics.values()].flat()));
+    });
+    for (const { batches: [first] } of pieces) {
+      if (first !== undefined) this.#link.memory.fetched.give(first);
+    }
+    const restMs = beganMs + this.#sink.gatherMs - clock.monotonicMs();
+    if (pieces.length > 0 && !isBehind && restMs > 0 && !this.isClosed) {
+      await this.#alarm.sleep(restMs);
+    }
+  }
+
+  /** Ends it once what is being written is safe, or after a while. */
+  async finish(longestMs: number): Promise<void> {
+    const cancel = this.#link.host.clock.after(longestMs, () => this.close());
+    void this.#turns.run(() => this.close());
+    while (!this.isClosed) await this.#alarm.sleep(longestMs);
+    cancel();
+  }
+
+  close(): void {
+    for (const topic of this.#topics.keys()) this.drop(topic);
+    this.#link.close();
+    this.#reader.wake();
+    this.#alarm.ring();
+  }
+
+  #inTurn<R>(work: () => Promise<R>): Promise<R> {
+    return this.#turns.run(() =>
+      work().catch((error) => {
+        this.close();
+        throw error;
+      })
+    );
+  }
+
+  async #write(pieces: readonly Piece<T>[]): Promise<void> {
+    for (const { track, from, next, batches } of pieces) {
+      if (batches.length > 0 || (track.pair.isNew && from === 0)) continue;
+      await this.#events.onMissed(
+        track.topic,
+        `offsets ${from} to ${next - 1} of partition ${track.partition} were ` +
+          "deleted at the source before they were mirrored",
+      );
+    }
+    if (pieces.length > 0) this.#meet(await this.#sink.write(pieces));
+  }
+
+  #meet(troubles: Troubles): void {
+    for (const [topic, error] of troubles) {
+      if (!this.#topics.has(topic)) continue;
+      this.drop(topic);
+      this.#events.onTrouble(topic, error);
+    }
+  }
+}

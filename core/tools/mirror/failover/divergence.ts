@@ -1,0 +1,69 @@
+// Finds where a topic and its promoted mirror, with the same offsets, diverged.
+//
+// That is the promotion point, unless the source lost records when it failed and then
+// accepted others at the same offsets.
+
+import type { Admin } from "../../../client/admin.ts";
+import {
+  batchBaseOffset,
+  batchLastOffset,
+} from "../../../platform/record/batch_header.ts";
+import { isSameSeam, seamOf, splitBatches } from "../source/batches.ts";
+import { fetchAt, type Place } from "../source/fetching.ts";
+import { spansOf } from "../link.ts";
+import type { Mirrored } from "../flow_status.ts";
+
+export async function partingOffset(
+  mirrored: Mirrored,
+  partition: number,
+): Promise<number> {
+  const { link: { source, target }, topic, copyName } = mirrored;
+  const promoted = mirrored.promotedOffsets[partition] ?? 0;
+  if (!mirrored.hasOriginal || promoted === 0) return 0;
+  const [own] = await spansOf(source, [{ topic, partition }]);
+  const [copy] = await spansOf(target, [{ topic: copyName, partition }]);
+  const start = Math.max(own.start, copy.start),
+    end = Math.min(promoted, own.end);
+  const search = (offset: number) =>
+    firstDifference(
+      batchesFrom(source, { topic, partition, offset }, end),
+      batchesFrom(target, { topic: copyName, partition, offset }, end),
+    );
+  if (start >= end || await search(end - 1) === null) return end;
+  return await search(start) ?? end;
+}
+
+async function* batchesFrom(
+  { cluster }: Admin,
+  place: Place,
+  end: number,
+): AsyncGenerator<Uint8Array, void> {
+  for (let { offset } = place; offset < end;) {
+    const batches = splitBatches(
+      (await fetchAt(cluster, { ...place, offset })).bytes,
+    );
+    if (batches.length === 0) return;
+    yield* batches.filter((batch) => batchBaseOffset(batch) < end);
+    offset = batchLastOffset(batches.at(-1)!) + 1;
+  }
+}
+
+/** What one side alone has, the other has compacted away. */
+async function firstDifference(
+  ones: AsyncGenerator<Uint8Array, void>,
+  others: AsyncGenerator<Uint8Array, void>,
+): Promise<number | null> {
+  let other = (await others.next()).value;
+  for await (const one of ones) {
+    while (other && batchLastOffset(other) < batchBaseOffset(one)) {
+      other = (await others.next()).value;
+    }
+    if (!other) return null;
+    if (
+      batchBaseOffset(other) > batchLastOffset(one) ||
+      isSameSeam(seamOf(one), seamOf(other))
+    ) continue;
+    return Math.min(batchBaseOffset(one), batchBaseOffset(other));
+  }
+  return null;
+}

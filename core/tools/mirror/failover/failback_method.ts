@@ -1,0 +1,157 @@
+// What the two failback methods have in common.
+
+import { asError } from "../../../client/client_error.ts";
+import { sleep } from "../../../platform/host/host.ts";
+import { Copier } from "../copier.ts";
+import type { Mark } from "../sink/mirror_calls.ts";
+import { intervalMs } from "../flow_config.ts";
+import type { GroupOffset } from "../offsets/groups.ts";
+import type { Missing } from "../offsets/lag.ts";
+import {
+  knownTopic,
+  type Link,
+  partitionsOf,
+  refresh,
+  spansOf,
+  sum,
+  throwFirst,
+} from "../link.ts";
+import type { RateLimit } from "../rate_limit.ts";
+import { describe, newCopy, syncSettings } from "../described.ts";
+import type { Mirrored } from "../flow_status.ts";
+import { maxBatchBytes, NO_SETTINGS, orThrow } from "../topic_settings.ts";
+import type { Pair, Sink, Track } from "../source/track.ts";
+import { isPassing, Outdated } from "../topic_errors.ts";
+
+const RETRY_MS = 200;
+
+/** One topic's way back; each step may be done again. */
+export interface FailbackMethod {
+  readonly mirrored: Mirrored;
+  /** What the source has, and the copy never got. */
+  readonly tail: readonly Missing[];
+  /** Whether the tail is dropped; else it stays, and groups that read on in the copy pass it. */
+  readonly cuts: boolean;
+  /** How many records go back. */
+  readonly toCopy: number;
+  /** Brings back what the copy has by now; its clients go on. */
+  copyBack(offsets: readonly GroupOffset[]): Promise<void>;
+  /** Brings back the rest, after which nothing more may come. */
+  close(): Promise<void>;
+  /** Where a reader of the copy goes on at the source, once it is closed. */
+  translate(partition: number, offset: number): number | null;
+  /** Makes the copy a copy again, and gives the topic to clients. */
+  finish(): Promise<void>;
+}
+
+export interface ReturnParts {
+  /** From the target to the source. */
+  readonly back: Link;
+  readonly pace: RateLimit;
+  readonly say: (line: string) => void;
+}
+
+/** Clients are in the way. */
+export class InUse extends Error {}
+
+/** Gives the source a topic with the copy's partitions and settings. @param mark Of a new one. */
+export async function pairBack(
+  back: Link,
+  { topic, copy, original }: Mirrored,
+  mark: Mark,
+): Promise<Pair> {
+  const home = back.target, partitionCount = copy!.partitions.length;
+  if (original === null) {
+    throwFirst(
+      await home.createTopics([newCopy(back, topic, copy!, NO_SETTINGS, mark)]),
+    );
+  } else if (original.partitions.length < partitionCount) {
+    throwFirst(await home.createPartitions([{ name: topic, partitionCount }]));
+  }
+  const made = await patiently(back, async () => {
+    await refresh(home, [topic]);
+    if ((knownTopic(home, topic)?.partitions.length ?? 0) < partitionCount) {
+      throw new Outdated(`${topic} is not created yet`);
+    }
+    return orThrow((await describe(home, [topic]))[0])!;
+  });
+  if (
+    original === null ||
+    intervalMs(back.flow.config, "sync.topic.configs") !== null
+  ) {
+    await syncSettings(back, copy!, {
+      ...made,
+      settings: { all: made.settings.all, own: new Set() },
+    });
+  }
+  return {
+    topic: copy!.name,
+    topicId: copy!.topicId,
+    partitionCount,
+    copy: topic,
+    copyId: made.topicId,
+    mark: null,
+    maxBatchBytes: maxBatchBytes(made.settings),
+    isNew: true,
+  };
+}
+
+/** Tries again what may pass, until it has failed for the link's time. */
+export async function patiently<T>(
+  { host: { clock }, timeoutMs }: Link,
+  work: () => Promise<T>,
+): Promise<T> {
+  for (let deadlineMs;; await sleep(clock, RETRY_MS)) {
+    try {
+      return await work();
+    } catch (error) {
+      deadlineMs ??= clock.monotonicMs() + timeoutMs;
+      if (!isPassing(asError(error)) || clock.monotonicMs() >= deadlineMs) {
+        throw error;
+      }
+    }
+  }
+}
+
+/** Copies one topic up to where it ends now. */
+export function copyAll(
+  parts: ReturnParts,
+  pair: Pair,
+  sinkOf: (link: Link) => Sink<Track>,
+): Promise<void> {
+  const { back, pace, say } = parts;
+  return patiently(back, async () => {
+    const link = back.another(),
+      sink = sinkOf(link);
+    const copier = new Copier(link, sink, pace, {
+      onTrouble: (_topic, error) => {
+        throw error;
+      },
+      onMissed: (topic, what) => say(`${topic}: ${what}`),
+    });
+    const look = () =>
+      spansOf(
+        link.source,
+        partitionsOf(pair.topic, pair.partitionCount),
+        sink.isCommittedOnly ? "read_committed" : "read_uncommitted",
+      );
+    try {
+      const spans = await look();
+      await copier.add([pair]);
+      const tracks = copier.topics.get(pair.topic)!;
+      const left = () =>
+        sum(
+          tracks.map(({ partition, position }) =>
+            Math.max(0, spans[partition].end - position)
+          ),
+        );
+      for (let before; (before = left()) > 0;) {
+        await copier.round();
+        // A reader waits for its source forever; this ends where that is away.
+        if (left() === before) await look();
+      }
+    } finally {
+      copier.close();
+    }
+  });
+}

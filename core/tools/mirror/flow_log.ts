@@ -1,0 +1,52 @@
+// The log of a running flow: each problem is logged once, and once more when it is
+// resolved.
+
+import { asError, ClusterUnreachableError } from "../../client/client_error.ts";
+import type { Clock } from "../../platform/host/host.ts";
+import { isPassing } from "./topic_errors.ts";
+
+/** How long what may pass is borne in silence. */
+const PATIENCE_MS = 5000;
+
+export class FlowLog {
+  readonly #clock: Clock;
+  readonly #troubles = new Map<
+    string,
+    { readonly sinceMs: number; said: string | null }
+  >();
+  readonly #said = new Set<string>();
+
+  constructor(clock: Clock, readonly say: (line: string) => void) {
+    this.#clock = clock;
+  }
+
+  sayOnce(line: string): void {
+    if (!this.#said.has(line)) this.say(line);
+    this.#said.add(line);
+  }
+
+  /**
+   * @param isCluster The subject is a cluster: of others it is not said again that one
+   *   is unreachable.
+   */
+  failed(subject: string, thrown: unknown, isCluster = false): void {
+    const error = asError(thrown), nowMs = this.#clock.monotonicMs();
+    const isAway = error instanceof ClusterUnreachableError;
+    if (isAway && !isCluster) return;
+    const trouble = this.#troubles.get(subject) ??
+      { sinceMs: nowMs, said: null };
+    this.#troubles.set(subject, trouble);
+    const isQuiet = isPassing(error)
+      ? trouble.said !== null ||
+        (!isAway && nowMs - trouble.sinceMs < PATIENCE_MS)
+      : trouble.said === error.message;
+    if (isQuiet) return;
+    trouble.said = error.message;
+    this.say(`${subject}: ${error.message.replace(/\.$/, "")}; trying again`);
+  }
+
+  worked(subject: string): void {
+    if (this.#troubles.get(subject)?.said) this.say(`${subject}: works again`);
+    this.#troubles.delete(subject);
+  }
+}

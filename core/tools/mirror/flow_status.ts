@@ -1,0 +1,171 @@
+// The status of a flow's topics, determined from the clusters alone: no mirror process
+// has to run, and the source may be down.
+
+import { asError } from "../../client/client_error.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
+import { type Mark, markOf, NO_MARK, sourceOf } from "./sink/mirror_calls.ts";
+import { Ledger, SHARE_COUNT, shareOf } from "./offsets/ledger.ts";
+import {
+  knownNames,
+  knownTopic,
+  type Link,
+  mayBeSameTopic,
+  refresh,
+  spansOf,
+} from "./link.ts";
+import { type Found, OffsetMap, subjectOf } from "./offsets/offset_map.ts";
+import { describe, type Described } from "./described.ts";
+import { orThrow } from "./topic_settings.ts";
+
+/** A topic and its copy, either of which may be missing. */
+export class Mirrored {
+  readonly copyName: string;
+  readonly mark: Mark;
+  readonly keepsOffsets: boolean;
+
+  constructor(
+    readonly link: Link,
+    readonly ledger: Ledger,
+    readonly topic: string,
+    readonly original: Described | null,
+    readonly copy: Described | null,
+  ) {
+    this.copyName = link.flow.names.copyOf(topic);
+    this.mark = copy === null ? NO_MARK : markOf(copy.settings);
+    const from = sourceOf(this.mark);
+    this.keepsOffsets = this.mark.state !== "none" && from.topic === topic &&
+      from.alias === link.flow.source.alias;
+  }
+
+  /** Whether what the target has is this flow's copy. */
+  get isCopied(): boolean {
+    return this.keepsOffsets || this.map(0) !== null;
+  }
+
+  /** Whether the source is there, and has the very topic that was copied. */
+  get hasOriginal(): boolean {
+    const id = this.keepsOffsets
+      ? sourceOf(this.mark).topicId
+      : this.map(0)?.origin.sourceId;
+    return this.original !== null &&
+      mayBeSameTopic(id ?? this.original.topicId, this.original.topicId);
+  }
+
+  /** As `Mark.state`, of both kinds of copies. */
+  get state(): Mark["state"] {
+    if (this.keepsOffsets) return this.mark.state;
+    if (!this.isCopied) return "none";
+    const offsets = this.ledger.promotedOffsets(this.topic);
+    return offsets === null
+      ? "copy"
+      : offsets.length === 0
+      ? "closed"
+      : "promoted";
+  }
+
+  /** Where the copy ended when it was promoted; none before. */
+  get promotedOffsets(): readonly number[] {
+    return (this.keepsOffsets
+      ? this.mark.promotedOffsets
+      : this.ledger.promotedOffsets(this.topic)) ?? [];
+  }
+
+  map(partition: number): OffsetMap | null {
+    if (this.keepsOffsets || this.copy === null) return null;
+    const map = OffsetMap.load(
+      this.ledger.slots(subjectOf({ topic: this.topic, partition })),
+    );
+    return map !== null && mayBeSameTopic(map.origin.copyId, this.copy.topicId)
+      ? map
+      : null;
+  }
+
+  /** Up to where the partitions of the source are copied. */
+  async positions(): Promise<readonly number[]> {
+    const partitions = this.copy?.partitions ?? [];
+    if (!this.keepsOffsets) {
+      return partitions.map(({ partition }) =>
+        this.map(partition)?.position ?? 0
+      );
+    }
+    return this.mark.promotedOffsets ??
+      (await spansOf(this.link.target, partitions)).map(({ end }) => end);
+  }
+
+  /** How offsets of one partition are found on the other side. */
+  translation(partition: number): Pick<OffsetMap, "inCopy" | "atSource"> {
+    const plain = (offset: number): Found | null =>
+      this.keepsOffsets ? { offset, isExact: true } : null;
+    return this.map(partition) ?? { inCopy: plain, atSource: plain };
+  }
+}
+
+export interface FlowStatus {
+  /** Why the source was not heard; `null` if it was. */
+  readonly sourceError: Error | null;
+  readonly topics: readonly Mirrored[];
+}
+
+/**
+ * @param only Topics by their names at either cluster; none for all.
+ * @throws {ClusterUnreachableError} If the target is unreachable.
+ */
+export async function survey(
+  link: Link,
+  only: readonly string[] = [],
+): Promise<FlowStatus> {
+  const { source, target, flow: { names } } = link;
+  const [sourceError] = await Promise.all([
+    refresh(source, null).then(() => null, asError),
+    refresh(target, null),
+  ]);
+  const ledgers = Array.from(
+    { length: SHARE_COUNT },
+    (_, share) => new Ledger(target, names.ledger, share),
+  );
+  if (knownTopic(target, names.ledger) !== null) {
+    await Promise.all(ledgers.map((ledger) => ledger.read()));
+  }
+  const chosen = [
+    ...new Set([
+      ...knownNames(source).filter((topic) => names.choosesTopic(topic)),
+      ...knownNames(target).flatMap((copy) => names.originalOf(copy) ?? []),
+    ]),
+  ].filter((topic) =>
+    only.length === 0
+      ? !names.isHeartbeatsOf(link.flow.aliases, topic)
+      : only.includes(topic) || only.includes(names.copyOf(topic))
+  ).sort();
+  const [originals, copies] = await Promise.all([
+    describe(source, sourceError === null ? chosen : []),
+    describe(target, chosen.map((topic) => names.copyOf(topic))),
+  ]);
+  const topics = chosen.map((topic, index) =>
+    new Mirrored(
+      link,
+      ledgers[shareOf(topic)],
+      topic,
+      orThrow(originals[index] ?? null),
+      orThrow(copies[index]),
+    )
+  );
+  return {
+    sourceError,
+    topics: topics.filter((each) => each.original !== null || each.isCopied),
+  };
+}
+
+/** @throws {KafkaError} If a topic was named that no flow has. */
+export function checkNamed(
+  only: readonly string[],
+  topics: readonly Mirrored[],
+): void {
+  const missing = only.find((name) =>
+    !topics.some(({ topic, copyName }) => name === topic || name === copyName)
+  );
+  if (missing === undefined) return;
+  throw new KafkaError(
+    "UNKNOWN_TOPIC_OR_PARTITION",
+    `the mirror has no topic ${missing}`,
+  );
+}

@@ -1,0 +1,232 @@
+// Reads the enabled flows from a MirrorMaker 2 configuration file.
+//
+//   clusters = a, b          a.KEY      of the clients of one cluster
+//   KEY   of all             a->b.KEY   of one flow
+//
+// Source: Kafka documentation, "Geo-Replication".
+
+import { clientSettings } from "../../client/client_settings.ts";
+import {
+  adminConfig,
+  consumerConfig,
+  producerConfig,
+} from "../../platform/config/client/client_config.ts";
+import {
+  ConfigError,
+  type ConfigPosition,
+  formatPosition,
+} from "../../platform/config/config_error.ts";
+import { didYouMean } from "../../platform/config/did_you_mean.ts";
+import type { Properties } from "../../platform/config/properties.ts";
+import { readConfig } from "../../platform/config/table.ts";
+import { type FlowConfig, flowConfig } from "./flow_config.ts";
+import { Names } from "./names.ts";
+
+/** A cluster, and how it is reached. */
+export interface Site {
+  readonly alias: string;
+  readonly client: ReadonlyMap<string, string>;
+}
+
+export interface Flow {
+  /** `a->b`. */
+  readonly name: string;
+  /** The names of all clusters of its file. */
+  readonly aliases: readonly string[];
+  readonly source: Site;
+  readonly target: Site;
+  readonly config: FlowConfig;
+  readonly names: Names;
+  /** Whether new copies leave out what their source has already. */
+  readonly startsAtEnd: boolean;
+  /** The flow the other way, whether it runs or not. */
+  readonly back: { readonly config: FlowConfig; readonly names: Names };
+}
+
+/** Keys of Kafka Connect and of MirrorMaker 2's insides, which nothing here needs. */
+const NOT_NEEDED =
+  /^(tasks?|worker|rest|listeners|dedicated|plugin|errors|metrics?|name|offset\.(lag|flush|storage)|(config|status)\.storage|config\.providers|(key|value|header)\.converter|exactly\.once|refresh\.groups|use\.incremental|add\.source|scheduled|rebalance|connect|consumer|producer|admin|source|target)\b/;
+/** Keys that name Java classes, without which something else would be copied. */
+const CODE = /^(transforms|(topic|group|config\.property)\.filter\.class)$/;
+const BUILT_IN = /^$|^org\.apache\.kafka\.connect\.mirror\.Default\w+Filter$/;
+
+/**
+ * @param remark Called for settings that have no effect.
+ * @throws {ConfigError} With the place in the file.
+ */
+export function readFlows(
+  file: Properties,
+  remark: (line: string) => void,
+): Flow[] {
+  const aliases = aliasesOf(file);
+  for (const key of file.texts.keys()) checkKey(file, key, aliases, remark);
+  const flows = aliases.flatMap((source) =>
+    aliases
+      .filter((target) =>
+        target !== source && wayOf(file, source, target).config.enabled
+      )
+      .map((target) => flowOf(file, source, target))
+  );
+  if (flows.length > 0) return flows;
+  throw new ConfigError(
+    `no flow is turned on: add ${aliases[0]}->${aliases[1]}.enabled = true`,
+  );
+}
+
+function aliasesOf({ texts, positions }: Properties): string[] {
+  const key = "clusters";
+  const aliases = [
+    ...new Set((texts.get(key) ?? "").split(",").map((each) => each.trim())),
+  ].filter((each) => each !== "");
+  if (aliases.length >= 2 && aliases.every((each) => /^[\w.-]+$/.test(each))) {
+    return aliases;
+  }
+  throw new ConfigError(
+    "clusters: expected two names or more, of letters, digits, '_', '.' and '-', as in clusters = a, b",
+    { key, position: positions.get(key) },
+  );
+}
+
+function checkKey(
+  file: Properties,
+  key: string,
+  aliases: readonly string[],
+  remark: (line: string) => void,
+): void {
+  const position = file.positions.get(key);
+  const prefixes = aliases.flatMap((
+    a,
+  ) => [`${a}.`, ...aliases.map((b) => `${a}->${b}.`)]);
+  const prefix = prefixes.find((each) => key.startsWith(each)) ?? "";
+  const rest = presentName(key.slice(prefix.length));
+  if (CODE.test(rest)) {
+    if (BUILT_IN.test(file.texts.get(key)!.trim())) return;
+    throw new ConfigError(
+      `${key}: kq cannot run Java classes, and would mirror different data ` +
+        "without them",
+      { key, position },
+    );
+  }
+  const isKnown = key === "clusters" || NOT_NEEDED.test(rest) ||
+    [flowConfig, adminConfig, consumerConfig, producerConfig].some((table) =>
+      table.row(rest) !== undefined
+    );
+  if (isKnown) return;
+  const hint = rest.includes("->")
+    ? `: the clusters are ${aliases.join(", ")}`
+    : didYouMean(rest, [...flowConfig.keys, ...adminConfig.keys]);
+  remark(
+    `${
+      position ? `${formatPosition(position)}: ` : ""
+    }${key} has no effect${hint}`,
+  );
+}
+
+function presentName(key: string): string {
+  return key.replace(/\.blacklist$/, ".exclude");
+}
+
+/** The keys under some prefixes, without them; a later prefix wins. */
+function under(file: Properties, prefixes: readonly string[]): Properties {
+  const texts = new Map<string, string>();
+  const positions = new Map<string, ConfigPosition>();
+  for (const prefix of prefixes) {
+    for (const [key, text] of file.texts) {
+      if (!key.startsWith(prefix)) continue;
+      const rest = presentName(key.slice(prefix.length));
+      texts.set(rest, text);
+      const position = file.positions.get(key);
+      if (position !== undefined) positions.set(rest, position);
+    }
+  }
+  return { texts, positions };
+}
+
+function wayOf(file: Properties, source: string, target: string): Flow["back"] {
+  const { texts, positions } = under(file, ["", `${source}->${target}.`]);
+  const written =
+    clientKeys(file, `${source}->${target}`, target, "target").texts;
+  const inherited = {
+    "compression": "compression.type",
+    "offset.storage.topic": "offset.storage.topic",
+    "offset.storage.replication.factor": "offset.storage.replication.factor",
+  };
+  for (const [key, from] of Object.entries(inherited)) {
+    if (!texts.has(key) && written.has(from)) {
+      texts.set(key, written.get(from)!);
+    }
+  }
+  const config = readConfig(flowConfig, texts, { positions });
+  try {
+    return { config, names: new Names(source, target, config) };
+  } catch (error) {
+    const position = error instanceof ConfigError &&
+      positions.get(error.key ?? "");
+    throw position ? error.at(position) : error;
+  }
+}
+
+function clientKeys(
+  file: Properties,
+  flow: string,
+  alias: string,
+  role: "source" | "target",
+): Properties {
+  const client = role === "source" ? "consumer" : "producer";
+  return under(file, [
+    "",
+    `${alias}.`,
+    `${alias}.admin.`,
+    `${alias}.${client}.`,
+    `${flow}.${role}.cluster.`,
+    `${flow}.${client}.`,
+    `${flow}.${client}.override.`,
+    `${flow}.${role}.${client}.`,
+  ]);
+}
+
+function siteOf(alias: string, { texts, positions }: Properties): Site {
+  if (!texts.has("bootstrap.servers")) {
+    throw new ConfigError(
+      `cluster ${alias} has no address: add ${alias}.bootstrap.servers = HOST:PORT`,
+    );
+  }
+  const given = [...texts].filter(([key]) =>
+    adminConfig.row(key) !== undefined
+  );
+  const client = new Map([["client.id", "kq-mirror"], ...given]);
+  // What is wrong is said at the start, with its place.
+  clientSettings(readConfig(adminConfig, client, { positions }), {
+    apiTimeoutMs: 0,
+  });
+  return { alias, client };
+}
+
+function flowOf(file: Properties, source: string, target: string): Flow {
+  const name = `${source}->${target}`;
+  const reading = clientKeys(file, name, source, "source");
+  return {
+    name,
+    aliases: aliasesOf(file),
+    source: siteOf(source, reading),
+    target: siteOf(target, clientKeys(file, name, target, "target")),
+    ...wayOf(file, source, target),
+    startsAtEnd: reading.texts.get("auto.offset.reset")?.trim() === "latest",
+    back: wayOf(file, target, source),
+  };
+}
+
+/** The flow that brings back what was written to promoted copies. */
+export function returnOf(flow: Flow): Flow {
+  const config = { ...flow.config, "emit.offset-syncs.enabled": false };
+  return {
+    name: `${flow.target.alias}->${flow.source.alias}`,
+    aliases: flow.aliases,
+    source: flow.target,
+    target: flow.source,
+    config,
+    names: new Names(`${flow.target.alias}.return`, flow.source.alias, config),
+    startsAtEnd: false,
+    back: flow,
+  };
+}

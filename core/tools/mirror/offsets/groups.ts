@@ -1,0 +1,240 @@
+// Group offsets: read from one cluster and committed for the same groups on the other.
+
+import { HOUR_MS } from "../../../platform/base/units.ts";
+import type { Admin } from "../../../client/admin.ts";
+import { partitionKey, type TopicPartition } from "../../../client/metadata.ts";
+import { apiKeys } from "../../../platform/wire/kafka/api_keys.ts";
+import { type Link, mapAtOnce, throwFirst } from "../link.ts";
+import { type Checkpoint, encodeCheckpoint } from "./mm2_records.ts";
+import type { Names } from "../names.ts";
+import { emit } from "../sink/producing.ts";
+import type { Track } from "../source/track.ts";
+
+/** What a coordinator answers to a commit from outside, while the group has members. */
+const HAS_MEMBERS = new Set([
+  "UNKNOWN_MEMBER_ID",
+  "ILLEGAL_GENERATION",
+  "REBALANCE_IN_PROGRESS",
+]);
+
+export interface GroupOffset extends TopicPartition {
+  readonly group: string;
+  readonly offset: number;
+  readonly metadata: string;
+}
+
+type GroupChoice = Pick<Names, "choosesGroup" | "namedGroups">;
+
+export const ALL_GROUPS: GroupChoice = {
+  choosesGroup: () => true,
+  namedGroups: [],
+};
+
+export function groupKey(
+  each: TopicPartition & { readonly group: string },
+): string {
+  return `${partitionKey(each)} ${each.group}`;
+}
+
+/** What groups have committed; one that cannot be read does not hide the others. */
+async function offsetsOf(admin: Admin, groups: readonly string[]) {
+  const results = await admin.listGroupOffsets(
+    groups.map((group) => ({ group, partitions: null })),
+  );
+  const offsets: GroupOffset[] = results.flatMap(({ group, value }) =>
+    (value ?? []).filter(({ offset }) => offset >= 0)
+      .map(({ topic, partition, offset, metadata }) => ({
+        group,
+        topic,
+        partition,
+        offset,
+        metadata,
+      }))
+  );
+  return { offsets, failed: results.filter(({ error }) => error !== null) };
+}
+
+async function chosenGroups(
+  admin: Admin,
+  choice: GroupChoice,
+): Promise<string[]> {
+  const listed = (await admin.listGroups()).map(({ group }) => group);
+  return [...new Set([...listed, ...choice.namedGroups])].filter(
+    choice.choosesGroup,
+  );
+}
+
+export async function readOffsets(
+  admin: Admin,
+  choice: GroupChoice,
+): Promise<GroupOffset[]> {
+  const { offsets, failed } = await offsetsOf(
+    admin,
+    await chosenGroups(admin, choice),
+  );
+  throwFirst(failed);
+  return offsets;
+}
+
+/** What to say of a source whose groups cannot all be found; `null` for others. */
+export async function unlistedGroups(
+  { source, flow }: Link,
+): Promise<string | null> {
+  const isOld = (await source.apiVersions()).some(({ error, apis }) =>
+    error === null && !apis.some(({ key }) => key === apiKeys.CreateTopics)
+  );
+  if (!isOld || flow.names.namedGroups.length === flow.config.groups.length) {
+    return null;
+  }
+  return `${flow.source.alias} cannot list groups without members (it takes Kafka 0.10.1 or later): name them in groups, without patterns`;
+}
+
+/** Those of the groups that have members. */
+export async function activeGroups(
+  admin: Admin,
+  offsets: readonly GroupOffset[],
+): Promise<Set<string>> {
+  const described = await admin.describeGroups([
+    ...new Set(offsets.map(({ group }) => group)),
+  ]);
+  return new Set(
+    described.filter(({ value }) => value !== null && value.members.length > 0)
+      .map(({ group }) => group),
+  );
+}
+
+/** @returns The groups that have members, and so keep their offsets. */
+export async function commitOffsets(
+  admin: Admin,
+  offsets: readonly GroupOffset[],
+): Promise<Set<string>> {
+  const results = await mapAtOnce([
+    ...Map.groupBy(offsets, ({ group }) => group),
+  ], async ([group, own]) => {
+    const error = await admin.alterGroupOffsets(group, own)
+      .then(
+        (each) => each.find(({ error }) => error !== null)?.error ?? null,
+        (thrown) => thrown,
+      );
+    return { group, error, isActive: HAS_MEMBERS.has(error?.errorName) };
+  });
+  throwFirst(results.filter(({ isActive }) => !isActive));
+  return new Set(
+    results.filter(({ isActive }) => isActive).map(({ group }) => group),
+  );
+}
+
+interface Change extends Checkpoint {
+  /** What was handed on last. */
+  readonly former: Handed | undefined;
+  readonly done: () => void;
+}
+
+interface Handed extends Checkpoint {
+  readonly atMs: number;
+}
+
+/** Follows the groups of the source, for one of the two ways to hand their offsets on. */
+export class GroupFollower {
+  readonly #link: Link;
+  readonly #handed = new WeakMap<Track, Map<string, Handed>>();
+
+  constructor(link: Link) {
+    this.#link = link;
+  }
+
+  /** A group that has read on at the target is not set back; one that was set back at the source is. */
+  commit(topics: ReadonlyMap<string, readonly Track[]>): Promise<void> {
+    const { target } = this.#link;
+    return this.#follow(topics, async (changes) => {
+      const { offsets, failed } = await offsetsOf(target, [
+        ...new Set(changes.map(({ group }) => group)),
+      ]);
+      const present = new Map(
+        offsets.map((each) => [groupKey(each), each.offset]),
+      );
+      const known = changes.filter(({ group }) =>
+        !failed.some((each) => each.group === group)
+      );
+      const due = known.filter((change) => {
+        const { former, upstream, downstream } = change;
+        const offset = present.get(groupKey(change)) ?? -1;
+        return offset <= downstream ||
+          (offset === former?.downstream && upstream < former.upstream);
+      });
+      const active = await commitOffsets(
+        target,
+        due.map((each) => ({ ...each, offset: each.downstream })),
+      );
+      for (const { group, done } of known) if (!active.has(group)) done();
+      throwFirst(failed);
+    });
+  }
+
+  emitCheckpoints(
+    topics: ReadonlyMap<string, readonly Track[]>,
+  ): Promise<void> {
+    const { target, flow: { names, config } } = this.#link;
+    const topic = {
+      name: names.checkpoints,
+      replicas: config["checkpoints.topic.replication.factor"],
+    };
+    return this.#follow(topics, async (changes) => {
+      await emit(target, topic, changes.map(encodeCheckpoint));
+      for (const { done } of changes) done();
+    });
+  }
+
+  async #follow(
+    topics: ReadonlyMap<string, readonly Track[]>,
+    handOn: (changes: Change[]) => Promise<void>,
+  ): Promise<void> {
+    if (topics.size === 0) return;
+    const { source, flow } = this.#link;
+    const { offsets, failed } = await offsetsOf(
+      source,
+      await chosenGroups(source, flow.names),
+    );
+    await handOn(offsets.flatMap((each) => {
+      const track = topics.get(each.topic)?.[each.partition];
+      return track === undefined || track.sourceEnd < 0
+        ? []
+        : this.#changeOf(track, each) ?? [];
+    }));
+    throwFirst(failed);
+  }
+
+  #changeOf(
+    track: Track,
+    { group, partition, offset: upstream, metadata }: GroupOffset,
+  ): Change | null {
+    const translated = track.translate(upstream);
+    if (translated === null) return null;
+    const handed = this.#handed.get(track) ?? new Map<string, Handed>();
+    this.#handed.set(track, handed);
+    const former = handed.get(group),
+      atMs = this.#link.host.clock.monotonicMs();
+    // A map gets coarser with age; a group that has not gone back keeps what it had.
+    const downstream = former !== undefined && upstream >= former.upstream
+      ? Math.max(translated, former.downstream)
+      : translated;
+    // Said again periodically, since the offsets of a group without members expire.
+    const isSaid = former?.upstream === upstream &&
+      former.downstream === downstream &&
+      former.metadata === metadata && atMs - former.atMs < HOUR_MS;
+    if (isSaid) return null;
+    const point = {
+      group,
+      topic: track.pair.copy,
+      partition,
+      upstream,
+      downstream,
+      metadata,
+    };
+    return {
+      ...point,
+      former,
+      done: () => handed.set(group, { ...point, atMs }),
+    };
+  }
+}

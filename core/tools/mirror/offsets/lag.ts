@@ -1,0 +1,74 @@
+// The lag of a mirror topic behind its source.
+
+import { KIB } from "../../../platform/base/units.ts";
+import { readBatchHeader } from "../../../platform/record/batch_header.ts";
+import { splitBatches } from "../source/batches.ts";
+import { fetchAt, type Place } from "../source/fetching.ts";
+import { mapAtOnce, spansOf, sum } from "../link.ts";
+import type { Mirrored } from "../flow_status.ts";
+
+/** So much of what is missing is looked at; the rest is taken to be like it. */
+const SAMPLE_BYTES = 64 * KIB;
+
+export interface Lag {
+  /** Offsets, which markers of transactions take too. */
+  readonly records: number;
+  readonly bytes: number;
+  /** The age of the oldest batch that is missing; `null` if its time does not tell. */
+  readonly ms: number | null;
+}
+
+export interface Missing extends Place {
+  readonly end: number;
+}
+
+/** What the source has and the copy has not. */
+export async function missingOf(mirrored: Mirrored): Promise<Missing[]> {
+  const { link, topic, original, keepsOffsets } = mirrored;
+  const spans = await spansOf(
+    link.source,
+    original!.partitions,
+    keepsOffsets ? "read_uncommitted" : "read_committed",
+  );
+  if (!keepsOffsets && mirrored.isCopied) await mirrored.ledger.read();
+  const positions = mirrored.hasOriginal ? await mirrored.positions() : [];
+  return spans
+    .map(({ start, end }, partition) => ({
+      topic,
+      partition,
+      offset: Math.max(start, positions[partition] ?? 0),
+      end,
+    }))
+    .filter(({ offset, end }) => offset < end);
+}
+
+export function countOf(missing: readonly Missing[]): number {
+  return sum(missing.map(({ offset, end }) => end - offset));
+}
+
+export async function lagOf(mirrored: Mirrored): Promise<Lag> {
+  const { source, host } = mirrored.link;
+  const missing = await missingOf(mirrored);
+  const nowMs = host.clock.wallMs();
+  const samples = await mapAtOnce(missing, async (place) => {
+    const { bytes } = await fetchAt(source.cluster, place, {
+      maxBytes: SAMPLE_BYTES,
+    });
+    const headers = splitBatches(bytes).map((batch) => readBatchHeader(batch))
+      .filter(({ baseOffset }) => baseOffset < place.end);
+    if (headers.length === 0) return { bytes: 0, ms: 0 };
+    const part = (headers.at(-1)!.lastOffset + 1 - place.offset) /
+      (place.end - place.offset);
+    const timeMs = Number(headers[0].maxTimestampMs);
+    return {
+      bytes: sum(headers.map(({ sizeBytes }) => sizeBytes)) / part,
+      ms: timeMs < 0 ? NaN : nowMs - timeMs,
+    };
+  });
+  const ms = Math.max(0, ...samples.map((each) => each.ms));
+  return {
+    records: countOf(missing),
+    bytes: Math.round(sum(samples.map(({ bytes }) => bytes))),
+    ms: Number.isNaN(ms) ? null : ms,
+  };
+}

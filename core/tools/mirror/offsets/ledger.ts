@@ -1,0 +1,193 @@
+// The ledger: a flow's state on its target, in the compacted topic
+// `kq-mirror.SOURCE.internal`. Its partitions are the shares of the work; each holds
+// the entries of its own topics.
+//
+//   key                     value, as JSON
+//   topic NAME              why it is stopped, what was missed
+//   promoted NAME           where a copy with other offsets ended when it was promoted
+//   returning NAME          where the two parted, while records are added to the source
+//   offsets NAME N#SLOT     see `offset_map.ts`
+//   seen                    how the source stood when it was last heard
+
+import { decodeUtf8Lossy, encodeUtf8 } from "../../../platform/base/bytes.ts";
+import { partitionForKey } from "../../../platform/base/murmur2.ts";
+import { Serial } from "../../../platform/base/serial.ts";
+import type { Admin } from "../../../client/admin.ts";
+import type { TopicPartition } from "../../../client/metadata.ts";
+import { type Place, recordsFrom } from "../source/fetching.ts";
+import { knownTopic, type Link, spansOf } from "../link.ts";
+import type { KeyValue } from "./mm2_records.ts";
+import { ensureTopic, writeRecords } from "../sink/producing.ts";
+import { Outdated, TopicStoppedError } from "../topic_errors.ts";
+
+/** Stored data depends on it. */
+export const SHARE_COUNT = 8;
+
+export function shareOf(topic: string): number {
+  return partitionForKey(encodeUtf8(topic), SHARE_COUNT);
+}
+
+export interface TopicNote {
+  readonly stopped?: string;
+  readonly missed?: string;
+}
+
+export interface Seen {
+  readonly timeMs: number;
+  /** Where the partitions ended, of topics that had more than their copies. */
+  readonly ends: readonly (readonly [topic: string, ends: readonly number[]])[];
+}
+
+export interface Returning {
+  /** From where on the copy's records go back. */
+  readonly starts: readonly number[];
+  /** What the source had beyond the copy. */
+  readonly tail: readonly (Place & { readonly end: number })[];
+}
+
+/** A key and its text; `null` takes it away. */
+export type Entry = readonly [key: string, text: string | null];
+
+export function recordOf([key, text]: Entry): KeyValue {
+  return {
+    key: encodeUtf8(key),
+    value: text === null ? null : encodeUtf8(text),
+  };
+}
+
+export async function ensureLedger({ target, flow }: Link): Promise<void> {
+  const name = flow.names.ledger;
+  await ensureTopic(target, {
+    name,
+    partitionCount: SHARE_COUNT,
+    replicas: flow.config["offset.storage.replication.factor"],
+  });
+  const count = knownTopic(target, name)?.partitions.length ?? SHARE_COUNT;
+  if (count >= SHARE_COUNT) return;
+  throw new TopicStoppedError(
+    `${name} has ${count} partitions at ${flow.target.alias}: give it ${SHARE_COUNT}, and cleanup.policy=compact`,
+  );
+}
+
+/** The notes of one share, as far as they were read. */
+export class Ledger {
+  readonly place: TopicPartition;
+  readonly #admin: Admin;
+  readonly #reads = new Serial();
+  /** By the key's part before `#`, then by the rest. */
+  readonly #texts = new Map<string, Map<string, string>>();
+  #offset = 0;
+  #topicId: string | undefined;
+
+  constructor(admin: Admin, topic: string, share: number) {
+    this.#admin = admin;
+    this.place = { topic, partition: share };
+  }
+
+  /** Reads what is committed. */
+  read(): Promise<void> {
+    return this.#reads.run(async () => {
+      const [{ start, end }] = await spansOf(
+        this.#admin,
+        [this.place],
+        "read_committed",
+      );
+      const topicId = knownTopic(this.#admin, this.place.topic)?.topicId;
+      if (end < this.#offset || topicId !== this.#topicId) {
+        this.#texts.clear();
+        this.#offset = 0;
+        this.#topicId = topicId;
+      }
+      const from = { ...this.place, offset: Math.max(start, this.#offset) };
+      for await (
+        const { records } of recordsFrom(this.#admin.cluster, from, end)
+      ) {
+        for (const { key, value } of records) {
+          if (key !== null) {
+            this.#take([decodeUtf8Lossy(key), value && decodeUtf8Lossy(value)]);
+          }
+        }
+      }
+      this.#offset = end;
+    });
+  }
+
+  /** Reads all that was written, waiting for the markers of transactions that have ended. */
+  async readAll(): Promise<void> {
+    const { cluster } = this.#admin;
+    const [{ end }] = await spansOf(this.#admin, [this.place]);
+    const deadlineMs = cluster.deadline();
+    for (let attempt = 1;; attempt++) {
+      await this.read();
+      if (this.#offset >= end) return;
+      if (!await cluster.pause(attempt, deadlineMs)) {
+        throw new Outdated(`a transaction is open in ${this.place.topic}`);
+      }
+    }
+  }
+
+  slots(subject: string): ReadonlyMap<string, string> {
+    return this.#texts.get(subject) ?? new Map();
+  }
+
+  note(topic: string): TopicNote {
+    return this.#value(`topic ${topic}`) ?? {};
+  }
+
+  async changeNote(topic: string, change: TopicNote): Promise<void> {
+    const before = this.note(topic);
+    const text = JSON.stringify({ ...before, ...change });
+    if (text === JSON.stringify(before)) return;
+    await this.write([[`topic ${topic}`, text === "{}" ? null : text]]);
+  }
+
+  /** `null` if it is not promoted; none while it is being promoted. */
+  promotedOffsets(topic: string): readonly number[] | null {
+    return this.#value(`promoted ${topic}`);
+  }
+
+  setPromotedOffsets(
+    topic: string,
+    offsets: readonly number[] | null,
+  ): Promise<void> {
+    return this.write([[
+      `promoted ${topic}`,
+      offsets && JSON.stringify(offsets),
+    ]]);
+  }
+
+  returning(topic: string): Returning | null {
+    return this.#value(`returning ${topic}`);
+  }
+
+  setReturning(topic: string, returning: Returning | null): Promise<void> {
+    return this.write([[
+      `returning ${topic}`,
+      returning && JSON.stringify(returning),
+    ]]);
+  }
+
+  get seen(): Seen | null {
+    return this.#value("seen");
+  }
+
+  setSeen(seen: Seen): Promise<void> {
+    return this.write([["seen", JSON.stringify(seen)]]);
+  }
+
+  async write(entries: readonly Entry[]): Promise<void> {
+    await writeRecords(this.#admin.cluster, this.place, entries.map(recordOf));
+    for (const entry of entries) this.#take(entry);
+  }
+
+  #value<T>(key: string): T | null {
+    return JSON.parse(this.slots(key).get("") ?? "null");
+  }
+
+  #take([key, text]: Entry): void {
+    const [subject, slot = ""] = key.split("#");
+    const slots = this.#texts.get(subject) ?? new Map<string, string>();
+    if (text === null) slots.delete(slot);
+    else this.#texts.set(subject, slots.set(slot, text));
+  }
+}

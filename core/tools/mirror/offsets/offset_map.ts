@@ -1,0 +1,210 @@
+// Maps the offsets of a source partition to those of a mirror that has different
+// offsets.
+//
+// Records that are consecutive on both sides form a run; a transaction marker or a
+// compaction gap starts the next. Runs are stored in pages, and pages in slots, so that
+// the last 8,192 runs are all kept, every second page of as many runs before them, and
+// so on. For a dropped page, the end of the previous page is used: a group that far
+// behind rereads less than a hundredth of its lag, and skips nothing.
+
+import type { TopicPartition } from "../../../client/metadata.ts";
+import type { Seam } from "../source/batches.ts";
+import type { Entry } from "./ledger.ts";
+
+const RUNS_PER_PAGE = 32;
+const SLOTS_PER_LEVEL = 128;
+const HEAD = "head";
+
+/** An offset at the source, and one in the copy. */
+export type Point = readonly [source: number, copy: number];
+
+interface Page {
+  readonly number: number;
+  /** Where the run before it ended. */
+  readonly start: Point;
+  /** How many offsets lie before it at the source and in the copy, and how many it has. */
+  readonly runs: [sourceGap: number, copyGap: number, count: number][];
+}
+
+/** Of what a map is. */
+export interface Origin {
+  readonly clusterId: string | null;
+  readonly sourceId: string;
+  readonly copyId: string;
+  /** From where on the two have the same records. */
+  readonly since: Point;
+}
+
+interface Head extends Origin {
+  /** Pages before it are of an earlier map. */
+  readonly firstPage: number;
+  page: Page;
+  /** After the last run. */
+  end: Point;
+  position: number;
+  seam: Seam | null;
+}
+
+export interface Found {
+  /** Of the first record that was copied from there on, on the other side. */
+  readonly offset: number;
+  /** False if it is an earlier one. */
+  readonly isExact: boolean;
+}
+
+/** The key in the ledger. */
+export function subjectOf({ topic, partition }: TopicPartition): string {
+  return `offsets ${topic} ${partition}`;
+}
+
+export class OffsetMap {
+  readonly #head: Head;
+  /** In order; as text they take a tenth of the memory. */
+  #closed: {
+    readonly number: number;
+    readonly start: Point;
+    readonly text: string;
+  }[] = [];
+  #unsaved = new Map<string, string>();
+  #lastRead: Page | null = null;
+
+  private constructor(head: Head) {
+    this.#head = head;
+  }
+
+  /** A map without runs, which takes the place of a former one. */
+  static begin(
+    origin: Origin,
+    start: Point,
+    former: OffsetMap | null,
+  ): OffsetMap {
+    const number = former === null ? 1 : former.#head.page.number + 1;
+    const page = { number, start, runs: [] };
+    return new OffsetMap({
+      ...origin,
+      firstPage: number,
+      page,
+      end: start,
+      position: start[0],
+      seam: null,
+    });
+  }
+
+  static load(slots: ReadonlyMap<string, string>): OffsetMap | null {
+    const head = slots.get(HEAD);
+    if (head === undefined) return null;
+    const map = new OffsetMap(JSON.parse(head));
+    for (const [slot, text] of slots) {
+      if (slot === HEAD) continue;
+      const { number, start } = JSON.parse(text) as Page;
+      if (number >= map.#head.firstPage && number < map.#head.page.number) {
+        map.#closed.push({ number, start, text });
+      }
+    }
+    map.#closed.sort((a, b) => a.number - b.number);
+    return map;
+  }
+
+  get origin(): Origin {
+    return this.#head;
+  }
+
+  /** The next offset of the source to be copied. */
+  get position(): number {
+    return this.#head.position;
+  }
+
+  get seam(): Seam | null {
+    return this.#head.seam;
+  }
+
+  /** After the last record that was copied. */
+  get copyEnd(): number {
+    return this.#head.end[1];
+  }
+
+  add([source, copy]: Point, count: number): void {
+    const head = this.#head;
+    const sourceGap = source - head.end[0], copyGap = copy - head.end[1];
+    const last = head.page.runs.at(-1);
+    if (last !== undefined && sourceGap === 0 && copyGap === 0) {
+      last[2] += count;
+    } else {
+      if (head.page.runs.length === RUNS_PER_PAGE) this.#turnPage();
+      head.page.runs.push([sourceGap, copyGap, count]);
+    }
+    head.end = [source + count, copy + count];
+    this.moveTo(source + count, null);
+  }
+
+  /** All before an offset of the source is copied, or not to be. */
+  moveTo(position: number, seam: Seam | null): void {
+    this.#head.position = position;
+    this.#head.seam = seam;
+  }
+
+  /** What has to be written since this was last asked. */
+  takeChanges(subject: string): Entry[] {
+    const changes = this.#unsaved.set(HEAD, JSON.stringify(this.#head));
+    this.#unsaved = new Map();
+    return [...changes].map(([slot, text]) => [`${subject}#${slot}`, text]);
+  }
+
+  /** @returns `null` before all that is known. */
+  inCopy(sourceOffset: number): Found | null {
+    return this.#find(sourceOffset, 0);
+  }
+
+  atSource(copyOffset: number): Found | null {
+    return this.#find(copyOffset, 1);
+  }
+
+  #find(offset: number, side: 0 | 1): Found | null {
+    const open = this.#head.page;
+    if (offset >= open.start[side]) {
+      return { ...findIn(open, offset, side), isExact: true };
+    }
+    const closed = this.#closed.findLast(({ start }) => start[side] <= offset);
+    if (closed === undefined) return null;
+    if (this.#lastRead?.number !== closed.number) {
+      this.#lastRead = JSON.parse(closed.text);
+    }
+    return findIn(this.#lastRead!, offset, side);
+  }
+
+  #turnPage(): void {
+    const { page, end, firstPage } = this.#head;
+    const slot = slotOf(page.number - firstPage), text = JSON.stringify(page);
+    this.#closed = this.#closed.filter(({ number }) =>
+      slotOf(number - firstPage) !== slot
+    );
+    this.#closed.push({ number: page.number, start: page.start, text });
+    this.#unsaved.set(String(slot), text);
+    this.#head.page = { number: page.number + 1, start: end, runs: [] };
+  }
+}
+
+function findIn(page: Page, offset: number, side: 0 | 1): Found {
+  let here = page.start[side], there = page.start[1 - side];
+  for (const run of page.runs) {
+    here += run[side];
+    there += run[1 - side];
+    if (offset < here + run[2]) {
+      return { offset: there + Math.max(0, offset - here), isExact: true };
+    }
+    here += run[2];
+    there += run[2];
+  }
+  return { offset: there, isExact: false };
+}
+
+/**
+ * The more often two divides a page's index, the longer it keeps its slot; the first,
+ * forever.
+ */
+function slotOf(index: number): number {
+  if (index === 0) return -1;
+  let level = 0;
+  for (; index % 2 === 0; index /= 2) level++;
+  return level * SLOTS_PER_LEVEL + (index - 1) / 2 % SLOTS_PER_LEVEL;
+}

@@ -1,0 +1,302 @@
+// Pairs source topics with mirror topics: creates missing ones, adds partitions,
+// updates settings, and rejects a cycle or a topic that mirrors a different source.
+
+import { asError } from "../../client/client_error.ts";
+import type { TopicMetadata } from "../../client/metadata.ts";
+import { formatAddress } from "../../platform/rpc/client.ts";
+import {
+  canKeepOffsets,
+  type Mark,
+  markOf,
+  NO_MARK,
+  setMark,
+  sourceOf,
+  sourceText,
+} from "./sink/mirror_calls.ts";
+import {
+  describe,
+  type Described,
+  newCopy,
+  syncSettings,
+} from "./described.ts";
+import { intervalMs } from "./flow_config.ts";
+import { Ledger } from "./offsets/ledger.ts";
+import {
+  knownNames,
+  knownTopic,
+  type Link,
+  mapAtOnce,
+  mayBeSameTopic,
+  refresh,
+  spansOf,
+  throwFirst,
+} from "./link.ts";
+import { OWN_PREFIX } from "./names.ts";
+import { OffsetMap, subjectOf } from "./offsets/offset_map.ts";
+import { Resumption } from "./sink/resumption.ts";
+import { maxBatchBytes, orThrow, readSettings } from "./topic_settings.ts";
+import type { Pair } from "./source/track.ts";
+import {
+  DivergedError,
+  Outdated,
+  Promoted,
+  TopicStoppedError,
+} from "./topic_errors.ts";
+
+/** For the topics of one share. */
+export class Pairing {
+  readonly #link: Link;
+  readonly #ledger: Ledger;
+  /** Topics whose copies were made, and not handed on yet. */
+  readonly #made = new Set<string>();
+
+  constructor(link: Link, ledger: Ledger) {
+    this.#link = link;
+    this.#ledger = ledger;
+  }
+
+  /** In the order of the topics. */
+  async pair(topics: readonly string[]): Promise<(Pair | Error)[]> {
+    const { source, target, flow } = this.#link;
+    const names = topics.map((topic) => flow.names.copyOf(topic));
+    await Promise.all([
+      refresh(source, topics),
+      refresh(target, names),
+      this.#ledger.read(),
+    ]);
+    const originals = (await describe(source, topics)).map((each) =>
+      this.#screened(each)
+    );
+    const failures = await this.#makeMissing(
+      originals.filter((each): each is Described => !(each instanceof Error)),
+    );
+    const copies = await describe(target, names);
+    const resumption = new Resumption(this.#link, this.#ledger);
+    return await mapAtOnce([...topics.keys()], async (index) => {
+      try {
+        const original = orThrow(originals[index]);
+        const copy = copies[index] ?? failures.get(names[index]) ??
+          new Outdated("its mirror topic is being created");
+        return await this.#pairOne(
+          original,
+          writable(orThrow(copy)),
+          resumption,
+        );
+      } catch (error) {
+        return asError(error);
+      }
+    });
+  }
+
+  /** The copy is in progress: from now on, what the source deletes too early is missed. */
+  begun(topic: string): void {
+    this.#made.delete(topic);
+  }
+
+  #screened(original: Described | Error | null): Described | Error {
+    if (original === null) return new Outdated("it was deleted at the source");
+    if (original instanceof Error) return original;
+    const { source, target, flow: { names, back } } = this.#link;
+    if (names.copyOf(original.name) !== original.name) return original;
+    if (
+      back.config.enabled && back.names.keepsNames &&
+      back.names.choosesTopic(original.name)
+    ) {
+      return loop("both directions choose it");
+    }
+    const [here, there] = [source, target].map(({ cluster: { metadata } }) =>
+      new Set([...metadata.nodes.values()].map(formatAddress))
+    );
+    return here.isDisjointFrom(there)
+      ? original
+      : loop("source and target are one cluster");
+  }
+
+  /** @returns Why not, by the names of copies. */
+  async #makeMissing(
+    originals: readonly Described[],
+  ): Promise<Map<string, Error>> {
+    const { target, flow: { names } } = this.#link;
+    const missing = originals.filter(({ name }) =>
+      knownTopic(target, names.copyOf(name)) === null
+    );
+    const failures = new Map<string, Error>();
+    if (missing.length === 0) return failures;
+    const usual = orThrow((await readSettings(target, [names.ledger]))[0]);
+    const keeps = await this.#keepsOffsets();
+    const wanted = missing.map((original) =>
+      newCopy(
+        this.#link,
+        names.copyOf(original.name),
+        original,
+        usual,
+        keeps ? this.#markFor(original) : NO_MARK,
+      )
+    );
+    for (
+      const [index, { name, error }] of (await target.createTopics(wanted))
+        .entries()
+    ) {
+      if (error === null) await this.#forget(missing[index].name);
+      else if (error.errorName !== "TOPIC_ALREADY_EXISTS") {
+        failures.set(
+          name,
+          error.retriable ? error : new TopicStoppedError(
+            `cannot create ${name} at the target: ${error.message}`,
+          ),
+        );
+      }
+    }
+    await refresh(target, wanted.map(({ name }) => name));
+    return failures;
+  }
+
+  /** What was noted is of a copy that is gone. */
+  async #forget(topic: string): Promise<void> {
+    this.#made.add(topic);
+    await this.#ledger.changeNote(topic, { missed: undefined });
+    if (this.#ledger.promotedOffsets(topic) !== null) {
+      await this.#ledger.setPromotedOffsets(topic, null);
+    }
+  }
+
+  async #keepsOffsets(): Promise<boolean> {
+    return this.#link.flow.config["keep.offsets"] &&
+      await canKeepOffsets(this.#link.target);
+  }
+
+  #markFor(original: TopicMetadata): Mark {
+    return {
+      state: "copy",
+      source: sourceText(this.#link.flow.source.alias, original),
+    };
+  }
+
+  async #pairOne(
+    original: Described,
+    copy: Described,
+    resumption: Resumption,
+  ): Promise<Pair> {
+    const { target, flow } = this.#link;
+    const partitionCount = original.partitions.length;
+    const pair = {
+      topic: original.name,
+      topicId: original.topicId,
+      partitionCount,
+      copy: copy.name,
+      copyId: copy.topicId,
+      mark: null,
+      maxBatchBytes: maxBatchBytes(copy.settings),
+      isNew: this.#made.has(original.name),
+    };
+    const found = markOf(copy.settings);
+    const mark = found.state === "none"
+      ? await this.#adopt(pair, original, copy)
+      : this.#checked(found, pair);
+    if (mark === null && !pair.isNew) {
+      // What is no copy is rejected before anything of it is changed.
+      await resumption.mapsOf({
+        ...pair,
+        partitionCount: Math.min(partitionCount, copy.partitions.length),
+      });
+    }
+    if (copy.partitions.length < partitionCount) {
+      throwFirst(
+        await target.createPartitions([{ name: copy.name, partitionCount }]),
+      );
+      await refresh(target, [copy.name]);
+    }
+    if (intervalMs(flow.config, "sync.topic.configs") !== null) {
+      // Records do not wait for that: a failure is named when settings are copied next.
+      await syncSettings(this.#link, original, copy).catch(() => {});
+    }
+    return { ...pair, mark };
+  }
+
+  #checked(mark: Mark, pair: Pair): string {
+    const { alias, topic, topicId } = sourceOf(mark);
+    if (alias !== this.#link.flow.source.alias || topic !== pair.topic) {
+      throw new TopicStoppedError(
+        `${pair.copy} at the target is the mirror topic of ${topic} at ` +
+          `${alias}; delete it there, or leave the topic out`,
+      );
+    }
+    if (mark.state !== "copy") throw new Promoted();
+    if (!mayBeSameTopic(topicId, pair.topicId)) {
+      throw new DivergedError("it was recreated at the source", pair.copy);
+    }
+    return mark.source;
+  }
+
+  /** A topic without a mark gets one if it is empty. */
+  async #adopt(
+    pair: Pair,
+    original: Described,
+    copy: Described,
+  ): Promise<string | null> {
+    const { target } = this.#link;
+    if (pair.isNew) return null;
+    const map = firstMap(this.#ledger, pair.topic);
+    if (map === null || !mayBeSameTopic(map.origin.copyId, copy.topicId)) {
+      if (await this.#comesFrom(original, copy)) {
+        throw loop("it is itself the mirror topic of that topic at the target");
+      }
+      const isEmpty = (await spansOf(target, copy.partitions)).every((
+        { end },
+      ) => end === 0);
+      if (isEmpty && await this.#keepsOffsets()) {
+        const mark = this.#markFor(original);
+        await setMark(target, copy.name, mark);
+        return mark.source;
+      }
+    }
+    return null;
+  }
+
+  /** Whether a mirror in the other direction, of whatever file, writes the original. */
+  async #comesFrom(original: Described, copy: Described): Promise<boolean> {
+    const { source, target } = this.#link;
+    if (original.name !== copy.name) return false;
+    if (sourceOf(markOf(original.settings)).topicId === copy.topicId) {
+      return true;
+    }
+    for (
+      const name of knownNames(source).filter((each) =>
+        each.startsWith(OWN_PREFIX)
+      )
+    ) {
+      const ledger = new Ledger(source, name, this.#ledger.place.partition);
+      await ledger.read();
+      const origin = firstMap(ledger, copy.name)?.origin;
+      if (
+        origin?.sourceId === copy.topicId &&
+        origin.clusterId === target.cluster.metadata.clusterId
+      ) return true;
+    }
+    return false;
+  }
+}
+
+/** A copy that cannot take records now waits outside, where it holds up no other. */
+function writable(copy: Described): Described {
+  const least = Number(copy.settings.all.get("min.insync.replicas") ?? 1);
+  const lame = copy.partitions.find(({ leader, isr, replicas }) =>
+    leader < 0 || isr.length < Math.min(least, replicas.length)
+  );
+  if (lame === undefined) return copy;
+  throw new Outdated(
+    `partition ${lame.partition} of its mirror topic has ` +
+      `${lame.leader < 0 ? "no leader" : "too few replicas in sync"}`,
+  );
+}
+
+function firstMap(ledger: Ledger, topic: string): OffsetMap | null {
+  return OffsetMap.load(ledger.slots(subjectOf({ topic, partition: 0 })));
+}
+
+function loop(why: string): TopicStoppedError {
+  return new TopicStoppedError(
+    `it would be mirrored in a loop: ${why}, and mirror topics keep their ` +
+      "names; leave it out of one flow, or use DefaultReplicationPolicy",
+  );
+}

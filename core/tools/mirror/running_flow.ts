@@ -1,0 +1,301 @@
+// One flow in one process. The flow's processes form a group on the target that
+// distributes the ledger's partitions. Each mirrors the topics of its shares, with
+// their groups, settings and ACLs. The group only spreads the work: two processes that
+// both claim a share are fenced on the target, by the mirror's log end offset or by the
+// transactional id.
+
+import type { Admin } from "../../client/admin.ts";
+import { isUnsupported } from "../../client/client_error.ts";
+import {
+  createGroupConsumer,
+  type GroupConsumer,
+} from "../../client/group_consumer.ts";
+import type { TopicPartition } from "../../client/metadata.ts";
+import { copyAcls } from "./acls.ts";
+import { Alarm } from "./alarm.ts";
+import { copySettings } from "./described.ts";
+import { type FlowConfig, intervalMs } from "./flow_config.ts";
+import { GroupFollower, unlistedGroups } from "./offsets/groups.ts";
+import { ensureLedger, SHARE_COUNT, shareOf } from "./offsets/ledger.ts";
+import { knownNames, type Link, refresh } from "./link.ts";
+import { encodeHeartbeat } from "./offsets/mm2_records.ts";
+import { HEARTBEATS } from "./names.ts";
+import { OffsetSyncs } from "./offsets/offset_syncs.ts";
+import type { RateLimit } from "./rate_limit.ts";
+import { emit } from "./sink/producing.ts";
+import { Share } from "./share.ts";
+import type { Track } from "./source/track.ts";
+import { explained, isPassing } from "./topic_errors.ts";
+import { FlowLog } from "./flow_log.ts";
+
+const LOOK_MS = 2000;
+const RETRY_MS = 500;
+const LEAVE_MS = 2000;
+
+export class RunningFlow {
+  readonly #link: Link;
+  readonly #pace: RateLimit;
+  readonly #voice: FlowLog;
+  readonly #alarm: Alarm;
+  readonly #syncs: OffsetSyncs;
+  readonly #member: GroupConsumer;
+  readonly #shares = new Map<number, Share>();
+  readonly #reached = new Set<Admin>();
+  #wanted: Map<number, string[]> | null = null;
+  #heardMs = 0;
+  #isStopped = false;
+
+  constructor(link: Link, pace: RateLimit, say: (line: string) => void) {
+    const { host, flow } = this.#link = link;
+    this.#pace = pace;
+    this.#syncs = new OffsetSyncs(link);
+    this.#voice = new FlowLog(
+      host.clock,
+      (line) => say(`${flow.name}: ${line}`),
+    );
+    this.#alarm = new Alarm(host.clock);
+    const takeoverMs = flow.config["takeover.ms"];
+    this.#member = createGroupConsumer(host, {
+      ...Object.fromEntries(flow.target.client),
+      "group.id": flow.names.group,
+      "enable.auto.commit": "false",
+      "allow.auto.create.topics": "false",
+      "partition.assignment.strategy": "cooperative-sticky",
+      "session.timeout.ms": String(takeoverMs),
+      "heartbeat.interval.ms": String(Math.ceil(takeoverMs / 10)),
+      "max.poll.interval.ms": String(3 * takeoverMs),
+    });
+  }
+
+  /**
+   * Runs until `stop`.
+   *
+   * @throws The non-retriable errors of the first contact with the clusters: failed
+   *   authentication, a missing permission.
+   */
+  async run(): Promise<void> {
+    try {
+      await this.#prepare();
+      this.#beginDuties();
+      await this.#takePart();
+    } finally {
+      this.stop();
+      await this.#giveUp([...this.#shares.keys()]);
+      const cancel = this.#link.host.clock.after(
+        LEAVE_MS,
+        () => this.#disconnect(),
+      );
+      await Promise.allSettled([this.#syncs.emit(), this.#member.close()]);
+      cancel();
+      this.#disconnect();
+    }
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#alarm.ring();
+    this.#member.wakeup();
+    if (this.#shares.size === 0) this.#link.close();
+  }
+
+  #disconnect(): void {
+    this.#link.close();
+    this.#member.cluster.close();
+  }
+
+  async #prepare(): Promise<void> {
+    const { source, flow } = this.#link;
+    while (!this.#isStopped) {
+      let subject = `cluster ${flow.source.alias}`;
+      try {
+        await refresh(source, []);
+        const limit = await unlistedGroups(this.#link);
+        if (limit !== null) this.#voice.sayOnce(limit);
+        subject = `cluster ${flow.target.alias}`;
+        return await ensureLedger(this.#link);
+      } catch (error) {
+        if (this.#isStopped) return;
+        if (!isPassing(error as Error)) {
+          throw explained(error as Error, subject);
+        }
+        this.#voice.failed(subject, error, true);
+        await this.#alarm.sleep(RETRY_MS);
+      }
+    }
+  }
+
+  async #takePart(): Promise<void> {
+    const { names } = this.#link.flow;
+    this.#member.subscribe([names.ledger], {
+      onAssigned: (partitions) => this.#take(partitions),
+      onRevoked: (partitions) =>
+        this.#giveUp(partitions.map(({ partition }) => partition)),
+    });
+    let saidCount = 0;
+    await this.#repeat(`group ${names.group}`, 0, async () => {
+      await this.#member.poll(RETRY_MS);
+      if (this.#shares.size === saidCount) return;
+      saidCount = this.#shares.size;
+      this.#voice.say(
+        `this process has ${saidCount} of ${SHARE_COUNT} shares of the topics`,
+      );
+    });
+  }
+
+  #take(partitions: readonly TopicPartition[]): void {
+    this.#member.pause(partitions);
+    for (const { partition } of partitions) {
+      if (this.#shares.has(partition) || this.#isStopped) continue;
+      this.#shares.set(
+        partition,
+        new Share(partition, {
+          link: this.#link,
+          pace: this.#pace,
+          voice: this.#voice,
+          wanted: (share) =>
+            this.#reached.size < 2 ? null : this.#wanted?.get(share) ?? [],
+          heardMs: () => this.#heardMs,
+          onSync: (sync) => this.#syncs.add(sync),
+        }),
+      );
+    }
+  }
+
+  async #giveUp(indexes: readonly number[]): Promise<void> {
+    const shares = indexes.map((index) => this.#shares.get(index));
+    for (const index of indexes) this.#shares.delete(index);
+    await Promise.all(shares.map((share) => share?.close()));
+  }
+
+  get #topics(): Map<string, readonly Track[]> {
+    return new Map(
+      [...this.#shares.values()].flatMap(({ topics }) => [...topics]),
+    );
+  }
+
+  #beginDuties(): void {
+    const link = this.#link;
+    const { source, target, flow: { config, back, source: from, target: to } } =
+      link;
+    this.#watch(source, from.alias, () => this.#choose());
+    this.#watch(target, to.alias, () => ensureLedger(link));
+    const offsets = new GroupFollower(link),
+      checkpoints = new GroupFollower(link);
+    this.#duty(
+      "offsets of groups",
+      intervalMs(config, "sync.group.offsets"),
+      () => offsets.commit(this.#topics),
+    );
+    this.#duty(
+      "checkpoints",
+      intervalMs(config, "emit.checkpoints"),
+      () => checkpoints.emitCheckpoints(this.#topics),
+    );
+    this.#duty(
+      "settings",
+      intervalMs(config, "sync.topic.configs"),
+      () => copySettings(link, [...this.#topics.keys()]),
+    );
+    this.#duty(
+      "rights",
+      intervalMs(config, "sync.topic.acls"),
+      () => copyAcls(link, this.#topics),
+    );
+    this.#duty("offset syncs", RETRY_MS, () => this.#syncs.emit());
+    this.#beat(target, config, from.alias, to.alias);
+    // Carried on as `SOURCE.heartbeats`, these tell clients at the target of the source.
+    if (!back.config.enabled) {
+      this.#beat(source, back.config, to.alias, from.alias);
+    }
+  }
+
+  #watch(admin: Admin, alias: string, then: () => void | Promise<void>): void {
+    const everyMs = Math.min(
+      intervalMs(this.#link.flow.config, "refresh.topics") ?? LOOK_MS,
+      LOOK_MS,
+    );
+    void this.#repeat(`cluster ${alias}`, everyMs, async () => {
+      try {
+        await refresh(admin, null);
+        await then();
+      } catch (error) {
+        this.#reached.delete(admin);
+        throw error;
+      }
+      this.#reached.add(admin);
+      for (const share of this.#shares.values()) share.wake();
+    }, true);
+  }
+
+  #choose(): void {
+    const { source, host, flow: { names, config } } = this.#link;
+    this.#heardMs = host.clock.wallMs();
+    if (
+      this.#wanted !== null && intervalMs(config, "refresh.topics") === null
+    ) return;
+    const chosen = knownNames(source).filter((topic) =>
+      names.choosesTopic(topic)
+    );
+    if (
+      this.#wanted === null &&
+      chosen.every((topic) => names.isHeartbeats(topic))
+    ) {
+      this.#voice.say(`no topic matches ${config.topics.join(", ")} yet`);
+    }
+    this.#wanted = Map.groupBy(chosen, shareOf);
+  }
+
+  #beat(admin: Admin, config: FlowConfig, from: string, to: string): void {
+    const topic = {
+      name: HEARTBEATS,
+      replicas: config["heartbeats.topic.replication.factor"],
+    };
+    void this.#repeat(
+      `heartbeats at ${to}`,
+      intervalMs(config, "emit.heartbeats"),
+      async () => {
+        if (
+          !this.#shares.has(shareOf(HEARTBEATS)) || !this.#reached.has(admin)
+        ) return;
+        await emit(admin, topic, [
+          encodeHeartbeat(from, to, this.#link.host.clock.wallMs()),
+        ]);
+      },
+    );
+  }
+
+  /** Something that is done for the topics that are copied, once there are some. */
+  #duty(
+    subject: string,
+    everyMs: number | null,
+    work: () => Promise<void>,
+  ): void {
+    void this.#repeat(subject, everyMs, async () => {
+      while (
+        !this.#isStopped && (this.#reached.size < 2 || this.#topics.size === 0)
+      ) await this.#alarm.sleep(RETRY_MS);
+      if (!this.#isStopped) await work();
+    });
+  }
+
+  async #repeat(
+    subject: string,
+    everyMs: number | null,
+    work: () => Promise<void>,
+    isCluster = false,
+  ): Promise<void> {
+    while (everyMs !== null && !this.#isStopped) {
+      let restMs = everyMs;
+      try {
+        await work();
+        if (!this.#isStopped) this.#voice.worked(subject);
+      } catch (error) {
+        if (!this.#isStopped) this.#voice.failed(subject, error, isCluster);
+        restMs = isUnsupported(error)
+          ? 30 * LOOK_MS
+          : Math.max(everyMs, RETRY_MS);
+      }
+      if (restMs > 0 && !this.#isStopped) await this.#alarm.sleep(restMs);
+    }
+  }
+}

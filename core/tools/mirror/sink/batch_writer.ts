@@ -1,0 +1,251 @@
+// Writes prepared batches in transactions, or without them if the cluster does not
+// support them.
+//
+// No batch is sent twice. If the outcome of one is unknown, the writer becomes
+// unusable, and the next writer's `begin` aborts what it left.
+
+import {
+  writeInt16,
+  writeInt32,
+  writeInt64,
+} from "../../../platform/base/big_endian.ts";
+import type { Admin } from "../../../client/admin.ts";
+import { isUnsupported } from "../../../client/client_error.ts";
+import { type LeaderAnswer, leaderOf } from "../../../client/leader_calls.ts";
+import { partitionKey, type TopicPartition } from "../../../client/metadata.ts";
+import {
+  type ProducerEpoch,
+  type StepOutcome,
+  TransactionCalls,
+} from "../../../client/transactions/transaction_calls.ts";
+import * as header from "../../../platform/record/batch_header.ts";
+import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
+import { OutgoingBatch, sendParcels } from "./producing.ts";
+import { Outdated } from "../topic_errors.ts";
+
+const TRANSACTION_TIMEOUT_MS = 60_000;
+const REQUESTS_AT_ONCE = 64;
+const SEQUENCE_COUNT = 2 ** 31;
+
+/** Answers after which a batch is certainly not in the log. */
+const REFUSALS: ReadonlySet<number> = new Set([
+  ErrorCode.MESSAGE_TOO_LARGE,
+  ErrorCode.RECORD_LIST_TOO_LARGE,
+  ErrorCode.INVALID_RECORD,
+  ErrorCode.INVALID_TIMESTAMP,
+  ErrorCode.CORRUPT_MESSAGE,
+  ErrorCode.NOT_ENOUGH_REPLICAS,
+  ErrorCode.POLICY_VIOLATION,
+  ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+  ErrorCode.UNSUPPORTED_VERSION,
+  ErrorCode.UNSUPPORTED_COMPRESSION_TYPE,
+  ErrorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT,
+]);
+
+/** The batches for one partition, and what became of them. */
+export class Delivery implements TopicPartition {
+  readonly topic: string;
+  readonly partition: number;
+  /** Of the first so many batches. */
+  readonly offsets: number[] = [];
+  /** Why the rest is not written. */
+  refusal: KafkaError | null = null;
+
+  constructor(to: TopicPartition, readonly batches: readonly Uint8Array[]) {
+    this.topic = to.topic;
+    this.partition = to.partition;
+  }
+}
+
+export class BatchWriter {
+  readonly #admin: Admin;
+  readonly #id: string;
+  readonly #calls: TransactionCalls;
+  /** The next number of each partition that has taken a batch. */
+  readonly #sequences = new Map<string, number>();
+  #producer: ProducerEpoch | null = null;
+
+  constructor(admin: Admin, transactionalId: string) {
+    this.#admin = admin;
+    this.#id = transactionalId;
+    this.#calls = new TransactionCalls(admin.cluster, transactionalId);
+  }
+
+  /**
+   * Shuts out all writers of the same id.
+   *
+   * @returns Why there are no transactions; `null` if there are.
+   */
+  async begin(): Promise<Error | null> {
+    const limits = { deadlineMs: this.#admin.cluster.deadline() };
+    const { value, failure } = await this.#calls.init(
+      null,
+      TRANSACTION_TIMEOUT_MS,
+      limits,
+    );
+    this.#producer = value;
+    if (failure === null || isUnsupported(failure.error)) {
+      return failure?.error ?? null;
+    }
+    const { error } = failure;
+    if (!(error instanceof KafkaError)) throw error;
+    throw new KafkaError(
+      error.errorName,
+      `no transactions for ${this.#id}: ${error.message}`,
+    );
+  }
+
+  /**
+   * Makes partitions part of the transaction; a topic that may not be written is
+   * rejected alone.
+   */
+  async include(deliveries: readonly Delivery[]): Promise<void> {
+    if (this.#producer === null) return;
+    const limits = { deadlineMs: this.#admin.cluster.deadline() };
+    const outcome = await this.#calls.addPartitions(
+      this.#producer,
+      deliveries,
+      limits,
+    );
+    const error = outcome.failure?.error;
+    if (
+      !(error instanceof KafkaError) ||
+      error.code !== ErrorCode.TOPIC_AUTHORIZATION_FAILED
+    ) return check(outcome);
+    if (deliveries.length === 1) deliveries[0].refusal = error;
+    else for (const delivery of deliveries) await this.include([delivery]);
+  }
+
+  async send(deliveries: readonly Delivery[]): Promise<void> {
+    const byLeader = Map.groupBy(deliveries, (delivery) => {
+      const leader = leaderOf(this.#admin.cluster, delivery);
+      if (typeof leader !== "number") throw leader;
+      return leader;
+    });
+    await Promise.all([...byLeader].map(([id, own]) => this.#sendTo(id, own)));
+  }
+
+  async commit(): Promise<void> {
+    if (this.#producer === null) return;
+    check(
+      await this.#calls.end(this.#producer, { isCommit: true, isNewer: false }),
+    );
+  }
+
+  async #sendTo(
+    nodeId: number,
+    deliveries: readonly Delivery[],
+  ): Promise<void> {
+    const { cluster } = this.#admin;
+    const connection = await cluster.connectionTo(nodeId, {
+      deadlineMs: cluster.deadline(),
+    });
+    const options = {
+      timeoutMs: cluster.settings.apiTimeoutMs,
+      transactionalId: this.#producer === null ? undefined : this.#id,
+    };
+    const byKey = new Map(deliveries.map((each) => [partitionKey(each), each]));
+    for (
+      let requests;
+      (requests = this.#nextRequests(deliveries)).length > 0;
+    ) {
+      const answers = await Promise.all(
+        requests.map((parcels) => sendParcels(connection, parcels, options)),
+      );
+      for (const [index, own] of answers.entries()) {
+        if (own.length !== requests[index].length) {
+          throw new Outdated(
+            `the response of broker ${nodeId} is missing a partition`,
+          );
+        }
+        for (const answer of own) {
+          this.#take(
+            byKey.get(partitionKey(answer))!,
+            answer,
+          );
+        }
+      }
+    }
+  }
+
+  /** A request has one batch of a partition. Numbers keep them in order, once the leader knows one. */
+  #nextRequests(deliveries: readonly Delivery[]): OutgoingBatch[][] {
+    const requests: OutgoingBatch[][] = [];
+    for (const delivery of deliveries) {
+      if (delivery.refusal !== null) continue;
+      const known = this.#sequences.get(partitionKey(delivery));
+      const count = known === undefined || this.#producer === null
+        ? 1
+        : REQUESTS_AT_ONCE;
+      const done = delivery.offsets.length;
+      let sequence = known ?? 0;
+      for (
+        const [index, batch] of delivery.batches.slice(done, done + count)
+          .entries()
+      ) {
+        stampBatch(batch, this.#producer, sequence);
+        sequence = sequenceAfter(batch);
+        (requests[index] ??= []).push(new OutgoingBatch(delivery, batch));
+      }
+    }
+    return requests;
+  }
+
+  #take(
+    delivery: Delivery,
+    { errorCode, errorMessage, value }: LeaderAnswer<number>,
+  ): void {
+    if (errorCode === ErrorCode.NONE) {
+      if (delivery.refusal !== null) throw delivery.refusal;
+      this.#sequences.set(
+        partitionKey(delivery),
+        sequenceAfter(delivery.batches[delivery.offsets.length]),
+      );
+      delivery.offsets.push(value);
+      return;
+    }
+    const error = KafkaError.ofCode(errorCode, errorMessage);
+    const followsRefused = delivery.refusal !== null &&
+      errorCode === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER;
+    if (!REFUSALS.has(errorCode) && !followsRefused) throw error;
+    delivery.refusal ??= error;
+  }
+}
+
+function check({ failure }: StepOutcome<unknown>): void {
+  if (failure !== null) throw failure.error;
+}
+
+function sequenceAfter(batch: Uint8Array): number {
+  return (header.batchBaseSequence(batch) + header.batchRecordCount(batch)) %
+    SEQUENCE_COUNT;
+}
+
+/** Makes a batch this producer's, in place; its records stay as they are. */
+export function stampBatch(
+  batch: Uint8Array,
+  producer: ProducerEpoch | null,
+  sequence: number,
+  isTransactional = producer !== null,
+): void {
+  const flags = isTransactional ? header.TRANSACTIONAL_FLAG : 0;
+  header.setBaseOffset(batch, 0, 0);
+  header.setPartitionLeaderEpoch(batch, 0, header.NO_LEADER_EPOCH);
+  writeInt16(
+    batch,
+    header.ATTRIBUTES_POSITION,
+    header.batchCompressionId(batch) | flags,
+  );
+  writeInt64(batch, header.PRODUCER_ID_POSITION, producer?.producerId ?? -1);
+  writeInt16(
+    batch,
+    header.PRODUCER_EPOCH_POSITION,
+    producer?.producerEpoch ?? -1,
+  );
+  writeInt32(
+    batch,
+    header.BASE_SEQUENCE_POSITION,
+    producer === null ? -1 : sequence,
+  );
+  header.sealBatch(batch);
+}

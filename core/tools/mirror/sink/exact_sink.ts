@@ -1,0 +1,216 @@
+// Writes offset-preserving mirror topics on a kq cluster. No position is stored: the
+// source is read from the mirror's log end offset.
+
+import { asError } from "../../../client/client_error.ts";
+import {
+  compressionByName,
+  type CompressionName,
+} from "../../../platform/compress/codecs.ts";
+import {
+  batchCompressionId,
+  batchLastOffset,
+  encodeBatch,
+} from "../../../platform/record/record_batch.ts";
+import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
+import {
+  joinBatches,
+  type Seam,
+  seamOf,
+  splitBatches,
+} from "../source/batches.ts";
+import {
+  askCopies,
+  type CopyCall,
+  type CopyEnds,
+  isOtherMark,
+} from "./mirror_calls.ts";
+import { fetchAt } from "../source/fetching.ts";
+import {
+  type Link,
+  mapAtOnce,
+  partitionsOf,
+  spansOf,
+  sum,
+  valuesOf,
+} from "../link.ts";
+import type { RateLimit } from "../rate_limit.ts";
+import type { Pair, Piece, Sink, Track } from "../source/track.ts";
+import {
+  explained,
+  Outdated,
+  TopicStoppedError,
+  type Troubles,
+} from "../topic_errors.ts";
+
+interface ExactTrack extends Track {
+  ends: CopyEnds;
+}
+
+export class ExactSink implements Sink<ExactTrack> {
+  readonly isCommittedOnly = false;
+  readonly gatherMs = 25;
+  readonly #link: Link;
+  readonly #pace: RateLimit;
+
+  constructor(link: Link, pace: RateLimit) {
+    this.#link = link;
+    this.#pace = pace;
+  }
+
+  open(pairs: readonly Pair[]): Promise<(ExactTrack[] | Error)[]> {
+    return mapAtOnce(
+      pairs,
+      (pair) => this.#open(pair).catch((error) => troubleOf(asError(error))),
+    );
+  }
+
+  async #open(pair: Pair): Promise<ExactTrack[]> {
+    const { source, target, flow } = this.#link;
+    const partitions = partitionsOf(pair.topic, pair.partitionCount);
+    const calls = partitions.map(({ partition }) =>
+      callOf({ pair, partition })
+    );
+    const allEnds = valuesOf(await askCopies(target, "describe", calls));
+    const late = flow.startsAtEnd && pair.isNew
+      ? await spansOf(source, partitions, "read_committed")
+      : [];
+    return await mapAtOnce(
+      partitions,
+      async ({ topic, partition }): Promise<ExactTrack> => {
+        let ends = allEnds[partition];
+        if (late[partition]?.end > 0 && ends.endOffset === 0) {
+          const call = {
+            ...calls[partition],
+            offset: 0,
+            ...emptyUpTo(late[partition].end),
+          };
+          [ends] = valuesOf(await askCopies(target, "append", [call]));
+        }
+        return {
+          topic,
+          partition,
+          pair,
+          ends,
+          position: ends.endOffset,
+          seam: await this.#seam(calls[partition], ends),
+          sourceEnd: -1,
+          translate(this: ExactTrack, offset: number) {
+            return Math.min(offset, this.ends.endOffset);
+          },
+        };
+      },
+    );
+  }
+
+  async #seam(call: CopyCall, ends: CopyEnds): Promise<Seam | null> {
+    if (ends.startOffset === ends.endOffset) return null;
+    const offset = ends.endOffset - 1;
+    const { bytes } = await fetchAt(this.#link.target.cluster, {
+      ...call,
+      offset,
+    });
+    const [last] = splitBatches(bytes);
+    return last !== undefined && batchLastOffset(last) === offset
+      ? seamOf(last)
+      : null;
+  }
+
+  async write(pieces: readonly Piece<ExactTrack>[]): Promise<Troubles> {
+    const troubles: Troubles = new Map();
+    const sent = pieces.flatMap((piece) => {
+      const { track, batches, next } = piece;
+      const { startOffset, endOffset, openTransactions } = track.ends;
+      const call = { ...callOf(track), offset: endOffset, piece };
+      if (batches.length > 0) return [{ ...call, ...this.#packed(piece) }];
+      if (openTransactions > 0) troubles.set(track.topic, undecided(track));
+      else if (startOffset === endOffset && next === track.sourceEnd) {
+        return [{ ...call, ...emptyUpTo(next) }];
+      } else track.position = next;
+      return [];
+    });
+    await this.#pace.pay(sum(sent.map(({ records }) => records.length)));
+    const results = await askCopies(this.#link.target, "append", sent);
+    for (const [index, { error, value }] of results.entries()) {
+      const { track, next } = sent[index].piece;
+      if (error !== null) troubles.set(track.topic, troubleOf(error));
+      else {
+        track.ends = { ...value!, endOffset: next };
+        track.position = next;
+      }
+    }
+    return troubles;
+  }
+
+  #packed({ batches: all, from }: Piece<ExactTrack>) {
+    const batches = all.filter((batch) => batchLastOffset(batch) >= from);
+    const plain = { startOffset: from, records: joinBatches(batches) };
+    const codec = compressionByName(
+      this.#link.flow.config.compression as CompressionName,
+    );
+    if (
+      codec.id === 0 ||
+      batches.every((batch) => batchCompressionId(batch) !== 0)
+    ) return plain;
+    const records = codec.compress(plain.records);
+    return records.length < plain.records.length
+      ? { ...plain, records, compression: codec.id }
+      : plain;
+  }
+
+  async verify(tracks: readonly ExactTrack[]): Promise<Troubles> {
+    const results = await askCopies(
+      this.#link.target,
+      "describe",
+      tracks.map(callOf),
+    );
+    const changed = tracks.filter(({ ends }, index) =>
+      results[index].value?.endOffset !== ends.endOffset
+    );
+    return new Map(
+      changed.map((
+        { topic },
+      ) => [topic, new Outdated("its mirror topic has changed")]),
+    );
+  }
+}
+
+function callOf(
+  { pair, partition }: Pick<Track, "pair" | "partition">,
+): CopyCall {
+  return {
+    topic: pair.copy,
+    partition,
+    mark: { state: "copy", source: pair.mark! },
+  };
+}
+
+/** Makes an empty copy start and end at an offset: by a batch without records, which followers copy. */
+function emptyUpTo(offset: number) {
+  const records = encodeBatch({
+    records: [],
+    baseOffset: offset - 1,
+    lastOffset: offset - 1,
+  });
+  return { startOffset: offset, records };
+}
+
+function troubleOf(error: Error): Error {
+  const name = error instanceof KafkaError ? error.errorName : null;
+  if (name === "CORRUPT_MESSAGE") {
+    return new TopicStoppedError(`a batch is corrupt: ${error.message}`);
+  }
+  return isOtherMark(error) || name === "OFFSET_OUT_OF_RANGE"
+    ? new Outdated(error.message)
+    : explained(
+      error,
+      "cannot read, write and alter its mirror topic at the target",
+    );
+}
+
+function undecided({ partition, pair }: Track): TopicStoppedError {
+  return new TopicStoppedError(
+    "the source has deleted the marker of a transaction in partition " +
+      `${partition}; to mirror the topic again, delete ${pair.copy} at the ` +
+      "target",
+  );
+}

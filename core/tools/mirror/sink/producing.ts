@@ -1,0 +1,169 @@
+// Produces batches to partition leaders, and the few records of a mirror's internal
+// topics.
+
+import { KIB } from "../../../platform/base/units.ts";
+import type { Admin } from "../../../client/admin.ts";
+import type { Cluster } from "../../../client/cluster.ts";
+import { askLeaders, type LeaderAnswer } from "../../../client/leader_calls.ts";
+import type { TopicPartition } from "../../../client/metadata.ts";
+import {
+  sendProduce,
+  type SentBatch,
+} from "../../../client/producer/produce_call.ts";
+import { produceVersions } from "../../../client/transactions/transaction_versions.ts";
+import { compressions } from "../../../platform/compress/codecs.ts";
+import {
+  BatchBuilder,
+  batchCompressionId,
+  decodeBatch,
+} from "../../../platform/record/record_batch.ts";
+import type { KafkaConnection } from "../../../platform/rpc/client.ts";
+import { knownTopic, refresh, throwFirst } from "../link.ts";
+import type { KeyValue } from "../offsets/mm2_records.ts";
+import { explained } from "../topic_errors.ts";
+
+const OWN_BATCH_BYTES = 64 * KIB;
+const OWN_SEGMENT_BYTES = 2048 * KIB;
+const OWN_REPLICAS = 3;
+
+export class OutgoingBatch implements SentBatch {
+  readonly topic: string;
+  readonly partition: number;
+
+  constructor(to: TopicPartition, readonly batch: Uint8Array) {
+    this.topic = to.topic;
+    this.partition = to.partition;
+  }
+
+  bytes(): Uint8Array {
+    return this.batch;
+  }
+
+  get compression() {
+    return compressions[batchCompressionId(this.batch)].name;
+  }
+
+  get hasHeaders(): boolean {
+    return decodeBatch(this.batch).some(({ headers }) => headers.length > 0);
+  }
+}
+
+/** Sends one request; the values are the offsets that the batches got. */
+export async function sendParcels(
+  connection: KafkaConnection,
+  parcels: readonly OutgoingBatch[],
+  { timeoutMs, transactionalId }: {
+    readonly timeoutMs: number;
+    readonly transactionalId?: string;
+  },
+): Promise<LeaderAnswer<number>[]> {
+  const transaction = transactionalId === undefined
+    ? null
+    : { transactionalId, produceVersions: produceVersions(false) };
+  const answer = await sendProduce(connection, parcels, {
+    acks: -1,
+    timeoutMs,
+    transaction,
+  });
+  return answer!.responses.flatMap(({ name, partitionResponses }) =>
+    partitionResponses.map((
+      { index, errorCode, errorMessage, baseOffset },
+    ) => ({
+      topic: name,
+      partition: index,
+      errorCode,
+      errorMessage,
+      value: baseOffset,
+    }))
+  );
+}
+
+export function batchesOf(
+  records: readonly KeyValue[],
+  timestampMs: number,
+): Uint8Array[] {
+  const builders: BatchBuilder[] = [];
+  for (const { key, value } of records) {
+    const record = { key, value, timestampMs };
+    while (builders.at(-1)?.tryAppend(record) !== true) {
+      builders.push(new BatchBuilder({ maxBytes: OWN_BATCH_BYTES }));
+    }
+  }
+  return builders.map((builder) => builder.build());
+}
+
+/** Writes records of which the last of a key counts, so that they may come twice. */
+export async function writeRecords(
+  cluster: Cluster,
+  to: TopicPartition,
+  records: readonly KeyValue[],
+): Promise<void> {
+  const timeoutMs = cluster.settings.apiTimeoutMs;
+  for (const batch of batchesOf(records, cluster.host.clock.wallMs())) {
+    const deadlineMs = cluster.deadline();
+    throwFirst(
+      await askLeaders(cluster, [new OutgoingBatch(to, batch)], {
+        deadlineMs,
+        ask: async (nodeId, parcels) =>
+          sendParcels(
+            await cluster.connectionTo(nodeId, { deadlineMs }),
+            parcels,
+            { timeoutMs },
+          ),
+      }),
+    );
+  }
+}
+
+export interface OwnTopic {
+  readonly name: string;
+  /** -1 for the cluster's default, `null` for three as far as there are brokers. */
+  readonly replicas: number | null;
+  readonly partitionCount?: number;
+}
+
+/** Makes a compacted topic where it is missing. */
+export async function ensureTopic(
+  admin: Admin,
+  { name, replicas, partitionCount = 1 }: OwnTopic,
+): Promise<void> {
+  if (knownTopic(admin, name) === null) await refresh(admin, [name]);
+  if (knownTopic(admin, name) !== null) return;
+  const [{ error }] = await admin.createTopics([{
+    name,
+    partitionCount,
+    replicationFactor: replicasAt(admin, replicas, OWN_REPLICAS),
+    configs: {
+      "cleanup.policy": "compact",
+      "segment.bytes": String(OWN_SEGMENT_BYTES),
+    },
+  }]);
+  if (error !== null && error.errorName !== "TOPIC_ALREADY_EXISTS") {
+    throw explained(error, `cannot create ${name}`);
+  }
+  await refresh(admin, [name]);
+}
+
+/** The replicas of a new topic: those asked for, else the usual ones as far as there are brokers. */
+export function replicasAt(
+  { cluster }: Admin,
+  asked: number | null,
+  usual: number,
+): number | undefined {
+  if (asked === -1) return undefined;
+  return asked ?? Math.max(1, Math.min(usual, cluster.metadata.nodes.size));
+}
+
+/** Writes to one of MirrorMaker 2's topics. */
+export async function emit(
+  admin: Admin,
+  topic: OwnTopic,
+  records: readonly KeyValue[],
+): Promise<void> {
+  await ensureTopic(admin, topic);
+  await writeRecords(
+    admin.cluster,
+    { topic: topic.name, partition: 0 },
+    records,
+  );
+}

@@ -1,0 +1,92 @@
+// Batches as a mirror sees them: by their headers, each a view of what was fetched.
+
+import { concatBytes } from "../../../platform/base/bytes.ts";
+import { crc32c } from "../../../platform/base/crc32c.ts";
+import type { AbortedTransaction } from "../../../client/consumer/fetched_data.ts";
+import { compressionOf } from "../../../platform/record/convert.ts";
+import { readMessage } from "../../../platform/record/message_set.ts";
+import {
+  BATCH_HEADER_BYTES,
+  batchIsControl,
+  batchIsTransactional,
+  batchLastOffset,
+  batchProducerId,
+  encodeBatch,
+  readBatchHeader,
+} from "../../../platform/record/record_batch.ts";
+import {
+  batchesIn,
+  recordsOfBatch,
+} from "../../../platform/record/record_stream.ts";
+
+/** The whole batches among bytes; messages of before Kafka 0.11 become one each. */
+export function splitBatches(bytes: Uint8Array): Uint8Array[] {
+  return Array.from(
+    batchesIn(bytes),
+    (span) =>
+      span.magic === 2
+        ? bytes.subarray(span.position, span.position + span.sizeBytes)
+        : encodeBatch({
+          records: recordsOfBatch(bytes, span),
+          compression: compressionOf(readMessage(bytes, span.position)),
+        }),
+  );
+}
+
+/** Joins batches, without a copy if they still lie side by side as they were fetched. */
+export function joinBatches(batches: readonly Uint8Array[]): Uint8Array {
+  const [{ buffer, byteOffset }] = batches;
+  let end = byteOffset;
+  for (const batch of batches) {
+    if (batch.buffer !== buffer || batch.byteOffset !== end) {
+      return concatBytes(batches);
+    }
+    end += batch.length;
+  }
+  return new Uint8Array(buffer, byteOffset, end - byteOffset);
+}
+
+/** The batches that a reader of committed records sees. */
+export function committedOf(
+  batches: readonly Uint8Array[],
+  aborted: readonly AbortedTransaction[],
+): Uint8Array[] {
+  const coming = aborted.toSorted((a, b) => b.firstOffset - a.firstOffset);
+  const aborting = new Set<number>();
+  return batches.filter((batch) => {
+    if (!batchIsTransactional(batch)) return !batchIsControl(batch);
+    while (
+      coming.length > 0 && coming.at(-1)!.firstOffset <= batchLastOffset(batch)
+    ) {
+      aborting.add(coming.pop()!.producerId);
+    }
+    if (!batchIsControl(batch)) return !aborting.has(batchProducerId(batch));
+    aborting.delete(batchProducerId(batch));
+    return false;
+  });
+}
+
+/** By what the last batch that was copied is known again at the source. */
+export interface Seam {
+  readonly lastOffset: number;
+  /** Of its records and their time; `null` if compaction has written it again. */
+  readonly checksum: number | null;
+}
+
+export function seamOf(batch: Uint8Array): Seam {
+  const header = readBatchHeader(batch);
+  const isWhole = header.recordCount === header.lastOffsetDelta + 1 &&
+    header.deleteHorizonMs === null;
+  const seed = Number(header.maxTimestampMs) >>> 0;
+  return {
+    lastOffset: header.lastOffset,
+    checksum: isWhole ? crc32c(batch, seed, BATCH_HEADER_BYTES) : null,
+  };
+}
+
+/** Whether two batches that have an offset in common are the same, but for compaction. */
+export function isSameSeam(one: Seam, other: Seam): boolean {
+  return one.lastOffset === other.lastOffset &&
+    (one.checksum === other.checksum || one.checksum === null ||
+      other.checksum === null);
+}

@@ -1,0 +1,117 @@
+// The read position in one source partition, and how a response affects it.
+//
+// At the start and after every failure, the last accepted batch is read again and
+// compared. Mirroring never continues from a source that has lost records or has been
+// replaced.
+
+import { NO_BYTES } from "../../../platform/base/bytes.ts";
+import { MIB } from "../../../platform/base/units.ts";
+import type { Admin } from "../../../client/admin.ts";
+import type { FetchPartition } from "../../../client/consumer/fetch_session.ts";
+import { sizeOfCutBatch } from "../../../client/consumer/fetched_data.ts";
+import { leaderEpochOf } from "../../../client/leader_calls.ts";
+import { batchBaseOffset } from "../../../platform/record/batch_header.ts";
+import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
+import type { FetchResponse } from "../../../platform/wire/kafka/messages/fetch.ts";
+import { isSameSeam, type Seam, seamOf, splitBatches } from "./batches.ts";
+import { readableEndOf } from "./fetching.ts";
+import { spansOf } from "../link.ts";
+import type { Piece, Track } from "./track.ts";
+import { DivergedError } from "../topic_errors.ts";
+
+export type PartitionData =
+  FetchResponse["responses"][number]["partitions"][number];
+
+export class Cursor<T extends Track> {
+  isInDoubt = true;
+  /** In a request, or in a response that was not taken yet. */
+  isBusy = false;
+  readonly #source: Admin;
+  #next: number;
+  #seam: Seam | null;
+  /** As it was last asked with. */
+  #leaderEpoch = -1;
+  #maxBytes = MIB;
+
+  constructor(source: Admin, readonly track: T) {
+    this.#source = source;
+    this.#next = track.position;
+    this.#seam = track.seam;
+  }
+
+  wanted(): FetchPartition {
+    const { topic, partition, pair: { topicId } } = this.track;
+    const leaderEpoch = leaderEpochOf(this.#source.cluster, this.track);
+    this.isInDoubt = this.#seam !== null &&
+      (this.isInDoubt || leaderEpoch !== this.#leaderEpoch);
+    this.#leaderEpoch = leaderEpoch;
+    const fetchOffset = this.#next - (this.isInDoubt ? 1 : 0);
+    return {
+      topic,
+      partition,
+      topicId,
+      fetchOffset,
+      leaderEpoch,
+      maxBytes: this.#maxBytes,
+    };
+  }
+
+  /** @throws {DivergedError} Or what the leader says. */
+  take(data: PartitionData, isCommittedOnly: boolean): Piece<T> | null {
+    if (data.errorCode !== ErrorCode.NONE) {
+      throw KafkaError.ofCode(data.errorCode);
+    }
+    const { track } = this, from = this.#next;
+    const bytes = data.records ?? NO_BYTES;
+    const batches = splitBatches(bytes);
+    if (batches.length === 0) {
+      this.#maxBytes = Math.max(this.#maxBytes, sizeOfCutBatch(bytes) ?? 0);
+    } else if (this.isInDoubt) this.#checkSeam(batches[0]);
+    if (this.isInDoubt) return null;
+    track.sourceEnd = readableEndOf(data, isCommittedOnly);
+    if (batches.length === 0) return null;
+    const seam = seamOf(batches.at(-1)!);
+    if (seam.lastOffset < from) return null;
+    const next = this.#next = seam.lastOffset + 1;
+    this.#seam = seam;
+    return {
+      track,
+      from,
+      next,
+      batches,
+      seam,
+      aborted: data.abortedTransactions ?? [],
+    };
+  }
+
+  /** The source does not have the offset that was asked for. */
+  async findPlace(): Promise<Piece<T> | null> {
+    const { track } = this, from = this.#next;
+    const [{ start, end }] = await spansOf(this.#source, [track]);
+    if (end < from) throw this.#parted();
+    if (start < from) throw new KafkaError("OFFSET_NOT_AVAILABLE");
+    this.#seam = null;
+    this.#next = start;
+    track.sourceEnd = end;
+    return start === from
+      ? null
+      : { track, from, next: start, batches: [], aborted: [], seam: null };
+  }
+
+  #checkSeam(first: Uint8Array): void {
+    const isCompactedAway = batchBaseOffset(first) >= this.#next;
+    if (!isCompactedAway && !isSameSeam(seamOf(first), this.#seam!)) {
+      throw this.#parted();
+    }
+    this.isInDoubt = false;
+  }
+
+  #parted(): DivergedError {
+    const { partition, pair } = this.track, last = this.#next - 1;
+    return new DivergedError(
+      `offset ${last} of partition ${partition} is not what was mirrored: ` +
+        "the source has lost records, or was recreated",
+      pair.copy,
+    );
+  }
+}

@@ -1,0 +1,178 @@
+// Fetches that return batches as they are stored in the log, and the lookups that need
+// only a single fetch.
+
+import { byTopic } from "../../../platform/base/by_topic.ts";
+import { NO_BYTES } from "../../../platform/base/bytes.ts";
+import { MIB } from "../../../platform/base/units.ts";
+import type { Admin } from "../../../client/admin.ts";
+import type { Cluster } from "../../../client/cluster.ts";
+import type {
+  FetchPartition,
+  SessionRequest,
+} from "../../../client/consumer/fetch_session.ts";
+import {
+  type AbortedTransaction,
+  FetchedData,
+  type RecordChunk,
+  sizeOfCutBatch,
+} from "../../../client/consumer/fetched_data.ts";
+import { askLeaders } from "../../../client/leader_calls.ts";
+import { NO_TOPIC_ID, type TopicPartition } from "../../../client/metadata.ts";
+import type { Record } from "../../../platform/record/record.ts";
+import { exchange } from "../../../platform/rpc/exchange.ts";
+import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
+import {
+  fetchRequest,
+  fetchResponse,
+} from "../../../platform/wire/kafka/messages/fetch.ts";
+import { knownTopic, spansOf, valuesOf } from "../link.ts";
+
+export const FETCH = exchange(fetchRequest, fetchResponse);
+/** The last version that names topics rather than their ids. */
+export const NAMES_VERSION_MAX = 12;
+
+export interface FetchLimits {
+  readonly maxWaitMs: number;
+  readonly maxBytes: number;
+  readonly isCommittedOnly: boolean;
+}
+
+export function fetchRequestOf(session: SessionRequest, limits: FetchLimits) {
+  const topicsOf = <T>(
+    all: readonly FetchPartition[],
+    rowOf: (each: FetchPartition) => T,
+  ) =>
+    [...byTopic(all)].map(([topic, own]) => ({
+      topic,
+      topicId: own[0].topicId,
+      partitions: own.map(rowOf),
+    }));
+  return {
+    maxWaitMs: limits.maxWaitMs,
+    minBytes: 1,
+    maxBytes: limits.maxBytes,
+    isolationLevel: limits.isCommittedOnly ? 1 : 0,
+    sessionId: session.sessionId,
+    sessionEpoch: session.epoch,
+    topics: topicsOf(session.partitions, (each) => ({
+      partition: each.partition,
+      currentLeaderEpoch: each.leaderEpoch,
+      fetchOffset: each.fetchOffset,
+      partitionMaxBytes: each.maxBytes,
+    })),
+    forgottenTopicsData: topicsOf(session.forgotten, (each) => each.partition),
+  };
+}
+
+export interface Place extends TopicPartition {
+  readonly offset: number;
+}
+
+export interface Fetched {
+  readonly bytes: Uint8Array;
+  readonly aborted: readonly AbortedTransaction[];
+  readonly readableEnd: number;
+}
+
+/** What a partition has from an offset on: one whole batch at least, where there is one. */
+export async function fetchAt(
+  cluster: Cluster,
+  place: Place,
+  { maxBytes = MIB, isCommittedOnly = false } = {},
+): Promise<Fetched> {
+  const { topic, partition, offset: fetchOffset } = place;
+  const request = fetchRequestOf({
+    sessionId: 0,
+    epoch: -1,
+    partitions: [{
+      topic,
+      partition,
+      fetchOffset,
+      maxBytes,
+      topicId: NO_TOPIC_ID,
+      leaderEpoch: -1,
+    }],
+    forgotten: [],
+  }, { maxWaitMs: 0, maxBytes, isCommittedOnly });
+  const deadlineMs = cluster.deadline();
+  const ask = async (nodeId: number) => {
+    const { responses } = await cluster.callNode(nodeId, FETCH, request, {
+      deadlineMs,
+      versionMax: NAMES_VERSION_MAX,
+    });
+    return responses.flatMap((each) => each.partitions)
+      .map((value) => ({
+        topic,
+        partition,
+        errorCode: value.errorCode,
+        value,
+      }));
+  };
+  const [data] = valuesOf(
+    await askLeaders(cluster, [place], { deadlineMs, isRead: true, ask }),
+  );
+  const bytes = data.records ?? NO_BYTES;
+  const neededBytes = sizeOfCutBatch(bytes) ?? 0;
+  if (neededBytes > maxBytes) {
+    return fetchAt(cluster, place, { maxBytes: neededBytes, isCommittedOnly });
+  }
+  return {
+    bytes,
+    aborted: data.abortedTransactions ?? [],
+    readableEnd: readableEndOf(data, isCommittedOnly),
+  };
+}
+
+/** The committed records from an offset on and before `end`, which is not beyond an open transaction. */
+export async function* recordsFrom(
+  cluster: Cluster,
+  place: Place,
+  end: number,
+): AsyncGenerator<RecordChunk, void> {
+  for (let { offset } = place; offset < end;) {
+    const { bytes, aborted, readableEnd } = await fetchAt(cluster, {
+      ...place,
+      offset,
+    }, { isCommittedOnly: true });
+    const data = new FetchedData(place, bytes, {
+      fetchOffset: offset,
+      aborted,
+      checksCrcs: true,
+    });
+    for (let chunk; (chunk = data.take(Infinity)) !== null;) {
+      const records = chunk.records.filter((record) => record.offset < end);
+      if (records.length > 0) yield { ...chunk, records };
+    }
+    if (data.nextOffset <= offset) {
+      // Compaction has left nothing, unless a new leader has yet to learn what may be read.
+      if (readableEnd >= end) return;
+      throw new KafkaError("OFFSET_NOT_AVAILABLE");
+    }
+    offset = data.nextOffset;
+  }
+}
+
+/** All committed records of a topic, as far as there is one, partition after partition. */
+export async function* recordsOfTopic(
+  admin: Admin,
+  name: string,
+): AsyncGenerator<Record, void> {
+  const partitions = knownTopic(admin, name)?.partitions ?? [];
+  const spans = await spansOf(admin, partitions, "read_committed");
+  for (const [partition, { start, end }] of spans.entries()) {
+    const place = { topic: name, partition, offset: start };
+    for await (const { records } of recordsFrom(admin.cluster, place, end)) {
+      yield* records;
+    }
+  }
+}
+
+/** Up to where the fetch that had this response may read. */
+export function readableEndOf(
+  data: { readonly highWatermark: number; readonly lastStableOffset: number },
+  isCommittedOnly: boolean,
+): number {
+  return isCommittedOnly && data.lastStableOffset >= 0
+    ? data.lastStableOffset
+    : data.highWatermark;
+}

@@ -1,0 +1,259 @@
+// Reads source partitions with one long poll per leader, one response ahead of the
+// writer.
+
+import { KIB, MIB } from "../../../platform/base/units.ts";
+import type { Admin } from "../../../client/admin.ts";
+import { asError, mayPass } from "../../../client/client_error.ts";
+import { FetchSession } from "../../../client/consumer/fetch_session.ts";
+import { leaderOf } from "../../../client/leader_calls.ts";
+import { NO_TOPIC_ID } from "../../../client/metadata.ts";
+import { sleep } from "../../../platform/host/host.ts";
+import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
+import { Alarm } from "../alarm.ts";
+import { Cursor, type PartitionData } from "./cursor.ts";
+import { FETCH, fetchRequestOf, NAMES_VERSION_MAX } from "./fetching.ts";
+import { mapAtOnce, refresh } from "../link.ts";
+import type { RateLimit } from "../rate_limit.ts";
+import type { Piece, Track } from "./track.ts";
+import { explained, isPassing, type Troubles } from "../topic_errors.ts";
+
+const WAIT_MS = 500;
+const RETRY_MS = 200;
+/** Answers grow while they are fetched and written within `SLOW_MS`, so that a thin line times nothing out. */
+const ANSWER_BYTES = { min: 32 * KIB, max: 2 * MIB };
+const SLOW_MS = 2000;
+
+interface Leader {
+  readonly id: number;
+  readonly session: FetchSession;
+  isBusy: boolean;
+  askedMs: number;
+  maxBytes: number;
+}
+
+export interface Reading<T extends Track> {
+  readonly pieces: Piece<T>[];
+  readonly troubles: Troubles;
+  /** By broker id, why it has not responded; `null` if it has. */
+  readonly leaders: Map<number, Error | null>;
+}
+
+interface Answer<T extends Track> {
+  readonly leader: Leader;
+  readonly cursors: readonly Cursor<T>[];
+  readonly outcomes: Map<T, Piece<T> | Error>;
+  failure?: Error;
+}
+
+export class SourceReader<T extends Track> {
+  readonly #source: Admin;
+  readonly #pace: RateLimit;
+  readonly #isCommittedOnly: boolean;
+  readonly #alarm: Alarm;
+  /** Who had records last comes last. */
+  readonly #cursors = new Map<T, Cursor<T>>();
+  readonly #leaders = new Map<number, Leader>();
+  #answers: Answer<T>[] = [];
+  #learning: Promise<void> | null = null;
+
+  constructor(source: Admin, pace: RateLimit, isCommittedOnly: boolean) {
+    this.#source = source;
+    this.#pace = pace;
+    this.#isCommittedOnly = isCommittedOnly;
+    this.#alarm = new Alarm(source.cluster.host.clock);
+  }
+
+  add(track: T): void {
+    this.#cursors.set(track, new Cursor(this.#source, track));
+    this.wake();
+  }
+
+  has(track: T): boolean {
+    return this.#cursors.has(track);
+  }
+
+  drop(track: T): void {
+    this.#cursors.delete(track);
+  }
+
+  wake(): void {
+    this.#alarm.ring();
+  }
+
+  /** What has come, at most one piece of a partition; waits a while where nothing has. */
+  async poll(): Promise<Reading<T>> {
+    if (this.#answers.length === 0) await this.#alarm.sleep(2 * WAIT_MS);
+    const reading: Reading<T> = {
+      pieces: [],
+      troubles: new Map(),
+      leaders: new Map(),
+    };
+    for (
+      const { leader, cursors, outcomes, failure } of this.#answers.splice(0)
+    ) {
+      leader.isBusy = false;
+      reading.leaders.set(leader.id, failure ?? null);
+      for (const cursor of cursors) cursor.isBusy = false;
+      for (const [track, outcome] of outcomes) {
+        const cursor = this.#cursors.get(track);
+        if (!this.#cursors.delete(track)) continue;
+        if (outcome instanceof Error) {
+          reading.troubles.set(track.topic, outcome);
+        } else {
+          this.#cursors.set(track, cursor!);
+          reading.pieces.push(outcome);
+        }
+      }
+    }
+    this.askLeaders();
+    return reading;
+  }
+
+  /** Sends a request to each leader that has none in progress. */
+  askLeaders(): void {
+    const { cluster } = this.#source;
+    if (cluster.isClosed) return;
+    const free = [...this.#cursors.values()].filter(({ isBusy }) => !isBusy);
+    for (
+      const [id, cursors] of Map.groupBy(
+        free,
+        ({ track }) => leaderOf(cluster, track),
+      )
+    ) {
+      if (typeof id !== "number") {
+        void this.#learnLeaders();
+        continue;
+      }
+      const leader = this.#leaders.get(id) ??
+        {
+          id,
+          session: new FetchSession(),
+          isBusy: false,
+          askedMs: -Infinity,
+          maxBytes: 0,
+        };
+      this.#leaders.set(id, leader);
+      if (!leader.isBusy) {
+        void this.#ask({ leader, cursors, outcomes: new Map() });
+      }
+    }
+  }
+
+  #learnLeaders(): Promise<void> {
+    const learn = async () => {
+      const topics = new Set(
+        [...this.#cursors.keys()].map(({ topic }) => topic),
+      );
+      // Who cannot be reached is named by the flow's own looks at the source.
+      await refresh(this.#source, [...topics]).catch(() => {});
+      const { cluster } = this.#source;
+      if (!cluster.isClosed) await sleep(cluster.host.clock, RETRY_MS);
+      this.#learning = null;
+      this.wake();
+    };
+    return this.#learning ??= learn();
+  }
+
+  async #ask(answer: Answer<T>): Promise<void> {
+    const { leader, cursors, outcomes } = answer;
+    leader.isBusy = true;
+    for (const cursor of cursors) cursor.isBusy = true;
+    let hasFailed = false;
+    const fail = (cursor: Cursor<T>, error: Error) => {
+      hasFailed = cursor.isInDoubt = true;
+      if (!isPassing(error) && !mayPass(error)) {
+        outcomes.set(
+          cursor.track,
+          explained(error, "cannot read it at the source"),
+        );
+      }
+    };
+    try {
+      await mapAtOnce(
+        await this.#fetch(leader, cursors),
+        async ([cursor, data]) => {
+          try {
+            const piece = data.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE
+              ? await cursor.findPlace()
+              : cursor.take(data, this.#isCommittedOnly);
+            if (piece !== null) outcomes.set(cursor.track, piece);
+          } catch (error) {
+            fail(cursor, asError(error));
+          }
+        },
+      );
+    } catch (error) {
+      leader.session.failed();
+      answer.failure = asError(error);
+      for (const cursor of cursors) fail(cursor, answer.failure);
+    }
+    if (hasFailed) await this.#learnLeaders();
+    this.#answers.push(answer);
+    this.wake();
+  }
+
+  async #fetch(
+    leader: Leader,
+    cursors: readonly Cursor<T>[],
+  ): Promise<[Cursor<T>, PartitionData][]> {
+    const { cluster } = this.#source;
+    const hasIds = cursors.every(({ track }) =>
+      track.pair.topicId !== NO_TOPIC_ID
+    );
+    const wanted = cursors.map((cursor) => cursor.wanted());
+    // A session says nothing of a partition that it knows already.
+    if (cursors.some(({ track }) => track.sourceEnd < 0)) {
+      leader.session.failed();
+    }
+    const limits = {
+      maxWaitMs: WAIT_MS,
+      maxBytes: this.#resize(leader),
+      isCommittedOnly: this.#isCommittedOnly,
+    };
+    let usesIds = false;
+    const response = await cluster.callNode(leader.id, FETCH, (version) => {
+      usesIds = version > NAMES_VERSION_MAX;
+      return fetchRequestOf(leader.session.next(wanted, usesIds), limits);
+    }, {
+      deadlineMs: cluster.deadline(cluster.settings.requestTimeoutMs),
+      lane: "fetch",
+      versionMax: hasIds ? undefined : NAMES_VERSION_MAX,
+    });
+    if (response.errorCode !== ErrorCode.NONE) {
+      throw KafkaError.ofCode(response.errorCode);
+    }
+    leader.session.answered(response.sessionId, null);
+    if (response.responses.length === 0) return [];
+    const byTopic = Map.groupBy(
+      cursors,
+      ({ track }) => usesIds ? track.pair.topicId : track.topic,
+    );
+    const found: [Cursor<T>, PartitionData][] = [];
+    let byteCount = 0;
+    for (const { topic, topicId, partitions } of response.responses) {
+      const asked = new Map(
+        byTopic.get(usesIds ? topicId : topic)?.map((
+          each,
+        ) => [each.track.partition, each]),
+      );
+      for (const data of partitions) {
+        const cursor = asked.get(data.partitionIndex);
+        if (cursor !== undefined) found.push([cursor, data]);
+        byteCount += data.records?.length ?? 0;
+      }
+    }
+    await this.#pace.pay(byteCount);
+    return found;
+  }
+
+  #resize(leader: Leader): number {
+    const nowMs = this.#source.cluster.host.clock.monotonicMs();
+    const wanted = leader.maxBytes *
+      (nowMs - leader.askedMs < SLOW_MS ? 2 : 0.25);
+    leader.askedMs = nowMs;
+    const most = Math.min(ANSWER_BYTES.max, this.#pace.bytesPerSecond / 8);
+    return leader.maxBytes = Math.ceil(
+      Math.min(Math.max(wanted, ANSWER_BYTES.min), most),
+    );
+  }
+}

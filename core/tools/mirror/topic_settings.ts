@@ -1,0 +1,121 @@
+// Topic settings, and which of them a mirror topic gets.
+
+import type { Admin } from "../../client/admin.ts";
+import { ConfigResourceType, ConfigSource } from "../../client/admin/types.ts";
+import { isUnsupported } from "../../client/client_error.ts";
+import { isTieredSetting } from "../../platform/config/topic/topic_config_tiered.ts";
+import { formatAddress } from "../../platform/rpc/client.ts";
+import type { Flow } from "./flows.ts";
+import { inSlices } from "./link.ts";
+import { explained } from "./topic_errors.ts";
+
+export const TOPICS_PER_REQUEST = 50;
+const MAX_BYTES = "max.message.bytes";
+/** The default of releases that do not tell. */
+const OLD_MAX_BYTES = 1_000_012;
+
+export interface Settings {
+  /** What is in force; nothing if the cluster is too old to tell. */
+  readonly all: ReadonlyMap<string, string>;
+  /** The keys that the topic has itself. */
+  readonly own: ReadonlySet<string>;
+}
+
+export const NO_SETTINGS: Settings = { all: new Map(), own: new Set() };
+
+/** In the order of the names. */
+export function readSettings(
+  admin: Admin,
+  names: readonly string[],
+): Promise<(Settings | Error)[]> {
+  return inSlices(names, TOPICS_PER_REQUEST, async (slice) => {
+    const resources = slice.map((name) => ({
+      type: ConfigResourceType.topic,
+      name,
+    }));
+    const described = await admin.describeConfigs(resources).catch((error) => {
+      if (!isUnsupported(error)) throw error;
+      return slice.map(() => ({ error: null, entries: [] }));
+    });
+    return described.map(({ error, entries }, index) => {
+      if (error !== null && !isUnsupported(error)) {
+        return explained(
+          error,
+          `cannot read the settings of ${slice[index]} at ${addressOf(admin)}`,
+        );
+      }
+      const all = new Map<string, string>(), own = new Set<string>();
+      for (const { name, value, source } of entries) {
+        if (value !== null) all.set(name, value);
+        if (source === ConfigSource.dynamicTopic) own.add(name);
+      }
+      return { all, own };
+    });
+  });
+}
+
+export function orThrow<T>(result: T | Error): T {
+  if (result instanceof Error) throw result;
+  return result;
+}
+
+/** `null` takes a key away. */
+export async function changeSettings(
+  admin: Admin,
+  name: string,
+  changes: ReadonlyMap<string, string | null>,
+): Promise<void> {
+  if (changes.size === 0) return;
+  const [{ error }] = await admin.incrementalAlterConfigs([{
+    resource: { type: ConfigResourceType.topic, name },
+    changes: [...changes].map(([name, value]) => ({
+      name,
+      value,
+      operation: value === null ? "delete" : "set",
+    })),
+  }]);
+  if (error !== null) {
+    throw explained(
+      error,
+      `cannot change the settings of ${name} at ${addressOf(admin)}`,
+    );
+  }
+}
+
+export function maxBatchBytes({ all }: Settings): number {
+  return Number(all.get(MAX_BYTES) ?? OLD_MAX_BYTES);
+}
+
+export function isCompacted({ all }: Settings): boolean {
+  return all.get("cleanup.policy")?.includes("compact") === true;
+}
+
+/** What a copy lacks of its source's settings, of the keys that the target knows. */
+export function settingChanges(
+  flow: Flow,
+  original: Settings,
+  copy: Settings,
+): Map<string, string | null> {
+  const changes = new Map<string, string | null>();
+  const takesDefaults = flow.config["use.defaults.from"] === "source";
+  for (const [key, value] of original.all) {
+    const isKnown = copy.all.size === 0
+      ? key === "cleanup.policy" || key.startsWith("retention.")
+      : copy.all.has(key);
+    if (!isKnown || !flow.names.choosesSetting(key)) continue;
+    if (isTieredSetting(key)) continue;
+    if (key === MAX_BYTES) {
+      // Never lowered: the source may hold larger batches from before.
+      if (Number(value) > maxBatchBytes(copy)) changes.set(key, value);
+    } else if (original.own.has(key) || takesDefaults) {
+      if (!copy.own.has(key) || copy.all.get(key) !== value) {
+        changes.set(key, value);
+      }
+    } else if (copy.own.has(key)) changes.set(key, null);
+  }
+  return changes;
+}
+
+function addressOf({ cluster }: Admin): string {
+  return formatAddress(cluster.settings.bootstrap[0]);
+}

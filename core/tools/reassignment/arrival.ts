@@ -1,0 +1,50 @@
+// Checks that finished reassignments have put the partitions where the plan wanted them.
+
+import type { Admin } from "../../client/admin.ts";
+import { partitionKey } from "../../client/metadata.ts";
+import { type Clock, sleep } from "../../platform/host/host.ts";
+import type { WantedMove } from "./start.ts";
+
+/** The broker that describes the topics may be this far behind the controller. */
+const METADATA_LAG_MAX_MS = 5000;
+const RETRY_MS = 250;
+
+/** An error for each partition whose reassignment was canceled or replaced, by partition key. */
+export async function notArrived(
+  admin: Pick<Admin, "describeTopics">,
+  clock: Clock,
+  moves: readonly Pick<WantedMove, "topic" | "partition" | "replicas">[],
+): Promise<Map<string, Error>> {
+  const deadlineMs = clock.monotonicMs() + METADATA_LAG_MAX_MS;
+  for (let open = moves; open.length > 0;) {
+    const topics = await admin.describeTopics([
+      ...new Set(open.map(({ topic }) => topic)),
+    ]);
+    const placed = new Map(
+      topics.flatMap(({ partitions }) => partitions)
+        .map((each) => [partitionKey(each), each.replicas]),
+    );
+    open = open.filter((move) =>
+      placed.get(partitionKey(move))?.join() !== move.replicas.join()
+    );
+    if (clock.monotonicMs() >= deadlineMs) {
+      return new Map(open.map((move) => {
+        const key = partitionKey(move);
+        return [key, errorOf(placed.get(key), move.replicas)];
+      }));
+    }
+    if (open.length > 0) await sleep(clock, RETRY_MS);
+  }
+  return new Map();
+}
+
+function errorOf(
+  replicas: readonly number[] | undefined,
+  wanted: readonly number[],
+): Error {
+  return new Error(
+    replicas === undefined
+      ? "its topic was deleted meanwhile"
+      : `it is on ${replicas}, not on ${wanted}: its reassignment was canceled or replaced`,
+  );
+}

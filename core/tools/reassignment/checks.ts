@@ -1,0 +1,158 @@
+// The checks before a reassignment plan starts. All run before any change is made, so
+// that a plan is never half applied.
+
+import { ExitCode } from "../cli/exit_code.ts";
+import { ExitError } from "../cli/usage_error.ts";
+import type {
+  BrokerLogDirs,
+  PartitionReassignment,
+  TopicDescription,
+} from "../../client/admin/types.ts";
+import { partitionKey, type TopicPartition } from "../../client/metadata.ts";
+import type { Reassignment } from "./reassignment_file.ts";
+
+/** What the cluster says of the partitions of a plan. */
+export interface MoveFacts {
+  readonly topics: readonly TopicDescription[];
+  readonly moving: readonly PartitionReassignment[];
+  readonly liveBrokers: ReadonlySet<number>;
+  /** By topic. */
+  readonly minInSync: ReadonlyMap<string, number>;
+  /** `null` if the plan names none. */
+  readonly logDirs: readonly BrokerLogDirs[] | null;
+}
+
+export interface CheckOptions {
+  /** Other moves of these partitions may be given up for the plan's. */
+  readonly isAdditional: boolean;
+  /** Partitions may end up with fewer replicas than acks=all takes. */
+  readonly isForced: boolean;
+}
+
+interface Refusal {
+  readonly exitCode: number;
+  readonly place: TopicPartition;
+  readonly reason: string;
+}
+
+/** @throws {ExitError} That names the first partition, and how many others there are. */
+export function checkMoves(
+  plan: readonly Reassignment[],
+  facts: MoveFacts,
+  options: CheckOptions,
+): void {
+  const refusals = plan.flatMap((item) =>
+    refusalOf(item, facts, options) ?? []
+  );
+  if (refusals.length === 0) return;
+  const [{ exitCode, place, reason }] = refusals;
+  const others = refusals.length - 1;
+  throw new ExitError(
+    exitCode,
+    `${partitionKey(place)}: ${reason}${
+      others === 0
+        ? ""
+        : `; ${others} more partition${others === 1 ? " is" : "s are"} ` +
+          "rejected"
+    }; nothing was changed`,
+  );
+}
+
+function refusalOf(
+  item: Reassignment,
+  facts: MoveFacts,
+  { isAdditional, isForced }: CheckOptions,
+): Refusal | null {
+  const { topic, partition, replicas } = item;
+  const refuse = (exitCode: number, reason: string) => ({
+    exitCode,
+    place: item,
+    reason,
+  });
+  const found = facts.topics.find(({ name }) => name === topic);
+  const placed = found?.partitions[partition];
+  if (found === undefined || found.error !== null || placed === undefined) {
+    const isMissing = found?.error?.errorName === "UNKNOWN_TOPIC_OR_PARTITION";
+    return refuse(
+      ExitCode.NOT_FOUND,
+      found === undefined || isMissing
+        ? `there is no topic ${topic} (kq topic list)`
+        : found.error?.message ??
+          `topic ${topic} has ${found.partitions.length} partitions, 0 to ${
+            found.partitions.length - 1
+          }`,
+    );
+  }
+  // What is there already may be on brokers that are away.
+  const unknown = replicas.find((id) =>
+    !facts.liveBrokers.has(id) && !placed.replicas.includes(id)
+  );
+  if (unknown !== undefined) {
+    return refuse(
+      ExitCode.NOT_FOUND,
+      `broker ${unknown} is not available (kq cluster info)`,
+    );
+  }
+  const move = facts.moving.find((each) =>
+    each.topic === topic && each.partition === partition
+  );
+  if (move !== undefined && !isAdditional && !isOnItsWay(move, replicas)) {
+    return refuse(
+      ExitCode.REFUSED,
+      `it is still being reassigned to ${targetOf(move)}: cancel that with ` +
+        "kq reassign cancel, or replace it with --additional",
+    );
+  }
+  const least = facts.minInSync.get(topic) ?? 0;
+  const before = move === undefined ? placed.replicas : originOf(move);
+  if (
+    replicas.length < least && replicas.length < before.length && !isForced
+  ) {
+    return refuse(
+      ExitCode.REFUSED,
+      `with ${replicas.length} replica${replicas.length === 1 ? "" : "s"} it ` +
+        `would reject acks=all, because min.insync.replicas is ${least}: ` +
+        "lower that first, or use --force",
+    );
+  }
+  const directory = missingDirectory(item, facts.logDirs ?? []);
+  return directory === null
+    ? null
+    : refuse(ExitCode.NOT_FOUND, `${directory} (kq log dirs)`);
+}
+
+function missingDirectory(
+  { replicas, logDirs }: Reassignment,
+  brokers: readonly BrokerLogDirs[],
+): string | null {
+  for (const [place, path] of logDirs.entries()) {
+    if (path === null) continue;
+    const id = replicas[place];
+    const broker = brokers.find(({ brokerId }) => brokerId === id);
+    const found = broker?.directories.find((each) => each.path === path);
+    if (found === undefined) return `broker ${id} has no log directory ${path}`;
+    if (found.error !== null) return `${path} of broker ${id} is offline`;
+  }
+  return null;
+}
+
+/** Replicas from before the move. */
+export function originOf(
+  { replicas, addingReplicas }: PartitionReassignment,
+): number[] {
+  return replicas.filter((id) => !addingReplicas.includes(id));
+}
+
+/** Replicas once it has moved. */
+export function targetOf(
+  { replicas, removingReplicas }: PartitionReassignment,
+): number[] {
+  return replicas.filter((id) => !removingReplicas.includes(id));
+}
+
+export function isOnItsWay(
+  move: PartitionReassignment,
+  replicas: readonly number[],
+): boolean {
+  return targetOf(move).join() === replicas.join();
+}

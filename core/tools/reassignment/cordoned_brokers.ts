@@ -1,0 +1,59 @@
+// Cordoned brokers, which get no new replicas because they are being drained. kq
+// brokers read this from a setting and exclude them when they place replicas
+// themselves.
+
+import type { Admin } from "../../client/admin.ts";
+import { ConfigResourceType } from "../../client/admin/types.ts";
+import { apiRows } from "../../platform/wire/kafka/api_keys.ts";
+
+const KEY = "new.replicas.enable";
+
+/** Which of these brokers of kq get none. */
+export async function closedBrokers(
+  admin: Admin,
+  ids: readonly number[],
+): Promise<Set<number>> {
+  const described = await admin.describeConfigs(
+    ids.map((id) => ({ type: ConfigResourceType.broker, name: `${id}` })),
+    { keys: [KEY] },
+  );
+  return new Set(
+    described.filter(({ entries }) =>
+      entries.some(({ name, value }) => name === KEY && value === "false")
+    ).map(({ resource }) => Number(resource.name)),
+  );
+}
+
+/**
+ * Has brokers get new replicas, or none.
+ *
+ * @returns False if the cluster is not kq, or is an older kq, and does not support
+ *   this.
+ */
+export async function openBrokers(
+  admin: Admin,
+  ids: readonly number[],
+  isOpen: boolean,
+): Promise<boolean> {
+  const brokers = await admin.apiVersions();
+  const isOfKq = brokers.every(({ apis, error }) =>
+    error !== null || apis.some(({ key }) => key === apiRows.MovePartitions.key)
+  );
+  if (!isOfKq) return false;
+  const live = ids.filter((id) => brokers.some(({ node }) => node.id === id));
+  const results = await admin.incrementalAlterConfigs(live.map((id) => ({
+    resource: { type: ConfigResourceType.broker, name: `${id}` },
+    changes: [
+      isOpen
+        ? { name: KEY, operation: "delete", value: null }
+        : { name: KEY, operation: "set", value: "false" },
+    ],
+  })));
+  const errors = results.flatMap(({ error }) => error ?? []);
+  const isUnknown = errors.some(({ errorName }) =>
+    errorName === "INVALID_CONFIG" || errorName === "INVALID_REQUEST"
+  );
+  if (isUnknown) return false;
+  for (const error of errors) throw error;
+  return true;
+}

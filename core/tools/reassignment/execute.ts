@@ -1,0 +1,262 @@
+// Executes a reassignment plan: starts it, reports progress, and returns when it is
+// complete. The reassignments continue even if the command is interrupted.
+
+import type { CommandContext } from "../cli/command.ts";
+import { ExitCode } from "../cli/exit_code.ts";
+import type { OutputFormat } from "../cli/args/flags.ts";
+import { printRows } from "../cli/formats/rows.ts";
+import { ExitError, UsageError } from "../cli/usage_error.ts";
+import type { Admin } from "../../client/admin.ts";
+import { mayPass } from "../../client/client_error.ts";
+import { partitionKey } from "../../client/metadata.ts";
+import { sleep } from "../../platform/host/host.ts";
+import { errorField, reportItems } from "../admin/connect.ts";
+import { ReassignmentStart, throttledOf, type WantedMove } from "./start.ts";
+import { notArrived } from "./arrival.ts";
+import { checkMoves, type CheckOptions, originOf } from "./checks.ts";
+import { lookAtMoves } from "./poll.ts";
+import { MoveTotals, progressOf } from "./progress.ts";
+import { clearThrottles, throttleFlag } from "./throttle.ts";
+import { ProgressLine } from "./progress_line.ts";
+import type { Reassignment } from "./reassignment_file.ts";
+import { directoriesOf, misplacedPartitions } from "./replica_directories.ts";
+import { replicaFacts } from "../admin/replica_status.ts";
+import { tooSlowThrottle } from "./write_rates.ts";
+
+export const moveFlags = {
+  ...throttleFlag(
+    "Replication throttle per broker, such as 30MB/s (default: no limit)",
+  ),
+  concurrency: {
+    kind: "whole",
+    min: 1,
+    doc: "Maximum partitions reassigned at the same time (default: all)",
+  },
+  detach: {
+    kind: "switch",
+    doc: "Start the reassignment and exit without waiting",
+  },
+} as const;
+
+export interface MoveRunOptions extends CheckOptions {
+  readonly bytesPerSecond: number | null;
+  readonly concurrency: number | undefined;
+  readonly isDetached: boolean;
+  readonly output: OutputFormat;
+  /** A command that goes on where this one was interrupted. */
+  readonly again: string;
+}
+
+const LOOK_EVERY_MS = 1000;
+/** How long a cluster may leave all questions open. */
+const SILENCE_MAX_MS = 300_000;
+
+/**
+ * Does a plan.
+ *
+ * @returns The exit code.
+ * @throws {ExitError} If it is rejected as a whole, or interrupted.
+ */
+export async function runMoves(
+  context: CommandContext,
+  admin: Admin,
+  plan: readonly Reassignment[],
+  options: MoveRunOptions,
+): Promise<number> {
+  if (options.isDetached && options.concurrency !== undefined) {
+    throw new UsageError(
+      "--detach starts all partitions at once, so it cannot be used with " +
+        "--concurrency",
+    );
+  }
+  const wanted = await checkedPlan(admin, plan, options);
+  const { bytesPerSecond } = options;
+  if (bytesPerSecond !== null) {
+    const moves = wanted.map(throttledOf)
+      .filter(({ targets }) => targets.length > 0);
+    const warning = await tooSlowThrottle(admin, moves, bytesPerSecond);
+    if (warning !== null) context.note(warning);
+  }
+  const start = new ReassignmentStart(context, admin, bytesPerSecond);
+  const errors = new Map<string, Error>();
+  const begin = async (moves: readonly WantedMove[]) => {
+    for (const [key, error] of await start.begin(moves)) errors.set(key, error);
+  };
+  if (options.isDetached) {
+    await begin(wanted);
+    if (errors.size < wanted.length) {
+      context.note(
+        "the reassignment continues in the background: kq reassign status " +
+          "shows the progress",
+      );
+      if (start.hasOwnThrottles) context.note(throttleStays(options));
+    }
+  } else {
+    await follow(context, admin, { wanted, options, errors, start, begin });
+    const left = await notArrived(
+      admin,
+      context.host.clock,
+      wanted.filter((move) => !errors.has(partitionKey(move))),
+    );
+    for (const [key, error] of left) errors.set(key, error);
+    await electPreferred(admin, wanted);
+    if (start.hasOwnThrottles) await clearThrottles(admin, wanted);
+  }
+  const items = wanted.map((move) => ({
+    move,
+    name: partitionKey(move),
+    error: errors.get(partitionKey(move)) ?? null,
+  }));
+  await printRows(context.out, options.output, {
+    columns: ["topic", "partition", "from", "to", "moved"]
+      .map((field) => ({ field })),
+    nameField: "topic",
+    rows: items.map(({ move, error }) => ({
+      topic: move.topic,
+      partition: move.partition,
+      from: move.before,
+      to: move.replicas,
+      moved: error === null && !options.isDetached,
+      ...errorField(error),
+    })),
+  });
+  return reportItems(context, items);
+}
+
+/** Looks at all that is in the way before anything is changed. @throws {ExitError} */
+export async function checkedPlan(
+  admin: Admin,
+  plan: readonly Reassignment[],
+  options: CheckOptions,
+): Promise<WantedMove[]> {
+  const names = [...new Set(plan.map(({ topic }) => topic))];
+  const hasDirectories = plan.some((each) => directoriesOf(each).length > 0);
+  const [topics, moving, logDirs] = await Promise.all([
+    admin.describeTopics(names),
+    admin.listPartitionReassignments(),
+    hasDirectories ? admin.describeLogDirs() : null,
+  ]);
+  const known = topics.filter(({ error }) => error === null);
+  const { liveBrokers, minInSync } = await replicaFacts(
+    admin,
+    known.map(({ name }) => name),
+  );
+  checkMoves(
+    plan,
+    { topics, moving, logDirs, liveBrokers, minInSync },
+    options,
+  );
+  const moves = new Map(moving.map((move) => [partitionKey(move), move]));
+  const placed = new Map(
+    known.flatMap(({ partitions }) => partitions)
+      .map((each) => [partitionKey(each), each.replicas]),
+  );
+  return plan.map((item) => {
+    const move = moves.get(partitionKey(item));
+    const before = move === undefined
+      ? placed.get(partitionKey(item))!
+      : originOf(move);
+    return { ...item, before };
+  });
+}
+
+interface Following {
+  readonly wanted: readonly WantedMove[];
+  readonly options: MoveRunOptions;
+  readonly errors: ReadonlyMap<string, Error>;
+  readonly start: ReassignmentStart;
+  readonly begin: (moves: readonly WantedMove[]) => Promise<void>;
+}
+
+/** Begins moves, as many at a time as may be, until none is left. */
+async function follow(
+  context: CommandContext,
+  admin: Admin,
+  { wanted, options, errors, start, begin }: Following,
+): Promise<void> {
+  const { clock } = context.host;
+  const { interrupted } = context;
+  const keys = new Set(wanted.map(partitionKey));
+  const waiting = [...wanted];
+  const atOnce = options.concurrency ?? wanted.length;
+  const totals = new MoveTotals(wanted.length);
+  const line = new ProgressLine(context);
+  const stop = Promise.withResolvers<void>();
+  const end = () => stop.resolve();
+  interrupted.addEventListener("abort", end);
+  let heardMs = clock.monotonicMs();
+  let movingCount = 0;
+  try {
+    while (!interrupted.aborted) {
+      const beganMs = clock.monotonicMs();
+      try {
+        const next = waiting.slice(0, Math.max(0, atOnce - movingCount));
+        if (next.length > 0) {
+          await begin(next);
+          waiting.splice(0, next.length);
+        }
+        const unplaced = await start.placeReplicas();
+        const look = await lookAtMoves(
+          admin,
+          (partition) => keys.has(partitionKey(partition)),
+        );
+        heardMs = clock.monotonicMs();
+        movingCount = look.moving.length;
+        const misplaced = await misplacedPartitions(
+          admin,
+          wanted.filter((move) => !errors.has(partitionKey(move))),
+        );
+        const openCount = waiting.length +
+          Math.max(movingCount, misplaced.size);
+        line.show(totals.add(look, progressOf(look, null), openCount));
+        if (openCount === 0 && unplaced === 0) return;
+      } catch (error) {
+        const isLasting = clock.monotonicMs() - heardMs > SILENCE_MAX_MS;
+        if (!(error instanceof Error) || !mayPass(error) || isLasting) {
+          throw error;
+        }
+      }
+      const tookMs = clock.monotonicMs() - beganMs;
+      await Promise.race([
+        sleep(clock, Math.max(LOOK_EVERY_MS, 5 * tookMs)),
+        stop.promise,
+      ]);
+    }
+  } finally {
+    interrupted.removeEventListener("abort", end);
+    line.end();
+  }
+  throw new ExitError(
+    ExitCode.INTERRUPTED,
+    (waiting.length === 0
+      ? "the reassignment continues without this command: kq reassign status " +
+        `shows the progress, ${options.again} waits for it again, kq ` +
+        "reassign cancel --all cancels it"
+      : `${waiting.length} of ${wanted.length} partitions have not started: ` +
+        `${options.again} continues`) +
+      (start.hasOwnThrottles ? `; ${throttleStays(options)}` : ""),
+  );
+}
+
+/** The order of a plan says who leads; leaders that are not in sync stay what they are. */
+async function electPreferred(
+  admin: Admin,
+  wanted: readonly WantedMove[],
+): Promise<void> {
+  const topics = await admin.describeTopics([
+    ...new Set(wanted.map(({ topic }) => topic)),
+  ]);
+  // The broker that describes them may not have the new order or ISR yet; the controller does.
+  const preferred = new Map(
+    wanted.map((move) => [partitionKey(move), move.replicas[0]]),
+  );
+  const others = topics.flatMap(({ partitions }) => partitions).filter((each) =>
+    each.leader !== (preferred.get(partitionKey(each)) ?? each.leader)
+  );
+  if (others.length > 0) await admin.electLeaders("preferred", others);
+}
+
+function throttleStays({ again }: MoveRunOptions): string {
+  return "this cluster does not remove throttles automatically: after " +
+    `completion, ${again.replace("execute", "verify")} removes them`;
+}

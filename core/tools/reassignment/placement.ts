@@ -1,0 +1,112 @@
+// The cluster state that a reassignment plan needs: brokers with racks and free space,
+// partitions with replicas and sizes.
+
+import type { Admin } from "../../client/admin.ts";
+import type {
+  BrokerLogDirs,
+  LogDirDescription,
+  PartitionReassignment,
+} from "../../client/admin/types.ts";
+import { type ClusterNode, partitionKey } from "../../client/metadata.ts";
+import type { PlacedPartition, PlannedBroker } from "./planner/plan_types.ts";
+import { targetOf } from "./checks.ts";
+import { closedBrokers } from "./cordoned_brokers.ts";
+
+/** Part of a disk that moves leave free; brokers need it for what is written meanwhile. */
+const FREE_PART = 0.05;
+
+export interface Placement {
+  /** One that is being emptied does not count as live: it gets nothing. */
+  readonly brokers: readonly PlannedBroker[];
+  /** Those that are on their way count as there, and stay. */
+  readonly partitions: readonly PlacedPartition[];
+  readonly moving: readonly PartitionReassignment[];
+  /** Brokers whose disks could not be asked. */
+  readonly untold: readonly number[];
+}
+
+/** Asks for all topics, internal ones as well. */
+export async function readPlacement(admin: Admin): Promise<Placement> {
+  const topics = await admin.listTopics({ includeInternal: true });
+  const [{ nodes }, moving, logDirs, described] = await Promise.all([
+    admin.describeCluster(),
+    admin.listPartitionReassignments(),
+    admin.describeLogDirs(),
+    admin.describeTopics(topics.map(({ name }) => name)),
+  ]);
+  const sizes = sizesOf(logDirs);
+  const closed = await closedBrokers(admin, nodes.map(({ id }) => id));
+  const targets = new Map(
+    moving.map((move) => [partitionKey(move), targetOf(move)]),
+  );
+  return {
+    brokers: brokersOf(nodes, logDirs).map((broker) => ({
+      ...broker,
+      isLive: !closed.has(broker.id),
+    })),
+    partitions: described.flatMap(({ partitions }) => partitions)
+      .map(({ topic, partition, replicas, isr, leader }) => {
+        const key = partitionKey({ topic, partition });
+        const target = targets.get(key);
+        return {
+          topic,
+          partition,
+          replicas: target ?? replicas,
+          isr,
+          leader,
+          sizeBytes: sizes.get(key) ?? 0,
+          isFixed: target !== undefined,
+        };
+      }),
+    moving,
+    untold: logDirs.filter(({ error }) => error !== null)
+      .map(({ brokerId }) => brokerId),
+  };
+}
+
+/** The largest replica of each partition is the whole one. */
+function sizesOf(brokers: readonly BrokerLogDirs[]): Map<string, number> {
+  const sizes = new Map<string, number>();
+  for (
+    const { replicas } of brokers.flatMap(({ directories }) => directories)
+  ) {
+    for (const replica of replicas) {
+      const key = partitionKey(replica);
+      sizes.set(key, Math.max(sizes.get(key) ?? 0, replica.sizeBytes));
+    }
+  }
+  return sizes;
+}
+
+function brokersOf(
+  nodes: readonly ClusterNode[],
+  logDirs: readonly BrokerLogDirs[],
+): PlannedBroker[] {
+  // With only some racks known, none is taken into account, as in Kafka.
+  const hasRacks = nodes.every(({ rack }) => rack !== null);
+  return nodes.map(({ id, host, rack }) => ({
+    id,
+    place: hasRacks ? rack! : host.toLowerCase(),
+    isLive: true,
+    roomBytes: roomOf(
+      logDirs.find(({ brokerId }) => brokerId === id)?.directories ?? [],
+    ),
+  }));
+}
+
+/** Directories of one volume tell the same numbers. */
+function roomOf(directories: readonly LogDirDescription[]): number {
+  const volumes = new Map(
+    directories.filter(({ error }) => error === null).map((directory) => [
+      `${directory.totalBytes} ${directory.usableBytes}`,
+      directory,
+    ]),
+  );
+  if (volumes.size === 0) return Infinity;
+  let room = 0;
+  for (const { totalBytes, usableBytes } of volumes.values()) {
+    if (totalBytes < 0 || usableBytes < 0) return Infinity;
+    room += Math.max(0, usableBytes - totalBytes * FREE_PART);
+  }
+  return room;
+}

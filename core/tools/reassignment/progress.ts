@@ -1,0 +1,173 @@
+// Computes the progress of reassignments from samples of the cluster. Pure.
+//
+// Progress is the size of a new replica relative to the leader's; two samples give the
+// rate.
+
+import { partitionKey, type TopicPartition } from "../../client/metadata.ts";
+import type { PartitionReassignment } from "../../client/admin/types.ts";
+
+/** The cluster at one time. */
+export interface MoveLook {
+  readonly atMs: number;
+  readonly moving: readonly PartitionReassignment[];
+  readonly liveBrokers: ReadonlySet<number>;
+  /** By `partitionKey`. */
+  readonly leaders: ReadonlyMap<
+    string,
+    { readonly leader: number; readonly isr: readonly number[] }
+  >;
+  /** Bytes of replicas, by `BROKER KEY`. */
+  readonly sizes: ReadonlyMap<string, number>;
+  /** Topics with throttled replicas: `P:B` each, or `*`. */
+  readonly throttled: ReadonlyMap<string, readonly string[]>;
+}
+
+export interface MoveProgress extends TopicPartition {
+  readonly from: readonly number[];
+  readonly to: readonly number[];
+  readonly copiedBytes: number;
+  readonly totalBytes: number;
+  /** `null` before there is another look to compare with. */
+  readonly bytesPerSecond: number | null;
+  readonly whyStuck: string | null;
+}
+
+/** Each partition that moves. */
+export function progressOf(
+  look: MoveLook,
+  earlier: MoveLook | null,
+): MoveProgress[] {
+  return look.moving.map((move) => {
+    const { topic, partition, replicas, addingReplicas, removingReplicas } =
+      move;
+    const copied = copiedBytes(look, move);
+    const seconds = earlier === null ? 0 : (look.atMs - earlier.atMs) / 1000;
+    const bytesPerSecond = earlier === null || seconds <= 0 ? null : Math.max(
+      0,
+      Math.round((copied - copiedBytes(earlier, move)) / seconds),
+    );
+    return {
+      topic,
+      partition,
+      from: replicas.filter((id) => !addingReplicas.includes(id)),
+      to: replicas.filter((id) => !removingReplicas.includes(id)),
+      copiedBytes: copied,
+      totalBytes: totalBytes(look, move),
+      bytesPerSecond,
+      whyStuck: whyStuck(look, move, bytesPerSecond),
+    };
+  });
+}
+
+function leaderSize(look: MoveLook, move: TopicPartition): number {
+  const key = partitionKey(move);
+  return look.sizes.get(`${look.leaders.get(key)?.leader} ${key}`) ?? 0;
+}
+
+function totalBytes(look: MoveLook, move: PartitionReassignment): number {
+  return move.addingReplicas.length * leaderSize(look, move);
+}
+
+function copiedBytes(look: MoveLook, move: PartitionReassignment): number {
+  const key = partitionKey(move);
+  const whole = leaderSize(look, move);
+  const isr = look.leaders.get(key)?.isr ?? [];
+  return move.addingReplicas.reduce((sum, id) => {
+    const size = look.sizes.get(`${id} ${key}`) ?? 0;
+    return sum + (isr.includes(id) ? whole : Math.min(size, whole));
+  }, 0);
+}
+
+function whyStuck(
+  look: MoveLook,
+  move: PartitionReassignment,
+  bytesPerSecond: number | null,
+): string | null {
+  const { liveBrokers, leaders } = look;
+  const state = leaders.get(partitionKey(move));
+  if (state !== undefined && state.leader < 0) return "it has no leader";
+  const away = move.addingReplicas.filter((id) => !liveBrokers.has(id));
+  if (away.length > 0) {
+    return `broker${away.length === 1 ? "" : "s"} ${away.join(", ")} ` +
+      `${away.length === 1 ? "is" : "are"} offline`;
+  }
+  if (bytesPerSecond !== 0) return null;
+  const late = move.addingReplicas.filter((id) => !state?.isr.includes(id));
+  if (late.length === 0) return null;
+  const throttled = look.throttled.get(move.topic) ?? [];
+  const isThrottled = throttled.includes("*") ||
+    late.some((id) => throttled.includes(`${move.partition}:${id}`));
+  if (isThrottled) return "it waits for its share of the throttle";
+  return copiedBytes(look, move) < totalBytes(look, move)
+    ? `broker ${late.join(", ")} has received no data`
+    : `broker ${late.join(", ")} is not in sync yet`;
+}
+
+/** All moves together. */
+export interface TotalProgress {
+  readonly doneCount: number;
+  readonly count: number;
+  readonly copiedBytes: number;
+  readonly totalBytes: number;
+  readonly bytesPerSecond: number | null;
+}
+
+/** Seconds that are left at this rate; `null` if that is not known. */
+export function secondsLeft(
+  { copiedBytes, totalBytes, bytesPerSecond }: Pick<
+    TotalProgress,
+    "copiedBytes" | "totalBytes" | "bytesPerSecond"
+  >,
+): number | null {
+  if (totalBytes <= copiedBytes) return 0;
+  if (bytesPerSecond === null || bytesPerSecond <= 0) return null;
+  return (totalBytes - copiedBytes) / bytesPerSecond;
+}
+
+/** Keeps the sum over reassignments that begin and end at different times. */
+export class MoveTotals {
+  readonly #seen = new Map<string, { copied: number; total: number }>();
+  readonly #count: number;
+  /** What was copied at earlier looks: one second alone tells little. */
+  readonly #history: { readonly atMs: number; readonly copied: number }[] = [];
+
+  constructor(count: number) {
+    this.#count = count;
+  }
+
+  /** @param openCount Partitions that have not arrived, begun or not. */
+  add(
+    look: MoveLook,
+    progress: readonly MoveProgress[],
+    openCount: number,
+  ): TotalProgress {
+    const open = new Set(progress.map(partitionKey));
+    for (const [key, seen] of this.#seen) {
+      if (!open.has(key)) seen.copied = seen.total;
+    }
+    for (const each of progress) {
+      this.#seen.set(partitionKey(each), {
+        copied: each.copiedBytes,
+        total: each.totalBytes,
+      });
+    }
+    const sum = (side: "copied" | "total") =>
+      [...this.#seen.values()].reduce((sum, each) => sum + each[side], 0);
+    const copied = sum("copied");
+    this.#history.push({ atMs: look.atMs, copied });
+    if (this.#history.length > RATE_LOOKS) this.#history.shift();
+    const [first] = this.#history;
+    const seconds = (look.atMs - first.atMs) / 1000;
+    return {
+      doneCount: this.#count - openCount,
+      count: this.#count,
+      copiedBytes: copied,
+      totalBytes: sum("total"),
+      bytesPerSecond: seconds > 0
+        ? Math.max(0, Math.round((copied - first.copied) / seconds))
+        : null,
+    };
+  }
+}
+
+const RATE_LOOKS = 10;

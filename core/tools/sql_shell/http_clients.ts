@@ -1,0 +1,53 @@
+// HTTP clients for the servers that SQL uses: a schema registry or a SQL server.
+
+import type { CommandContext } from "../cli/command.ts";
+import { UsageError } from "../cli/usage_error.ts";
+import { readClientConfig } from "../../client/client_settings.ts";
+import { adminConfig } from "../../platform/config/client/client_config.ts";
+import type { AskHttp } from "../../platform/host/http.ts";
+import { HttpRegistry } from "../../processing/schemas/registry/http_registry.ts";
+import type { Registry } from "../../processing/schemas/registry/registry.ts";
+import { TopicRegistry } from "../../processing/sql/registry/topic_registry.ts";
+import type { SqlTopics } from "./topics.ts";
+
+export { registryFlags } from "../cli/args/registry_flags.ts";
+
+/** @throws {UsageError} Which does not repeat the text: it may hold a password. */
+export function httpUrl(what: string, text: string): URL {
+  const url = URL.parse(text);
+  if (url !== null && /^https?:$/.test(url.protocol)) return url;
+  throw new UsageError(
+    `${what} takes http://HOST:PORT or https://USER:PASSWORD@HOST:PORT`,
+  );
+}
+
+/** For https it shows and trusts what the `ssl.` keys of the client configuration say. */
+export async function httpAsker(
+  { host }: CommandContext,
+  config: ReadonlyMap<string, string>,
+): Promise<AskHttp> {
+  const { httpClient } = await import("../../platform/http/http_client.ts");
+  const { tlsClientOf } = await import(
+    "../../platform/security/tls/client_tls.ts"
+  );
+  return httpClient(
+    host.net,
+    await tlsClientOf(readClientConfig(adminConfig, config), host),
+  );
+}
+
+export async function openRegistry(
+  context: CommandContext,
+  flag: string | undefined,
+  topics: SqlTopics,
+  defaultLevel?: string,
+): Promise<Registry> {
+  const { clock } = context.host;
+  const text = flag ?? context.process.env("KQ_SCHEMA_REGISTRY");
+  if (!text) return new TopicRegistry(topics, clock, defaultLevel);
+  return new HttpRegistry(
+    httpUrl("--schema-registry", text),
+    await httpAsker(context, topics.config),
+    clock,
+  );
+}

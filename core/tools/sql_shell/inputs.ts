@@ -1,0 +1,448 @@
+// What the queries of `kq sql` read: topics and files, with declared or inferred
+// columns.
+
+import type { CommandContext } from "../cli/command.ts";
+import {
+  type OffsetExpression,
+  parseOffset,
+} from "../cli/expressions/offset_expression.ts";
+import { printable } from "../cli/formats/rows.ts";
+import {
+  type Input,
+  inputOf,
+  type InputSize,
+  listsOf,
+} from "../../processing/sql/cluster/cluster.ts";
+import {
+  newSurroundings,
+  planFor,
+  scopeOf,
+  type Surroundings,
+} from "../../processing/sql/engine/apply.ts";
+import { Catalog } from "../../processing/sql/engine/catalog.ts";
+
+import type { StepTimes } from "../../processing/sql/engine/step_times.ts";
+import {
+  type Arrivals,
+  openArrivals,
+} from "../../processing/sql/input/arrivals.ts";
+import {
+  recordsOfRows,
+  streamOfColumns,
+} from "../../processing/sql/input/derived_records.ts";
+import { createStatement } from "../../processing/sql/input/infer_columns.ts";
+import { inferFramed } from "../../processing/sql/input/infer_framed.ts";
+import { inferenceNotes } from "../../processing/sql/input/inference_notes.ts";
+import type { TopicRecord } from "../../processing/sql/engine/record_reader.ts";
+import {
+  type QueryPlan,
+  sourcesOf,
+} from "../../processing/sql/plan/query_plan.ts";
+import type { Scope } from "../../processing/sql/plan/scope.ts";
+import type { Source } from "../../processing/sql/plan/source.ts";
+import type { Registry } from "../../processing/schemas/registry/registry.ts";
+import { Schemas } from "../../processing/sql/registry/schemas.ts";
+import { SqlError } from "../../processing/sql/sql_error.ts";
+import type {
+  Query,
+  SourceName,
+  Statement,
+} from "../../processing/sql/text/syntax.ts";
+import {
+  needsOrder,
+  PrintedQuery,
+  queryRows,
+} from "../../processing/sql/topology/printed_query.ts";
+import type { Row } from "../../processing/values/sql_type.ts";
+import { fileInput } from "./files.ts";
+import type { SkippedPartitions } from "./skipped_partitions.ts";
+import type { Span, SqlTopics } from "./topics.ts";
+import { BoundedQuery } from "../../processing/sql/batch/bounded_query.ts";
+import { sourcesIn } from "../../processing/sql/batch/sources.ts";
+import { Witnesses } from "../../processing/sql/input/witnesses.ts";
+import { boundedRows } from "./bounded.ts";
+import { runOnPrefix, topicInput } from "./prefix_query.ts";
+import type { Table } from "../../processing/sql/batch/table.ts";
+import type { Prefix } from "../../processing/sql/input/prefix.ts";
+import type { SqlScreen } from "./screen.ts";
+import { runInSinglePass } from "./single_pass.ts";
+
+/** What the command line says of the cluster; it is connected to when a statement first needs it. */
+export interface LocalCluster {
+  topics(): Promise<SqlTopics>;
+  registry(): Promise<Registry>;
+  readonly span: Omit<Span, "untilEnd">;
+  readonly skipped: SkippedPartitions;
+  close(): Promise<void>;
+}
+
+type Named = Pick<SourceName, "name" | "at"> & Partial<SourceName>;
+
+export class SqlInputs {
+  readonly catalog = new Catalog();
+  readonly surroundings: Surroundings;
+  readonly schemas: Schemas;
+  /** What opens files and subqueries, by their names. */
+  readonly #others = new Map<string, () => Input | Promise<Input>>();
+  /** Sources that no statement has declared, and whether they had records to go by. */
+  readonly #inferred = new Map<string, boolean>();
+  /** Of the present statement. */
+  readonly #asOf = new Map<string, OffsetExpression>();
+  #hasEnd = false;
+  /** The files whose rows have no key or timestamp. */
+  readonly #plainFiles = new Set<string>();
+
+  constructor(
+    readonly context: CommandContext,
+    readonly cluster: LocalCluster,
+    addFunctions: (surroundings: Surroundings) => Surroundings,
+    /** False in the shell, which must survive Ctrl-C. */
+    readonly mayExit: boolean,
+  ) {
+    const { host } = context;
+    this.surroundings = addFunctions(
+      newSurroundings({
+        nowMs: () => host.clock.wallMs(),
+        random: () => host.random(),
+      }),
+    );
+    this.schemas = new Schemas(
+      this.catalog.schemas,
+      cluster.registry,
+      host.clock,
+    );
+  }
+
+  get scope(): Scope {
+    return scopeOf(this.catalog, this.surroundings);
+  }
+
+  /**
+   * Inspects every undeclared input of a statement.
+   *
+   * @param screen If given, a bounded SELECT may run and print while its source is inspected.
+   * @returns Whether it did, so that the statement is complete.
+   */
+  async prepare(
+    statement: Statement,
+    hasEnd: boolean,
+    screen?: SqlScreen,
+  ): Promise<boolean> {
+    this.#hasEnd = hasEnd;
+    this.#asOf.clear();
+    // Files and empty topics may have changed, and a declaration goes before a guess.
+    for (const [name, isSure] of this.#inferred) {
+      if (
+        isSure && !(hasEnd && statement.kind === "select") &&
+        !(statement.kind === "create" && statement.name === name)
+      ) {
+        continue;
+      }
+      for (
+        const known of [this.catalog.sources, this.#inferred, this.#others]
+      ) known.delete(name);
+    }
+    await this.schemas.forStatement(statement, this.catalog.settings);
+    if (statement.kind === "select" && this.isBounded(statement.query)) {
+      const { query } = statement;
+      if (screen && await this.#runWhileInferring(query, screen)) return true;
+      for (const source of sourcesIn(query)) {
+        await this.#declare(source);
+      }
+    } else if ("query" in statement) await this.#declareAll(statement.query);
+    if ("into" in statement) {
+      await this.#declare({ name: statement.into, at: statement.at });
+    }
+    if (statement.kind === "describe" && statement.what === "source") {
+      await this.#declare(statement);
+    }
+    if (
+      statement.kind === "explain" && typeof statement.statement !== "string"
+    ) {
+      const inner = statement.statement;
+      await this.prepare(
+        inner,
+        inner.kind !== "select" || inner.query.emit === null,
+      );
+    }
+    return false;
+  }
+
+  async #runWhileInferring(query: Query, screen: SqlScreen): Promise<boolean> {
+    const result = await runOnPrefix(
+      query,
+      this.#spanOf(query.from.name),
+      this,
+    );
+    if (result === null) return await runInSinglePass(query, this, screen);
+    for (const note of result.notes) this.context.note(printable(note));
+    await screen.rows(result.columns, [result.rows]);
+    return true;
+  }
+
+  /** All records of an undeclared source, with the columns of its prefix; `null` if it is empty. */
+  async guess(from: SourceName, prefix: Prefix): Promise<Table | null> {
+    const { name, at } = from;
+    this.#noteAsOf(from);
+    const span = this.#spanOf(name);
+    if (!from.isFile) {
+      const { source } = await topicInput(from, span, prefix, this);
+      return prefix.recordCount === 0 ? null : this.#table(source, true);
+    }
+    // The columns of a file come from all its rows, also those outside the span.
+    if (span.from.kind !== "earliest" || span.to !== null) return null;
+    const file = await fileInput(this.context, name, at, { prefix });
+    return this.#table(file.source, file.hasMetadata, () => file.open(span));
+  }
+
+  /** Declares a source with the columns that the witnesses of all its records give. */
+  async declare(from: SourceName, witnesses: Witnesses): Promise<Source> {
+    await this.#declare(from, witnesses);
+    return this.catalog.source(from.name, from.at);
+  }
+
+  /** Whether all input of a query ends, so that it has standard SQL semantics. */
+  isBounded(query: Query): boolean {
+    return this.#hasEnd ||
+      sourcesIn(query).every(({ isFile, asOf }) => isFile || asOf !== null);
+  }
+
+  /** Plans a bounded query whose sources have been prepared. */
+  bounded(query: Query, times?: StepTimes): BoundedQuery {
+    const table = ({ name, at }: SourceName) =>
+      this.#table(
+        this.catalog.source(name, at),
+        !this.#plainFiles.has(name),
+        this.#others.get(name),
+        times,
+      );
+    return this.#planned(() =>
+      new BoundedQuery(query, {
+        scope: this.scope,
+        aggregates: this.surroundings.aggregates,
+        table,
+      })
+    );
+  }
+
+  /** @param open Of a file or a subquery. */
+  #table(
+    source: Source,
+    hasMetadata: boolean,
+    open?: () => Input | Promise<Input>,
+    times?: StepTimes,
+  ): Table {
+    const { interrupted, host: { clock } } = this.context;
+    const { schemas, cluster } = this;
+    const span = this.#spanOf(source.name);
+    return {
+      source,
+      hasMetadata,
+      isStrict: !hasMetadata && source.value.format.name === "DELIMITED",
+      async *records() {
+        const arrivals = await openArrivals([source], {
+          open: async () =>
+            open?.() ?? (await cluster.topics()).open(source.topic, span),
+          schemas,
+          clock,
+          hasEnd: true,
+          isOrdered: false,
+        });
+        for await (const { records } of times?.reading(arrivals) ?? arrivals) {
+          yield records;
+        }
+        interrupted.throwIfAborted();
+      },
+    };
+  }
+
+  async #declareAll(query: Query): Promise<void> {
+    const { from, joins } = query;
+    for (const each of [from, ...joins.map((join) => join.source)]) {
+      await this.#declare(each);
+    }
+  }
+
+  #noteAsOf({ name, asOf }: Named): void {
+    if (!asOf) return;
+    const nowMs = this.context.host.clock.wallMs();
+    this.#asOf.set(name, parseOffset(`@${asOf}`, nowMs));
+  }
+
+  async #declare(named: Named, witnesses?: Witnesses): Promise<void> {
+    const { name, isFile, query, rows, at } = named;
+    if (rows) return;
+    this.#noteAsOf(named);
+    if (this.catalog.sources.has(name)) return;
+    this.#inferred.set(name, false);
+    const source = query
+      ? this.#subquery(name, query)
+      : isFile
+      ? this.#file(name, at, witnesses)
+      : this.#topic(name, witnesses);
+    this.catalog.sources.set(name, await source);
+  }
+
+  async #subquery(name: string, query: Query): Promise<Source> {
+    if (!this.isBounded(query)) {
+      throw new SqlError(
+        "a subquery needs bounded input: use --until-end",
+        query.at,
+      );
+    }
+    for (const each of sourcesIn(query)) await this.#declare(each);
+    const source = streamOfColumns(name, this.bounded(query).columns);
+    this.#others.set(
+      name,
+      () =>
+        inputOf(recordsOfRows(source, boundedRows(this.bounded(query), this))),
+    );
+    return source;
+  }
+
+  async #file(
+    path: string,
+    at: number,
+    witnesses?: Witnesses,
+  ): Promise<Source> {
+    const { source, open, hasMetadata, notes } = await fileInput(
+      this.context,
+      path,
+      at,
+      { witnesses },
+    );
+    for (const note of notes) this.context.note(printable(note));
+    if (!hasMetadata) this.#plainFiles.add(path);
+    this.#others.set(
+      path,
+      () => open({ ...this.#spanOf(path), from: this.cluster.span.from }),
+    );
+    return source;
+  }
+
+  async #topic(name: string, complete?: Witnesses): Promise<Source> {
+    const topics = await this.cluster.topics();
+    const topic = await topics.find(name);
+    const span = this.#spanOf(name);
+    const witnesses = complete ?? new Witnesses(name);
+    const isBounded = span.untilEnd || span.to !== null;
+    if (isBounded && complete === undefined) {
+      for await (const records of listsOf(await topics.open(topic, span))) {
+        for (const record of records) {
+          witnesses.add(record);
+        }
+      }
+    }
+    let samples: readonly TopicRecord[] = witnesses.samples.length > 0
+      ? witnesses.samples
+      : await topics.sample(topic, span);
+    if (samples.length === 0 && !this.#hasEnd) {
+      const input = await topics.read(topic, {
+        from: "earliest",
+        hasEnd: false,
+      });
+      samples = await input.next().finally(() => input.close()) ?? [];
+    }
+    const source = await inferFramed(name, topic, samples, this.schemas);
+    if (samples.length > 0) {
+      this.context.note(printable(createStatement(source)));
+    }
+    for (const note of inferenceNotes(source, samples)) {
+      this.context.note(printable(note));
+    }
+    this.#inferred.set(name, samples.length > 0);
+    return source;
+  }
+
+  #spanOf(name: string): Span {
+    const { from, to } = this.cluster.span;
+    const isLatest = !this.#hasEnd &&
+      this.catalog.settingTexts.get("auto.offset.reset") === "latest";
+    return {
+      from: isLatest ? { kind: "latest" } : from,
+      to: this.#asOf.get(name) ?? to,
+      untilEnd: this.#hasEnd,
+    };
+  }
+
+  plan(query: Query): QueryPlan {
+    return this.#planned(() =>
+      planFor(query, this.catalog, this.surroundings, false)
+    );
+  }
+
+  #planned<T>(plan: () => T): T {
+    try {
+      return plan();
+    } catch (error) {
+      const empty = this.#inferred.entries().find(([name, isSure]) =>
+        !isSure && this.catalog.sources.has(name) && !this.#others.has(name)
+      );
+      if (!(error instanceof SqlError) || empty === undefined) throw error;
+      throw new SqlError(
+        `${error.message}; the topic of ${
+          empty[0]
+        } is empty, so that its columns are not known: CREATE STREAM declares them`,
+        error.at,
+      );
+    }
+  }
+
+  /** Whether a source's records end whatever the command line says. */
+  readonly isFinite = ({ name }: Source): boolean =>
+    this.#others.has(name) || this.#asOf.has(name);
+
+  hasEnd(plan: QueryPlan): boolean {
+    return this.#hasEnd || sourcesOf(plan).every(this.isFinite);
+  }
+
+  async size({ name, topic }: Source): Promise<InputSize> {
+    if (!this.#others.has(name)) {
+      return await (await this.cluster.topics()).size(
+        topic,
+        this.#spanOf(name),
+      );
+    }
+    const info = name.startsWith("(")
+      ? null
+      : this.context.host.disk.stat(name);
+    return {
+      recordCount: null,
+      sizeBytes: info === null || info.isDirectory ? null : info.sizeBytes,
+    };
+  }
+
+  arrivals(
+    plan: QueryPlan,
+    isOrdered: boolean,
+  ): Promise<AsyncIterable<Arrivals>> {
+    return openArrivals(sourcesOf(plan), {
+      open: async ({ name, topic }) =>
+        this.#others.get(name)?.() ??
+          (await this.cluster.topics()).open(topic, this.#spanOf(name)),
+      schemas: this.schemas,
+      clock: this.context.host.clock,
+      hasEnd: this.hasEnd(plan),
+      isOrdered,
+    });
+  }
+
+  async rows(
+    plan: QueryPlan,
+    times?: StepTimes,
+  ): Promise<AsyncIterable<readonly Row[]>> {
+    const hasEnd = this.hasEnd(plan);
+    if (!hasEnd && plan.orderBy.length > 0) {
+      throw new SqlError(
+        "ORDER BY needs bounded input: use --until-end",
+        plan.orderBy[0].of.at,
+      );
+    }
+    const arrivals = await this.arrivals(plan, needsOrder(plan, hasEnd));
+    const rows = queryRows(
+      new PrintedQuery(plan, this.scope, hasEnd),
+      times?.reading(arrivals) ?? arrivals,
+    );
+    return times?.computing(rows) ?? rows;
+  }
+}

@@ -1,0 +1,272 @@
+// Statements run by `kq sql` itself: those that declare something, queries over topics
+// and files, and those that write.
+
+import type { CommandContext } from "../cli/command.ts";
+import { printable } from "../cli/formats/rows.ts";
+import { awaitAssertion } from "../../processing/sql/cluster/assertions.ts";
+import {
+  provideTopic,
+  shownTopics,
+} from "../../processing/sql/cluster/source_topics.ts";
+import { apply, type Surroundings } from "../../processing/sql/engine/apply.ts";
+import type { PersistentQuery } from "../../processing/sql/engine/catalog.ts";
+import { writable } from "../../processing/sql/engine/insert_select.ts";
+import { insertValues } from "../../processing/sql/engine/insert_values.ts";
+import {
+  describeListing,
+  showListing,
+} from "../../processing/sql/engine/listings.ts";
+import { faultLines } from "../../processing/sql/engine/misfits.ts";
+import { StepTimes } from "../../processing/sql/engine/step_times.ts";
+import { printedLines } from "../../processing/sql/input/print_topic.ts";
+import { sourcesOf } from "../../processing/sql/plan/query_plan.ts";
+import { ownColumns } from "../../processing/sql/plan/source.ts";
+import type {
+  Query,
+  Statement,
+  StatementOf,
+} from "../../processing/sql/text/syntax.ts";
+import {
+  explainedQuery,
+  explainRun,
+  explanationLines,
+  sizeLine,
+} from "../../processing/sql/topology/explain_run.ts";
+import { type LocalCluster, SqlInputs } from "./inputs.ts";
+import type { RunningQueries } from "./running_queries.ts";
+import type { SqlScreen } from "./screen.ts";
+import type { Backend } from "./session.ts";
+import { explainBounded } from "../../processing/sql/batch/explain.ts";
+import { sourcesIn } from "../../processing/sql/batch/sources.ts";
+import { boundedRows } from "./bounded.ts";
+
+export interface LocalOptions {
+  readonly screen: SqlScreen;
+  readonly cluster: LocalCluster;
+  /** Whether records have an end; `null` if queries say it by EMIT CHANGES. */
+  readonly hasEnd: boolean | null;
+  readonly analyzes: boolean;
+  readonly isShell: boolean;
+  readonly addFunctions: (surroundings: Surroundings) => Surroundings;
+}
+
+export class LocalBackend implements Backend {
+  readonly #context: CommandContext;
+  readonly #options: LocalOptions;
+  readonly #inputs: SqlInputs;
+  #running: RunningQueries | null = null;
+
+  constructor(context: CommandContext, options: LocalOptions) {
+    this.#context = context;
+    this.#options = options;
+    this.#inputs = new SqlInputs(
+      context,
+      options.cluster,
+      options.addFunctions,
+      !options.isShell,
+    );
+  }
+
+  hasEnd(statement: Statement): boolean {
+    if (!("query" in statement) && statement.kind !== "print") return true;
+    return this.#options.hasEnd ??
+      (statement.kind === "select" && statement.query.emit === null);
+  }
+
+  async names(): Promise<string[]> {
+    const sources = [...this.#inputs.catalog.sources.values()];
+    // Without a word where no broker is there: files need none.
+    const topics = await (await this.#options.cluster.topics()).admin
+      .listTopics({ timeoutMs: 2000 }).catch(() => []);
+    return [...sources, ...sources.flatMap(ownColumns), ...topics].map((
+      { name },
+    ) => name);
+  }
+
+  async place(): Promise<string> {
+    return `this process, on ${
+      (await this.#options.cluster.topics()).config.get("bootstrap.servers")
+    }`;
+  }
+
+  async linger(): Promise<void> {
+    await this.#running?.untilInterrupted();
+    this.#report();
+  }
+
+  async close(): Promise<void> {
+    await this.#running?.follow(new Map());
+    await this.#options.cluster.close();
+  }
+
+  run(statement: Statement): Promise<void> {
+    const { cluster } = this.#options;
+    return statement.kind === "select" || statement.kind === "print"
+      ? cluster.skipped.allowDuring(() => this.#run(statement))
+      : this.#run(statement);
+  }
+
+  async #run(statement: Statement): Promise<void> {
+    const { screen, analyzes } = this.#options;
+    try {
+      const isComplete = await this.#inputs.prepare(
+        statement,
+        this.hasEnd(statement),
+        analyzes ? undefined : screen,
+      );
+      if (!isComplete) await this.#answer(statement);
+    } finally {
+      await this.#context.out.flush();
+      this.#report();
+    }
+  }
+
+  async #answer(statement: Statement): Promise<void> {
+    const { screen, cluster } = this.#options;
+    const { catalog, surroundings, schemas, scope } = this.#inputs;
+    const { host: { clock }, interrupted: end } = this.#context;
+    switch (statement.kind) {
+      case "select":
+        return await this.#select(statement.query);
+      case "print":
+        return await this.#print(statement);
+      case "explain": {
+        const { statement: inner } = statement;
+        const isBounded = typeof inner !== "string" &&
+          inner.kind === "select" && inner.query.emit === null;
+        const parts = isBounded
+          ? await this.#explain(inner.query)
+          : await explainRun(
+            explainedQuery(statement, catalog, surroundings),
+            scope,
+            (source) => this.#inputs.size(source),
+          );
+        return await screen.document(parts, explanationLines(parts));
+      }
+      case "show": {
+        const topics = statement.what === "TOPICS"
+          ? await shownTopics(await cluster.topics(), statement)
+          : [];
+        return await screen.list(
+          showListing(statement, catalog, surroundings, topics),
+        );
+      }
+      case "describe":
+        return await screen.list(
+          describeListing(statement, catalog, surroundings),
+        );
+      case "insertValues": {
+        const sink = await schemas.forWriting(
+          writable(catalog, statement.into, statement.at),
+        );
+        await (await cluster.topics()).write(
+          sink.topic,
+          insertValues(statement, sink, scope, clock.wallMs()),
+        );
+        return;
+      }
+      case "assertTopic":
+      case "assertSchema":
+        return await awaitAssertion(statement, {
+          cluster: await cluster.topics(),
+          registry: await cluster.registry(),
+          clock,
+          end,
+        });
+      default:
+        return await this.#change(statement);
+    }
+  }
+
+  async #explain(query: Query) {
+    const inputs = this.#inputs;
+    const { logical, physical, keeps } = explainBounded(inputs.bounded(query));
+    const reads: string[] = [];
+    for (const { name, at } of sourcesIn(query)) {
+      const source = inputs.catalog.source(name, at);
+      reads.push(sizeLine(source, await inputs.size(source)));
+    }
+    return { logical, physical, reads, keeps };
+  }
+
+  async #select(query: Query): Promise<void> {
+    const { screen, analyzes } = this.#options;
+    const inputs = this.#inputs;
+    const times = analyzes
+      ? new StepTimes(this.#context.host.clock)
+      : undefined;
+    if (inputs.isBounded(query)) {
+      const bounded = inputs.bounded(query, times);
+      const rows = boundedRows(bounded, inputs);
+      await screen.rows(bounded.columns, times?.computing(rows) ?? rows);
+    } else {
+      const plan = inputs.plan(query);
+      await screen.rows(plan.columns, await inputs.rows(plan, times));
+    }
+    for (const line of times?.lines() ?? []) this.#context.note(line);
+  }
+
+  async #print(statement: StatementOf<"print">): Promise<void> {
+    const { screen, cluster } = this.#options;
+    const topics = await cluster.topics();
+    const untilEnd = this.hasEnd(statement);
+    const from = statement.fromBeginning || untilEnd
+      ? cluster.span.from
+      : { kind: "latest" as const };
+    const input = await topics.open(await topics.find(statement.topic), {
+      ...cluster.span,
+      from,
+      untilEnd,
+    });
+    for await (
+      const lines of printedLines(statement, input, this.#inputs.schemas)
+    ) await screen.lines(lines);
+  }
+
+  /** The catalog changes once the cluster has done its part. */
+  async #change(statement: Statement): Promise<void> {
+    const { catalog, surroundings, schemas } = this.#inputs;
+    const { topics } = this.#options.cluster;
+    const after = catalog.clone();
+    const tried = apply(statement, after, surroundings)!;
+    if (tried.kind === "query") {
+      await provideTopic(await topics(), tried.query.sink, tried.query.plan);
+    }
+    const made = statement.kind === "create" &&
+      after.sources.get(statement.name);
+    if (made && made.newTopic.partitions !== null) {
+      await provideTopic(await topics(), made, null);
+    }
+    const dropped = statement.kind === "drop" && statement.deleteTopic &&
+      catalog.sources.get(statement.name);
+    if (dropped) {
+      await this.#running?.follow(after.queries);
+      await (await topics()).remove(dropped.topic);
+      await schemas.remove(dropped);
+    }
+    const effect = apply(statement, catalog, surroundings)!;
+    if (effect.kind === "query") await this.#keep(effect.query);
+    await this.#running?.follow(catalog.queries);
+  }
+
+  /** A query whose results go to a topic: to the end, or until somebody interrupts. */
+  async #keep(query: PersistentQuery): Promise<void> {
+    const inputs = this.#inputs;
+    const { copyToEnd, RunningQueries } = await import("./running_queries.ts");
+    if (
+      inputs.hasEnd(query.plan) || sourcesOf(query.plan).some(inputs.isFinite)
+    ) {
+      inputs.catalog.queries.delete(query.id);
+      await copyToEnd(query, inputs);
+    } else this.#running ??= new RunningQueries(inputs);
+  }
+
+  #report(): void {
+    const { surroundings } = this.#inputs;
+    for (const line of faultLines(surroundings)) {
+      this.#context.note(printable(line));
+    }
+    surroundings.faults.count = surroundings.misfits.count = 0;
+    surroundings.drops.clear();
+  }
+}

@@ -1,0 +1,103 @@
+// All that `kq sql` prints: on standard output, and in the file of SPOOL.
+
+import { encodeUtf8 } from "../../platform/base/bytes.ts";
+import type { CommandContext } from "../cli/command.ts";
+import { printable } from "../cli/formats/rows.ts";
+import type { File } from "../../platform/host/host.ts";
+import { terminalWidth } from "../../platform/host/node/prompt.ts";
+import type { Listing } from "../../processing/sql/engine/listings.ts";
+import {
+  type Field,
+  type Row,
+  STRING,
+} from "../../processing/values/sql_type.ts";
+import {
+  dashedList,
+  type Paper,
+  rowPrinter,
+  type SqlOutput,
+} from "./printer.ts";
+
+export class SqlScreen implements Paper {
+  columnWidth = 0;
+  wraps = true;
+  readonly #context: CommandContext;
+  #spooled: File | null = null;
+
+  /** @param rowLimit After so many rows, a query is ended. */
+  constructor(
+    context: CommandContext,
+    public output: SqlOutput,
+    readonly rowLimit = Infinity,
+  ) {
+    this.#context = context;
+  }
+
+  get width(): number {
+    return this.#context.out.isTerminal ? terminalWidth() : Infinity;
+  }
+
+  get isJson(): boolean {
+    return /json$/i.test(this.output);
+  }
+
+  spool(path: string | null): void {
+    this.#spooled?.close();
+    this.#spooled = null;
+    if (path === null) return;
+    const { disk } = this.#context.host;
+    this.#spooled = disk.open(
+      path,
+      disk.stat(path) === null ? "create" : "write",
+    );
+  }
+
+  /** For the file alone. */
+  record(text: string): void {
+    this.#spooled?.writeAt(encodeUtf8(text), this.#spooled.size());
+  }
+
+  text(text: string): Promise<void> {
+    this.record(text);
+    return this.#context.out.text(text);
+  }
+
+  async lines(lines: readonly string[]): Promise<void> {
+    await this.text(lines.map((line) => `${printable(line)}\n`).join(""));
+    await this.#context.out.flush();
+  }
+
+  /** Something that is no rows: as JSON where that is asked for. */
+  document(json: unknown, lines: readonly string[]): Promise<void> {
+    return this.lines(this.isJson ? [JSON.stringify(json)] : lines);
+  }
+
+  async list(listing: Listing): Promise<void> {
+    if (this.output === "TABULAR") return await this.lines(dashedList(listing));
+    const printer = rowPrinter(
+      this,
+      this.output,
+      listing.columns.map((name) => ({ name, type: STRING })),
+    );
+    await printer.print(listing.rows.map((row) => [...row]));
+    await printer.end();
+  }
+
+  async rows(
+    columns: readonly Field[],
+    lists: AsyncIterable<readonly Row[]> | Iterable<readonly Row[]>,
+    out: Paper = this,
+  ): Promise<void> {
+    const printer = rowPrinter(out, this.output, columns);
+    let leftCount = this.rowLimit;
+    for await (const rows of lists) {
+      if (rows.length === 0) continue;
+      await printer.print(rows.slice(0, leftCount));
+      // Nobody waits for a full buffer where rows come one by one.
+      await this.#context.out.flush();
+      leftCount -= rows.length;
+      if (leftCount <= 0) break;
+    }
+    await printer.end();
+  }
+}

@@ -1,0 +1,176 @@
+// Computes what kq top shows from two samples. An unknown value is `null`, never 0.
+
+import type { MbeanValues } from "../../client/admin/mbeans.ts";
+import { partitionKey } from "../../client/metadata.ts";
+import { formatAddress } from "../../platform/rpc/client.ts";
+import { sumOf } from "../admin/groups.ts";
+import type { Offsets, Sample } from "./sample.ts";
+
+export type Activity = ReturnType<typeof activityOf>;
+
+/** @param earlier For groups, which commit only periodically: a sample from longer ago. */
+export function activityOf(before: Sample, now: Sample, earlier = before) {
+  const { clusterId, nodes, topics } = now.metadata;
+  const partitions = [...topics.values()].flatMap((each) => each.partitions);
+  const span = new Span(before, now);
+  return {
+    time: new Date(now.timeMs).toISOString(),
+    clusterId,
+    partitionCount: partitions.length,
+    unavailableCount:
+      partitions.filter(({ leader }) => !nodes.has(leader)).length,
+    underReplicatedCount:
+      partitions.filter(({ isr, replicas }) => isr.length < replicas.length)
+        .length,
+    problems: now.problems,
+    brokers: [...nodes.values()].map((node) => {
+      const { id } = node;
+      const led = partitions.filter(({ leader }) => leader === id);
+      return {
+        name: formatAddress(node),
+        broker: id,
+        leaderCount: led.length,
+        ...span.flow(led.map(partitionKey), [id], ""),
+        loopBusyShare: span.counted([id], "Process/", "LoopBusySeconds"),
+        residentBytes: span.highest([id], "Process/", "ResidentBytes"),
+      };
+    }),
+    topics: [...topics.values()].map(({ name, isInternal, partitions }) => ({
+      name,
+      isInternal,
+      partitionCount: partitions.length,
+      ...span.flow(partitions.map(partitionKey), [...nodes.keys()], name),
+    })),
+    groups: groupRows(earlier, before, now),
+    requests: requestRows(span, now),
+  };
+}
+
+function groupRows(earlier: Sample, before: Sample, now: Sample) {
+  return [...now.groups.value].map(([name, { state, memberCount }]) => {
+    const since = earlier.groups.value.get(name)?.committed.size
+      ? earlier
+      : before;
+    const former = positionsOf(since, name);
+    const committed = positionsOf(now, name);
+    const keys = [...committed.keys()];
+    const ms = now.groups.atMs - since.groups.atMs;
+    const lags = lagsOf(now, committed);
+    return {
+      name,
+      state,
+      memberCount,
+      recordsPerSecond: perSecond(
+        changes(keys, former, committed).map(forward),
+        ms,
+      ),
+      lag: sumOf([...lags.values()]),
+      lagPerSecond: perSecond(changes(keys, lagsOf(since, former), lags), ms),
+    };
+  });
+}
+
+/** A share group finishes records out of order: it counts as being its lag behind the end. */
+function positionsOf({ groups, ends }: Sample, name: string): Offsets {
+  const { committed = [], shareLags } = groups.value.get(name) ?? {};
+  return new Map([...committed].map(([key, offset]) => {
+    const [end, lag] = [ends.value.get(key), shareLags?.get(key)];
+    return [key, end === undefined || lag === undefined ? offset : end - lag];
+  }));
+}
+
+function lagsOf({ starts, ends }: Sample, committed: Offsets): Offsets {
+  return new Map([...committed].flatMap(([key, offset]) => {
+    const end = ends.value.get(key);
+    const next = Math.max(offset, starts.get(key) ?? 0);
+    return end === undefined ? [] : [[key, Math.max(end - next, 0)]];
+  }));
+}
+
+function requestRows(span: Span, { beans }: Sample) {
+  const ids = [...beans.value.keys()];
+  const names = [...beans.value.values()].flat()
+    .filter(({ keys, attributes }) => keys.request && attributes.Count !== 0)
+    .map(({ keys }) => keys.request);
+  return [...new Set(names)].map((name) => ({
+    name,
+    requestsPerSecond: span.counted(ids, `TotalTimeMs/${name}`, "Count"),
+    p50Ms: span.highest(ids, `TotalTimeMs/${name}`, "50thPercentile"),
+    p99Ms: span.highest(ids, `TotalTimeMs/${name}`, "99thPercentile"),
+    localP99Ms: span.highest(ids, `LocalTimeMs/${name}`, "99thPercentile"),
+  }));
+}
+
+/** The time between two samples. A bean is called `NAME/TOPIC` or `NAME/REQUEST`. */
+class Span {
+  readonly #former;
+  readonly #current;
+
+  constructor(readonly before: Sample, readonly now: Sample) {
+    this.#former = indexOf(before);
+    this.#current = indexOf(now);
+  }
+
+  /** @param topic `""` for all. */
+  flow(partitions: string[], brokers: number[], topic: string) {
+    const [from, to] = [this.before.ends, this.now.ends];
+    const records = changes(partitions, from.value, to.value).map(forward);
+    const bytes = (name: string) =>
+      this.counted(brokers, `${name}/${topic}`, "Count");
+    return {
+      recordsPerSecond: perSecond(records, to.atMs - from.atMs),
+      bytesInPerSecond: bytes("BytesInPerSec"),
+      bytesOutPerSecond: bytes("BytesOutPerSec"),
+    };
+  }
+
+  /** How fast a counter rises on all these brokers together; a bean begins with its first use. */
+  counted(brokers: number[], bean: string, attribute: string): number | null {
+    const risen = brokers.map((id) => {
+      const [from, to] = [this.#former, this.#current].map((all) =>
+        all.has(id) ? Number(all.get(id)!.get(bean)?.[attribute] ?? 0) : NaN
+      );
+      return forward(to - from);
+    });
+    if (risen.includes(null)) return null;
+    return perSecond(risen, this.now.beans.atMs - this.before.beans.atMs);
+  }
+
+  highest(brokers: number[], bean: string, attribute: string): number | null {
+    const values = brokers
+      .map((id) => this.#current.get(id)?.get(bean)?.[attribute])
+      .filter((value) => typeof value === "number");
+    return values.length === 0 ? null : rounded(Math.max(...values));
+  }
+}
+
+function indexOf({ beans }: Sample) {
+  const entry = ({ keys, attributes }: MbeanValues) => {
+    const { type, name = type, topic, request } = keys;
+    const bean = `${name}/${topic ?? request ?? ""}`;
+    return [bean, attributes] as const;
+  };
+  return new Map(
+    [...beans.value].map(([id, all]) => [id, new Map(all.map(entry))]),
+  );
+}
+
+function changes(keys: string[], from: Offsets, to: Offsets) {
+  return keys.map((key) =>
+    from.has(key) && to.has(key) ? to.get(key)! - from.get(key)! : null
+  );
+}
+
+/** A counter that went back began again: a restart, a reset, a topic made again. */
+function forward(change: number | null): number | null {
+  return change !== null && change >= 0 ? change : null;
+}
+
+function perSecond(counts: (number | null)[], ms: number): number | null {
+  const sum = sumOf(counts);
+  return sum === null || ms <= 0 ? null : rounded(1000 * sum / ms);
+}
+
+function rounded(value: number): number {
+  return Math.round(1000 * value) / 1000;
+}

@@ -1,0 +1,140 @@
+// One kq top sample of a cluster's counters. Two samples give rates.
+
+import type { Admin } from "../../client/admin.ts";
+import type { MbeanValues } from "../../client/admin/mbeans.ts";
+import { asError, isUnsupported } from "../../client/client_error.ts";
+import { OffsetAt } from "../../client/list_offsets.ts";
+import {
+  type ClusterMetadata,
+  partitionKey,
+  type TopicPartition,
+} from "../../client/metadata.ts";
+import { groupPositions } from "../admin/group_positions.ts";
+
+/** By `partitionKey`; what is not known is left out. */
+export type Offsets = ReadonlyMap<string, number>;
+
+export interface GroupSample {
+  readonly state: string;
+  readonly memberCount: number;
+  /** Of a share group, its start offsets. */
+  readonly committed: Offsets;
+  /** The unfinished records that a share group reports. */
+  readonly shareLags?: Offsets;
+}
+
+/** Something, and when it was so by the monotonic clock. */
+export interface Timed<T> {
+  readonly atMs: number;
+  readonly value: T;
+}
+
+export interface Sample {
+  readonly timeMs: number;
+  readonly metadata: ClusterMetadata;
+  readonly starts: Offsets;
+  readonly ends: Timed<Offsets>;
+  readonly groups: Timed<ReadonlyMap<string, GroupSample>>;
+  /** By broker; none from those that are not kq's. */
+  readonly beans: Timed<ReadonlyMap<number, readonly MbeanValues[]>>;
+  /** What could not be asked. */
+  readonly problems: readonly string[];
+}
+
+const BEANS = [
+  "kq:type=Process",
+  "kafka.server:type=BrokerTopicMetrics,name=BytesInPerSec,*",
+  "kafka.server:type=BrokerTopicMetrics,name=BytesOutPerSec,*",
+  "kafka.network:type=RequestMetrics,name=TotalTimeMs,*",
+  "kafka.network:type=RequestMetrics,name=LocalTimeMs,*",
+];
+
+type Complain = (error: unknown) => void;
+
+/** @throws {ClusterUnreachableError} All else is among the sample's problems. */
+export async function takeSample(admin: Admin): Promise<Sample> {
+  const { cluster } = admin;
+  const { clock } = cluster.host;
+  const deadlineMs = cluster.deadline();
+  await cluster.fetchMetadata(null, { deadlineMs, keep: () => false });
+  const { metadata } = cluster;
+  const led = [...metadata.topics.values()].flatMap((each) => each.partitions)
+    .filter(({ leader }) => metadata.nodes.has(leader));
+  const problems = new Map<string, string>();
+  const of = (part: string): Complain => (error) =>
+    problems.set(part, `${part}: ${asError(error).message}`);
+  // The time of the question: most brokers answer at once, however long one takes.
+  const timed = async <T>(asked: Promise<T>) => ({
+    atMs: clock.monotonicMs(),
+    value: await asked,
+  });
+  const [ends, beans, groups, starts] = await Promise.all([
+    timed(offsetsAt(admin, led, OffsetAt.latest, of("offsets"))),
+    timed(beansOf(admin, [...metadata.nodes.keys()], of("metrics"))),
+    timed(groupsOf(admin, of("groups"))),
+    offsetsAt(admin, led, OffsetAt.earliest, of("offsets")),
+  ]);
+  const found = { metadata, starts, ends, groups, beans };
+  return { ...found, timeMs: clock.wallMs(), problems: [...problems.values()] };
+}
+
+async function offsetsAt(
+  admin: Admin,
+  partitions: readonly TopicPartition[],
+  timestampMs: number,
+  complain: Complain,
+): Promise<Offsets> {
+  const offsets = new Map<string, number>();
+  const queries = partitions.map((each) => ({ ...each, timestampMs }));
+  for (const each of await admin.listOffsets(queries)) {
+    if (each.value === null) complain(each.error);
+    else offsets.set(partitionKey(each), each.value.offset);
+  }
+  return offsets;
+}
+
+async function beansOf(admin: Admin, ids: number[], complain: Complain) {
+  const beans = new Map<number, MbeanValues[]>();
+  await Promise.all(ids.map(async (id) => {
+    try {
+      beans.set(id, await admin.readMbeans(id, BEANS));
+    } catch (error) {
+      if (!isUnsupported(error)) complain(error);
+    }
+  }));
+  return beans;
+}
+
+async function groupsOf(admin: Admin, complain: Complain) {
+  const groups = new Map<string, GroupSample>();
+  try {
+    const names = (await admin.listGroups()).map(({ group }) => group);
+    if (names.length === 0) return groups;
+    const describing = admin.describeGroups(names);
+    const [offsets, described] = await Promise.all([
+      groupPositions(admin, names, describing),
+      describing,
+    ]);
+    described.forEach(({ group, value, error }, index) => {
+      const committed = offsets[index].value?.filter(({ offset }) =>
+        offset >= 0
+      );
+      if (!value || !committed) return complain(error ?? offsets[index].error);
+      groups.set(group, {
+        state: value.state,
+        memberCount: value.members.length,
+        committed: new Map(
+          committed.map((at) => [partitionKey(at), at.offset]),
+        ),
+        shareLags: new Map(
+          committed.flatMap((at) =>
+            typeof at.lag === "number" ? [[partitionKey(at), at.lag]] : []
+          ),
+        ),
+      });
+    });
+  } catch (error) {
+    complain(error);
+  }
+  return groups;
+}
