@@ -2,10 +2,14 @@
 // cannot list them; this file fails the type check if one is removed or renamed. The
 // prefixes only keep the names apart. Add new types here when you record a release.
 
+import type * as testing from "../../testing.ts";
+
 export type {
+  AcknowledgeType,
   Admin,
   Aggregation,
   Aggregations,
+  AsyncMapOptions,
   BadRecordHook,
   Branches,
   BrokerApis,
@@ -25,8 +29,10 @@ export type {
   ConfigTexts,
   Consumed,
   Consumer,
+  ConsumerRecord,
   Context,
   CreatedTopic,
+  DeletedTopic,
   DescribedPartition,
   ElectionType,
   Emit,
@@ -39,6 +45,7 @@ export type {
   GroupDescription,
   GroupListing,
   GroupMemberDescription,
+  HeaderValue,
   Hooks,
   InputTopic,
   ItemResult,
@@ -65,13 +72,17 @@ export type {
   Produced,
   Producer,
   ProducerDescription,
+  ProducerHeaders,
   ProducerIdAndEpoch,
   ProducerRecord,
   RecordHeader,
   RecordMetadata,
+  RegistrySerde,
+  RegistrySerdeOptions,
   RemovedMember,
   ReplicaDirectory,
   Runnable,
+  SchemaRegistry,
   ScramCredentialInfo,
   ScramUser,
   Serde,
@@ -79,6 +90,10 @@ export type {
   SessionAggregations,
   SessionStore,
   SessionWindows,
+  SettingValue,
+  ShareConsumer,
+  ShareOffset,
+  ShareRecord,
   SlidingWindows,
   Source,
   Stamped,
@@ -103,6 +118,8 @@ export type {
   TransactionListing,
   TransactionResult,
   TransactionToAbort,
+  UndeletedTopic,
+  UndeleteOptions,
   UserPassword,
   VersionedStore,
   Windowed,
@@ -122,6 +139,7 @@ export type {
   ConfigResult as Admin_ConfigResult,
   ConfigSynonym as Admin_ConfigSynonym,
   CreatedTopic as Admin_CreatedTopic,
+  DeletedTopic as Admin_DeletedTopic,
   DescribedPartition as Admin_DescribedPartition,
   ElectionType as Admin_ElectionType,
   GroupDescription as Admin_GroupDescription,
@@ -141,6 +159,7 @@ export type {
   ReplicaDirectory as Admin_ReplicaDirectory,
   ScramCredentialInfo as Admin_ScramCredentialInfo,
   ScramUser as Admin_ScramUser,
+  ShareOffset as Admin_ShareOffset,
   TimeoutOption as Admin_TimeoutOption,
   TopicDescription as Admin_TopicDescription,
   TopicListing as Admin_TopicListing,
@@ -148,10 +167,13 @@ export type {
   TransactionListing as Admin_TransactionListing,
   TransactionResult as Admin_TransactionResult,
   TransactionToAbort as Admin_TransactionToAbort,
+  UndeletedTopic as Admin_UndeletedTopic,
+  UndeleteOptions as Admin_UndeleteOptions,
   UserPassword as Admin_UserPassword,
 } from "../../core/client/admin.ts";
 export type {
   CommittedFinder as Consumer_CommittedFinder,
+  ConsumerRecord as Consumer_ConsumerRecord,
   ListedOffset as Consumer_ListedOffset,
   Obstacle as Consumer_Obstacle,
   OffsetQuery as Consumer_OffsetQuery,
@@ -188,3 +210,44 @@ export type {
   Process as Host_Process,
   SignalName as Host_SignalName,
 } from "../../core/platform/host/host.ts";
+export type {
+  ActiveFault as Testing_ActiveFault,
+  Fault as Testing_Fault,
+  Faults as Testing_Faults,
+} from "../../testing.ts";
+
+// `Pick` fails the type check if an option or an optional field is removed.
+export type Testing_BrokerOptions = Pick<
+  testing.BrokerOptions,
+  | "apply"
+  | "brokers"
+  | "faults"
+  | "registry"
+  | "sasl"
+  | "settings"
+  | "tls"
+  | "topics"
+>;
+export type Testing_FaultRule = Pick<
+  testing.FaultRule,
+  | "api"
+  | "broker"
+  | "clientId"
+  | "count"
+  | "delayMs"
+  | "drop"
+  | "error"
+  | "probability"
+  | "seed"
+  | "skip"
+  | "topic"
+  | "when"
+>;
+export type Testing_TestBroker = Pick<
+  testing.TestBroker,
+  "registryUrl" | "sasl" | "tls"
+>;
+export type Testing_TestTopic = Pick<
+  testing.TestTopic,
+  "config" | "name" | "partitions" | "replicationFactor"
+>;

@@ -7,6 +7,7 @@
 
 import { runCommand } from "../../core/testing/fixtures/command_world.ts";
 import { pack } from "./archive.ts";
+import { offersOfLibrary } from "./library.ts";
 import { type Offers, offersOfTables } from "./offers.ts";
 import { offersOfData, offersOfSessions } from "./outcomes.ts";
 import { scenarios } from "./scenarios/mod.ts";
@@ -69,6 +70,7 @@ await Deno.remove(`${work}/first`, { recursive: true });
 
 const offers = {
   ...await offersOfTables(),
+  ...await offersOfLibrary(),
   ...sessions,
   ...await twice((folder) => offersOfData(target, folder)),
 };

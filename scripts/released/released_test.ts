@@ -5,6 +5,7 @@
 import { deepStrictEqual } from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { corrections } from "./corrections.ts";
+import { offersOfLibrary } from "./library.ts";
 import { type Offers, offersOfTables } from "./offers.ts";
 import { offersOfData, offersOfSessions } from "./outcomes.ts";
 import { scenarios } from "./scenarios/mod.ts";
@@ -33,6 +34,7 @@ function lossesOf(released: Offers, now: Offers): string[] {
 
 const offered = {
   ...await offersOfTables(),
+  ...await offersOfLibrary(),
   ...await withFolder(offersOfSessions),
 };
 

@@ -11,6 +11,9 @@ import { BROKER_FLAGS } from "./session.ts";
 /** The longest wait for any condition, sized for a heavily loaded machine. */
 export const DEADLINE_MS = 120_000;
 
+/** Keeps the trash for 100 years, so that archived topics do not expire. */
+export const KEEP_TRASH = "log.trash.retention.ms=3153600000000";
+
 export interface Service {
   /** Sends SIGTERM, and returns the exit code. */
   stop(): Promise<number>;
@@ -49,6 +52,11 @@ export async function startService(
 /** A loopback address that no server listens on. */
 export function freeAddress(): string {
   return `127.0.0.1:${freePorts()}`;
+}
+
+/** Turns `KEY=VALUE` settings into flags of `kq broker start`. */
+export function overrides(...settings: string[]): string[] {
+  return settings.flatMap((setting) => ["--override", setting]);
 }
 
 /** Starts a standalone broker with its logs in `data`. */

@@ -53,6 +53,11 @@ export class ScenarioRun {
     return new Cli(this, [...flags, "--timeout", `${DEADLINE_MS}ms`]);
   }
 
+  /** Returns a client for commands that connect to no broker, and so take no timeout. */
+  offlineCli(...flags: string[]): Cli {
+    return new Cli(this, flags);
+  }
+
   async close(): Promise<void> {
     for (const cleanup of this.#cleanups.reverse()) await cleanup();
   }
@@ -110,6 +115,13 @@ export class Cli {
     const json = JSON.parse(await this.ok(`${line} -o json`, stdin));
     this.#run.offers[`$ kq ${line} -o json`] = [...new Set(factsOf(json))];
   }
+}
+
+/** The committed records of a topic as sorted `partition:offset:value` lines. */
+export function committedRecords(kq: Cli, topic: string): Promise<string[]> {
+  return kq.sortedLines(
+    `consume ${topic} --until-end --isolation-level read_committed -f %p:%o:%v\n`,
+  );
 }
 
 /** Retries `read` until it returns `expected`. After the deadline, throws the last error. */
