@@ -1,7 +1,7 @@
 // A combined KRaft-style node, whose metadata is in its own controller quorum. Each
 // start uses other ports, so the stored address of the voter is always outdated.
 
-import { deepStrictEqual, equal, match } from "node:assert/strict";
+import { deepStrictEqual, equal, match, ok } from "node:assert/strict";
 import { freeAddress, overrides, startService } from "../servers.ts";
 import { BROKER_FLAGS } from "../session.ts";
 import {
@@ -11,6 +11,9 @@ import {
 } from "./scenario.ts";
 
 const CLUSTER_ID = "a3EtcmVsZWFzZWQta3JhZg";
+
+/** A metadata recovery advances leader epochs to the number of seconds since 2020. */
+const RECOVERED_EPOCH_MIN = 1_000_000;
 
 export const kraft: Scenario = {
   name: "kraft",
@@ -28,6 +31,10 @@ export const kraft: Scenario = {
   async verify(run) {
     const { kq, node } = await startNode(run);
     match(await kq.ok("cluster info -o json"), new RegExp(CLUSTER_ID));
+    // Without its quorum's data, the node would recover from its copy of the metadata.
+    const topic = await kq.ok("topic describe orders -o json");
+    const leaderEpoch = Number(/"leaderEpoch": *(\d+)/.exec(topic)?.[1]);
+    ok(leaderEpoch < RECOVERED_EPOCH_MIN, `a metadata recovery ran: ${topic}`);
     await kq.values("config get topic orders");
     await kq.values("user list");
     await kq.values("quota list");
