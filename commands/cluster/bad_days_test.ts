@@ -96,7 +96,8 @@ Deno.test("consume --group reads the partitions that have a leader, with a warni
   withTopic(async (world, id) => {
     await world.broker(id).stop();
     const ended = await kq(world, "consume t --group g --until-end");
-    deepEqual([ended.code, ended.stdout], [0, '{"n":0}\n'], ended.stderr);
+    deepEqual([ended.code, ended.stdout], [1, '{"n":0}\n'], ended.stderr);
+    match(ended.stderr, /the result is incomplete: could not read t:1/);
     match(ended.stderr, /skipping partitions that have no leader: t:1/);
     const open = await kq(world, "consume t --group h --idle-timeout 20s");
     equal(open.stdout, '{"n":0}\n');
@@ -104,6 +105,19 @@ Deno.test("consume --group reads the partitions that have a leader, with a warni
     await world.start(id);
     const rest = await kq(world, "consume t --group g --until-end");
     equal(rest.stdout, '{"n":1}\n');
+  }));
+
+Deno.test("consume --until-end with an offline partition prints the rest and fails", () =>
+  withTopic(async (world, id) => {
+    await world.broker(id).stop();
+    for (const [flag, expected] of [["", 1], [" --allow-partial", 0]]) {
+      const { code, stdout, stderr } = await kq(
+        world,
+        `consume t --until-end${flag}`,
+      );
+      deepEqual([code, stdout], [expected, '{"n":0}\n'], stderr);
+      match(stderr, /the result is incomplete: could not read t:1 \(no leader/);
+    }
   }));
 
 Deno.test("a SELECT with an offline partition prints the rest and fails; a copy writes nothing", () =>
@@ -144,7 +158,7 @@ Deno.test("the console's message search reads the partitions that have a leader"
         world,
         `consume t --until-end --max-scanned 1000 ${flags}`,
       );
-      deepEqual([code, stdout], [0, '{"n":0}\n'], stderr);
+      deepEqual([code, stdout], [1, '{"n":0}\n'], stderr);
       match(stderr, /skipping partitions that have no leader: t:1/);
     }
   }));

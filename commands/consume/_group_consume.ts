@@ -15,12 +15,16 @@ import {
 } from "../../core/client/group_consumer.ts";
 import type { IsolationLevel } from "../../core/client/list_offsets.ts";
 import {
+  NO_TOPIC_ID,
   partitionKey,
   type TopicPartition,
 } from "../../core/client/metadata.ts";
 import { noteEarlyEnds } from "../../core/tools/admin/read_plan.ts";
 import { resolveOffsets } from "../../core/tools/admin/offsets.ts";
-import { onlinePartitions } from "../../core/tools/admin/online_partitions.ts";
+import {
+  onlinePartitions,
+  skippedPartitions,
+} from "../../core/tools/admin/online_partitions.ts";
 import { PrintedOffsets } from "../shared/printed_offsets.ts";
 import { startsOfLast } from "./_last_records.ts";
 import { LOOK_INTERVAL_MS } from "./_new_partitions.ts";
@@ -33,6 +37,8 @@ import {
   type WaitLimits,
   WaitReporter,
 } from "../../core/tools/admin/wait_reporter.ts";
+import { incompleteRead } from "../../core/tools/admin/incomplete_read.ts";
+import { exitCodeOfRead } from "./_partial_result.ts";
 
 export interface GroupReading {
   readonly config: Map<string, string>;
@@ -48,6 +54,7 @@ export interface GroupReading {
   readonly limits: WaitLimits;
   /** Reads these very partitions, without joining. */
   readonly isByHand: boolean;
+  readonly allowsPartial: boolean;
   /** Takes in topics that come later too; `null` if topics are named. */
   readonly pattern: RegExp | null;
   readonly choose: (admin: Admin) => Promise<TopicPartition[]>;
@@ -101,6 +108,9 @@ class GroupLoop {
   #atStart: ReadonlySet<string> = new Set();
   /** Partitions that had no leader at the start of a read with an end. */
   #skipped: ReadonlySet<string> = new Set();
+  #offline: readonly TopicPartition[] = [];
+  /** The ids of the topics that `#ends` belong to. */
+  readonly #topicIds = new Map<string, string>();
   #leftCount: number;
   #isAssigned = false;
   #commitAtMs = 0;
@@ -134,6 +144,7 @@ class GroupLoop {
       const chunks = await this.#consumer.poll(
         Math.max(Math.min(pollMs, waitMs), 0),
       );
+      this.#checkTopicIds();
       const hasPrinted = await this.#printWhileMember(chunks);
       waits.look(this.#consumer.obstacles());
       const nowMs = host.clock.monotonicMs();
@@ -153,7 +164,26 @@ class GroupLoop {
     }
     await printer.end();
     await this.#context.out.flush();
-    return interrupted.aborted ? ExitCode.INTERRUPTED : ExitCode.DONE;
+    const offline = this.#leftCount > 0 ? this.#offline : [];
+    return exitCodeOfRead(
+      this.#context,
+      incompleteRead([], offline),
+      this.#request.allowsPartial,
+    );
+  }
+
+  /** @throws {ExitError} If the end offsets belong to a topic that no longer exists. */
+  #checkTopicIds(): void {
+    const { topics } = this.#consumer.cluster.metadata;
+    for (const { topic } of this.#consumer.assignment) {
+      const topicId = topics.get(topic)?.topicId ?? NO_TOPIC_ID;
+      if (this.#ends.size === 0 || topicId === NO_TOPIC_ID) continue;
+      if (topicId === (this.#topicIds.get(topic) ?? topicId)) continue;
+      throw new ExitError(
+        ExitCode.FAILED,
+        `the result is incomplete: topic ${topic} was deleted and recreated`,
+      );
+    }
   }
 
   async #start(): Promise<void> {
@@ -169,7 +199,8 @@ class GroupLoop {
       ? all
       : await onlinePartitions(this.#context, this.#admin, all);
     this.#atStart = new Set(partitions.map(partitionKey));
-    this.#skipped = new Set(all.map(partitionKey)).difference(this.#atStart);
+    this.#offline = skippedPartitions(all, partitions);
+    this.#skipped = new Set(this.#offline.map(partitionKey));
     for (const key of this.#skipped) this.#ends.set(key, -1);
     for (const limit of [to, now]) {
       if (limit === null) continue;
@@ -179,6 +210,11 @@ class GroupLoop {
         const end = Math.min(this.#ends.get(key) ?? Infinity, ends[index]);
         this.#ends.set(key, end);
       });
+    }
+    for (
+      const { name, topicId } of this.#admin.cluster.metadata.topics.values()
+    ) {
+      if (topicId !== NO_TOPIC_ID) this.#topicIds.set(name, topicId);
     }
     noteEarlyEnds(
       this.#context,

@@ -9,10 +9,12 @@ import { createConsumer } from "../../core/client/consumer.ts";
 import type { IsolationLevel } from "../../core/client/list_offsets.ts";
 import type { TopicPartition } from "../../core/client/metadata.ts";
 import { resolveOffsets } from "../../core/tools/admin/offsets.ts";
+import type { WaitLimits } from "../../core/tools/admin/wait_reporter.ts";
+import { RangeReader } from "../../core/client/range_reader.ts";
 import {
-  type WaitLimits,
-  WaitReporter,
-} from "../../core/tools/admin/wait_reporter.ts";
+  readerOptions,
+  requireComplete,
+} from "../../core/tools/admin/incomplete_read.ts";
 
 export interface LastRecordsRequest {
   readonly admin: Admin;
@@ -41,8 +43,6 @@ interface Search {
   start: number | null;
 }
 
-const POLL_MS = 1000;
-
 /**
  * @returns For each partition the offset from which on it has `count` records, or
  * its first one.
@@ -65,9 +65,7 @@ export async function startsOfLast(
   // A fetch that waits at the end would keep the next one from being sent.
   const quick = new Map([...config, ["fetch.max.wait.ms", "10"]]);
   const consumer = createConsumer(host, quick);
-  const wake = () => consumer.wakeup();
-  interrupted.addEventListener("abort", wake);
-  const waits = new WaitReporter(context, limits);
+  const options = readerOptions(context, limits);
   try {
     for (;;) {
       const open = new Map(
@@ -75,25 +73,23 @@ export async function startsOfLast(
           .map((search) => [keyOf(search.extent), search]),
       );
       if (open.size === 0 || interrupted.aborted) break;
-      consumer.assign([...open.values()].map(({ extent }) => extent));
-      for (const { extent, from } of open.values()) consumer.seek(extent, from);
-      while (open.size > 0 && !interrupted.aborted) {
-        for (const chunk of await consumer.poll(POLL_MS)) {
-          const search = open.get(keyOf(chunk));
-          if (search !== undefined) take(search, chunk.records);
-        }
-        waits.look(consumer.obstacles());
-        for (const [key, search] of open) {
-          const position = consumer.currentPosition(search.extent) ?? -1;
-          if (position < search.to) continue;
-          open.delete(key);
-          goOn(search);
-        }
-        consumer.assign([...open.values()].map(({ extent }) => extent));
+      const ranges = [...open.values()].map(({ extent, from, to }) => ({
+        ...extent,
+        from,
+        to,
+      }));
+      const reader = new RangeReader(consumer, ranges, options);
+      for await (const chunk of reader) {
+        take(open.get(keyOf(chunk))!, chunk.records);
       }
+      if (interrupted.aborted) break;
+      // Records that retention deletes meanwhile are no longer among the last ones.
+      requireComplete(
+        reader.missing.filter(({ cause }) => cause !== "deleted"),
+      );
+      for (const search of open.values()) goOn(search);
     }
   } finally {
-    interrupted.removeEventListener("abort", wake);
     consumer.close();
   }
   return searches.map(({ start, extent }) => start ?? extent.latest);
@@ -118,10 +114,7 @@ function take(
   search: Search,
   records: readonly { readonly offset: number }[],
 ): void {
-  for (const { offset } of records) {
-    if (offset < search.from || offset >= search.to) continue;
-    search.found.push(offset);
-  }
+  for (const { offset } of records) search.found.push(offset);
   const { found, needed } = search;
   if (found.length > needed) found.splice(0, found.length - needed);
 }

@@ -1,4 +1,4 @@
-// The loop of `consume`: polls, prints, and detects when everything has been read.
+// The loop of `consume`: prints the records of a range reader.
 
 import type { CommandContext } from "../../core/tools/cli/command.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
@@ -14,14 +14,22 @@ import type { Reading } from "../../core/tools/admin/read_plan.ts";
 import type { RecordPrinter } from "./_record_printer.ts";
 import type { RecordDecoder } from "./_record_decoder.ts";
 import type { RecordSearch } from "./_record_search.ts";
+import type { WaitLimits } from "../../core/tools/admin/wait_reporter.ts";
+import { RangeReader } from "../../core/client/range_reader.ts";
 import {
-  type WaitLimits,
-  WaitReporter,
-} from "../../core/tools/admin/wait_reporter.ts";
+  incompleteRead,
+  readerOptions,
+} from "../../core/tools/admin/incomplete_read.ts";
+import type { TopicPartition } from "../../core/client/metadata.ts";
+import { sleep } from "../../core/platform/host/host.ts";
+import { exitCodeOfRead } from "./_partial_result.ts";
 
 export interface ReadingLoop {
   readonly consumer: Consumer;
   readonly readings: readonly Reading[];
+  /** The partitions that were skipped because they had no leader. */
+  readonly offline: readonly TopicPartition[];
+  readonly allowsPartial: boolean;
   readonly printer: RecordPrinter;
   /** Says which records are printed; without it, all are. */
   readonly search?: RecordSearch | null;
@@ -36,15 +44,14 @@ export interface ReadingLoop {
   readonly source: PartitionSource | null;
 }
 
-/** The longest that a poll waits, so that ends and interrupts are seen. */
-const POLL_MS = 1000;
+const NO_TOPICS_MS = 200;
 
 /**
  * Prints records until all partitions have been read to their ends, the count is
  * reached or the user interrupts.
  *
  * @returns The exit code.
- * @throws {ExitError} If no record came for too long.
+ * @throws {ExitError} If no record came for too long, or the result is incomplete.
  */
 export async function readAll(
   context: CommandContext,
@@ -52,37 +59,33 @@ export async function readAll(
 ): Promise<number> {
   const { out, host, interrupted } = context;
   const { consumer, readings, printer, countMax, idleMs, source } = loop;
-  const open = new Map(readings.map((reading) => [keyOf(reading), reading]));
+  const reader = new RangeReader(
+    consumer,
+    readings,
+    readerOptions(context, loop.limits),
+  );
   let leftCount = countMax;
   let lastMs = host.clock.monotonicMs();
   const changes = source && new NewPartitions(host.clock, source, readings);
-  const waits = new WaitReporter(context, loop.limits);
-  interrupted.addEventListener("abort", () => consumer.wakeup());
-  consumer.assign(readings);
-  for (const reading of readings) consumer.seek(reading, reading.position);
   while (!interrupted.aborted) {
     const change = changes?.take() ?? null;
-    if (change !== null) follow(change, consumer, open);
-    closeFinished(consumer, open);
-    const isDone = open.size === 0 && changes === null;
-    if (isDone || leftCount <= 0 || loop.search?.isSpent) break;
-    const waitMs = Math.min(
-      POLL_MS,
-      lastMs + idleMs - host.clock.monotonicMs(),
-    );
-    const chunks = await consumer.poll(Math.max(0, waitMs));
+    if (change !== null) follow(change, consumer, reader);
+    if (reader.isDone && changes === null) break;
+    if (leftCount <= 0 || loop.search?.isSpent) break;
+    const waitMs = lastMs + idleMs - host.clock.monotonicMs();
+    // All topics of a pattern may be gone for now.
+    if (reader.isDone) await sleep(host.clock, NO_TOPICS_MS);
+    const chunks = await reader.poll(waitMs);
     for (const chunk of chunks) {
-      const reading = open.get(keyOf(chunk));
-      if (reading === undefined) continue;
-      leftCount -= await print(chunk, reading, loop, leftCount);
+      leftCount -= await print(chunk, loop, leftCount);
     }
     await out.flush();
-    waits.look(consumer.obstacles());
     if (chunks.length > 0) {
       lastMs = host.clock.monotonicMs();
       continue;
     }
     out.checkReader();
+    if (reader.isDone && changes === null) break;
     if (host.clock.monotonicMs() >= lastMs + idleMs) {
       await printer.end();
       throw new ExitError(
@@ -93,52 +96,34 @@ export async function readAll(
   }
   await printer.end();
   if (loop.search) context.note(loop.search.summary(countMax));
-  return interrupted.aborted ? ExitCode.INTERRUPTED : ExitCode.DONE;
+  await out.flush();
+  // Any partitions may supply the records that --max-messages asks for.
+  const offline = leftCount > 0 ? loop.offline : [];
+  const incomplete = incompleteRead(reader.missing, offline);
+  return exitCodeOfRead(context, incomplete, loop.allowsPartial);
 }
 
 /** Reads new partitions from their start, since all that is in them is new. */
 function follow(
   { added, gone }: PartitionChange,
   consumer: Consumer,
-  open: Map<string, Reading>,
+  reader: RangeReader,
 ): void {
-  for (const place of gone) open.delete(keyOf(place));
-  for (const place of added) {
-    open.set(keyOf(place), { ...place, from: 0, position: 0, to: Infinity });
-  }
-  consumer.assign([...open.values()]);
+  reader.remove(gone);
+  reader.add(added.map((place) => ({ ...place, from: 0, to: Infinity })));
   consumer.seekToBeginning(added);
-}
-
-function keyOf({ topic, partition }: { topic: string; partition: number }) {
-  return `${topic}:${partition}`;
-}
-
-// Fetch positions pass markers of transactions and holes of compaction, where counted
-// records would wait forever.
-function closeFinished(consumer: Consumer, open: Map<string, Reading>): void {
-  const finished = [...open].filter(([, reading]) => {
-    const position = consumer.currentPosition(reading) ?? reading.position;
-    return position >= reading.to;
-  });
-  if (finished.length === 0) return;
-  for (const [key] of finished) open.delete(key);
-  consumer.assign([...open.values()]);
 }
 
 /** @returns How many records were printed. */
 async function print(
   chunk: RecordChunk,
-  reading: Reading,
   { printer, search, decoder }: ReadingLoop,
   countMax: number,
 ): Promise<number> {
   const { topic, partition, leaderEpoch, timestampType } = chunk;
   let count = 0;
   for (const record of chunk.records) {
-    if (count >= countMax || record.offset >= reading.to) break;
-    if (record.offset < reading.from) continue;
-    if (search?.isSpent) break;
+    if (count >= countMax || search?.isSpent) break;
     let printed: PrintedRecord = {
       ...record,
       topic,

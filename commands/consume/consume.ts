@@ -27,6 +27,7 @@ import {
 } from "../../core/tools/admin/read_plan.ts";
 import {
   onlinePartitions,
+  skippedPartitions,
   withoutSkipped,
 } from "../../core/tools/admin/online_partitions.ts";
 import { readAll } from "./_poll_loop.ts";
@@ -55,6 +56,10 @@ const FLAGS = {
   "until-end": {
     kind: "switch",
     doc: "Stop at the end offsets as of startup",
+  },
+  "allow-partial": {
+    kind: "switch",
+    doc: "Exit with 0 even if some records up to the end could not be read",
   },
   "max-messages": {
     kind: "whole",
@@ -264,6 +269,7 @@ export default withBackupSource(command({
         idleMs: flags["idle-timeout"] ?? Infinity,
         limits,
         isByHand,
+        allowsPartial: flags["allow-partial"],
         pattern: flags.regex ? anyOf(args) : null,
         choose: (admin) => chosen(admin, args, flags),
       }).finally(() => decoder?.noteSkipped());
@@ -313,6 +319,8 @@ export default withBackupSource(command({
       return await readAll(context, {
         consumer,
         readings,
+        offline: skippedPartitions(all, partitions),
+        allowsPartial: flags["allow-partial"],
         printer,
         search,
         decoder,

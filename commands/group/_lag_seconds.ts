@@ -17,6 +17,7 @@ import {
   type GroupLag,
   type PartitionLag,
 } from "../../core/tools/admin/groups.ts";
+import { RangeReader } from "../../core/client/range_reader.ts";
 
 /** The longest that the records of all partitions are waited for. */
 const FETCH_MS = 3000;
@@ -42,25 +43,27 @@ export async function unreadAges(
   texts.delete("group.id");
   const consumer = createConsumer(host, texts);
   try {
-    const open = new Map(behind.map((place) => [partitionKey(place), place]));
-    consumer.assign(behind);
-    for (const place of behind) {
-      consumer.seek(place, Math.max(Number(place.committed), place.start ?? 0));
-    }
-    const deadlineMs = host.clock.monotonicMs() + FETCH_MS;
-    for (;;) {
-      const leftMs = deadlineMs - host.clock.monotonicMs();
-      if (leftMs <= 0 || open.size === 0) break;
-      const chunks = await consumer.poll(leftMs);
-      const nowMs = host.clock.wallMs();
-      for (const chunk of chunks) {
-        if (!open.delete(partitionKey(chunk))) continue;
-        const { timestampMs } = chunk.records[0];
-        if (timestampMs >= 0) {
-          ages.set(partitionKey(chunk), Math.max(nowMs - timestampMs, 0));
-        }
+    const ranges = behind.map((
+      { topic, partition, committed, start, end },
+    ) => ({
+      topic,
+      partition,
+      from: Math.max(Number(committed), start ?? 0),
+      to: end ?? Infinity,
+    }));
+    const reader = new RangeReader(consumer, ranges, {
+      deadlineMs: host.clock.monotonicMs() + FETCH_MS,
+    });
+    const seen = new Set<string>();
+    for await (const chunk of reader) {
+      const key = partitionKey(chunk);
+      if (seen.has(key)) continue;
+      seen.add(key);
+      reader.remove([chunk]);
+      const { timestampMs } = chunk.records[0];
+      if (timestampMs >= 0) {
+        ages.set(key, Math.max(host.clock.wallMs() - timestampMs, 0));
       }
-      consumer.assign([...open.values()]);
     }
   } catch (error) {
     // Who may only describe a topic still gets the lag in records.

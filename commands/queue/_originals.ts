@@ -11,9 +11,8 @@ import { Admin } from "../../core/client/admin.ts";
 import type { Consumer } from "../../core/client/consumer.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
 import type { Record } from "../../core/platform/record/record.ts";
-import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
-
-const POLL_MS = 100;
+import { RangeReader } from "../../core/client/range_reader.ts";
+import { requireComplete } from "../../core/tools/admin/incomplete_read.ts";
 
 export interface Restored extends Pick<Record, "key" | "value" | "headers"> {
   readonly readFrom: "source" | "dead letter";
@@ -67,22 +66,21 @@ export class Originals {
       start === null || end === null || source.offset < start ||
       source.offset >= end
     ) return null;
-    const consumer = this.#consumer;
-    const deadlineMs = consumer.cluster.deadline();
-    consumer.assign([source]);
-    consumer.seek(source, source.offset);
-    while (consumer.currentPosition(source)! <= source.offset) {
-      if (consumer.cluster.host.clock.monotonicMs() > deadlineMs) {
-        throw new KafkaError(
-          "REQUEST_TIMED_OUT",
-          `Cannot read offset ${source.offset} of ${key} in time`,
-        );
-      }
-      this.#recent.set(
-        key,
-        (await consumer.poll(POLL_MS)).flatMap(({ records }) => records),
-      );
+    const { topic, partition, offset } = source;
+    // Reads on to the end of the poll, for the neighbours.
+    const reader = new RangeReader(this.#consumer, [{
+      topic,
+      partition,
+      from: offset,
+      to: end,
+    }]);
+    let records: Record[] = [];
+    while (!reader.isDone && records.length === 0) {
+      records = (await reader.poll()).flatMap((chunk) => chunk.records);
     }
+    this.#recent.set(key, records);
+    // The other causes mean that the original is gone.
+    requireComplete(reader.missing.filter(({ cause }) => cause === "stalled"));
     return find();
   }
 

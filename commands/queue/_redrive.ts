@@ -27,9 +27,10 @@ import {
 } from "../../core/client/metadata.ts";
 import type { Producer } from "../../core/client/producer.ts";
 import type { Originals, Restored } from "./_originals.ts";
+import { RangeReader } from "../../core/client/range_reader.ts";
+import { incompleteRead } from "../../core/tools/admin/incomplete_read.ts";
 
 const COUNT_HEADER = "kq.redrive.count";
-const POLL_MS = 100;
 
 export interface RedriveOptions {
   readonly consumer: Consumer;
@@ -110,17 +111,21 @@ export class Redrive {
     if (next >= end) return;
     // What will be stored if all sends succeed: nothing is sent that could not be stored.
     const planned = new RedriveProgress(progress.offset, progress.metadata);
-    consumer.assign([place]);
-    consumer.seek(place, next);
-    let deadlineMs = consumer.cluster.deadline();
-    while (!this.#isDone && consumer.currentPosition(place)! < end) {
+    const reader = new RangeReader(consumer, [{
+      ...place,
+      from: next,
+      to: end,
+    }], {
+      signal: this.#context.interrupted,
+    });
+    while (!this.#isDone && !reader.isDone) {
       const chosen: Chosen[] = [];
       let isFull = false;
-      const letters = (await consumer.poll(POLL_MS)).flatMap((
+      const letters = (await reader.poll()).flatMap((
         { records, ...chunk },
       ) => records.map((record) => ({ ...chunk, ...record })));
       for (const letter of letters) {
-        if (letter.offset >= end || this.#isDone) break;
+        if (this.#isDone) break;
         const after = next;
         next = letter.offset + 1;
         const found = progress.has(letter.offset)
@@ -140,13 +145,10 @@ export class Redrive {
             "run again with fewer filters, or with --untracked",
         );
       }
-      if (letters.length > 0) deadlineMs = consumer.cluster.deadline();
-      else if (this.#context.host.clock.monotonicMs() > deadlineMs) {
-        throw new ExitError(
-          ExitCode.TIMED_OUT,
-          `${place.topic}:${place.partition}: timed out at offset ${next} of ${end}`,
-        );
-      }
+    }
+    const incomplete = incompleteRead(reader.missing);
+    if (incomplete !== null && !this.#context.interrupted.aborted) {
+      throw incomplete;
     }
   }
 

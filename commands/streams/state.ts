@@ -15,15 +15,19 @@ import {
 } from "../../core/tools/cli/formats/rows.ts";
 import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import { type Consumer, createConsumer } from "../../core/client/consumer.ts";
-import {
-  partitionKey,
-  type TopicPartition,
-} from "../../core/client/metadata.ts";
 import { Reader } from "../../core/platform/wire/reader.ts";
 import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 import { storedValue, VALUE_KINDS, type ValueKind } from "./_stored_value.ts";
+import {
+  type OffsetRange,
+  RangeReader,
+} from "../../core/client/range_reader.ts";
+import {
+  readerOptions,
+  requireComplete,
+} from "../../core/tools/admin/incomplete_read.ts";
+import { waitLimits } from "../../core/tools/admin/wait_reporter.ts";
 
-const POLL_MS = 500;
 /** What stands behind the key: int64 start, int32 sequence; int64 end, int64 start. */
 const SUFFIX_BYTES = { none: 0, time: 12, session: 16 } as const;
 
@@ -73,10 +77,13 @@ export default command({
     );
     try {
       const topic = `${application}-${store}-changelog`;
-      const entries = await latestOf(
+      const reader = new RangeReader(
         consumer,
-        topic,
-        `${application} ${store}`,
+        await rangesOf(consumer, topic, `${application} ${store}`),
+        readerOptions(context, waitLimits(flags.timeout, true)),
+      );
+      const entries = await latestOf(
+        reader,
         (bytes) => key === undefined || String(keyOf(bytes, flags)) === key,
       );
       const rows = [...entries.values()]
@@ -93,8 +100,9 @@ export default command({
         nameField: "key",
         rows,
       });
+      requireComplete(reader.missing);
       if (key !== undefined && rows.length === 0) {
-        throw new ExitError(ExitCode.FAILED, `${store} has no setting ${key}`);
+        throw new ExitError(ExitCode.FAILED, `${store} has no key ${key}`);
       }
     } finally {
       consumer.close();
@@ -109,41 +117,49 @@ interface Entry {
   readonly timestampMs: number;
 }
 
-/** The last value of each key. */
-async function latestOf(
+/** All partitions of the changelog, from their log start offsets to their last stable offsets. */
+async function rangesOf(
   consumer: Consumer,
   topic: string,
   shown: string,
+): Promise<OffsetRange[]> {
+  const places = await partitionsOf(consumer, topic, shown);
+  const [starts, ends] = (await Promise.all([
+    consumer.beginningOffsets(places),
+    consumer.endOffsets(places),
+  ])).map((results) =>
+    results.map(({ error, value }) => {
+      if (error !== null) throw error;
+      return value!.offset;
+    })
+  );
+  return places.map(({ partition }, index) => ({
+    topic,
+    partition,
+    from: starts[index],
+    to: ends[index],
+  }));
+}
+
+/** The last value of each key. */
+async function latestOf(
+  reader: RangeReader,
   isWanted: (key: Uint8Array) => boolean,
 ): Promise<Map<string, Entry>> {
-  const places = (await partitionsOf(consumer, topic, shown))
-    .map(({ topic, partition }) => ({ topic, partition }));
-  const ends = new Map(
-    (await consumer.endOffsets(places)).map((end) => {
-      if (end.error !== null) throw end.error;
-      return [partitionKey(end), end.value!.offset];
-    }),
-  );
-  consumer.assign(places);
-  consumer.seekToBeginning();
   const entries = new Map<string, Entry>();
-  const isOpen = (place: TopicPartition) =>
-    (consumer.currentPosition(place) ?? -1) < ends.get(partitionKey(place))!;
-  while (places.some(isOpen)) {
-    for (const { partition, records } of await consumer.poll(POLL_MS)) {
-      for (const { key, value, timestampMs } of records) {
-        if (key === null || !isWanted(key)) continue;
-        const id = `${partition} ${decodeLatin1(key)}`;
-        if (value === null) entries.delete(id);
-        else {
-          // Views of what was fetched would keep all of it.
-          entries.set(id, {
-            key: key.slice(),
-            value: value.slice(),
-            partition,
-            timestampMs,
-          });
-        }
+  for await (const { partition, records } of reader) {
+    for (const { key, value, timestampMs } of records) {
+      if (key === null || !isWanted(key)) continue;
+      const id = `${partition} ${decodeLatin1(key)}`;
+      if (value === null) entries.delete(id);
+      else {
+        // Views of what was fetched would keep all of it.
+        entries.set(id, {
+          key: key.slice(),
+          value: value.slice(),
+          partition,
+          timestampMs,
+        });
       }
     }
   }

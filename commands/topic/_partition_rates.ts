@@ -11,6 +11,11 @@ import { type Consumer, createConsumer } from "../../core/client/consumer.ts";
 import { purgeFromTrash } from "./_trash.ts";
 import { createProducer, type Producer } from "../../core/client/producer.ts";
 import type { PartitionRates } from "./_partition_plan.ts";
+import {
+  type OffsetRange,
+  RangeReader,
+} from "../../core/client/range_reader.ts";
+import { requireComplete } from "../../core/tools/admin/incomplete_read.ts";
 
 /** How much is measured at most, each way. */
 export interface MeasureLimits {
@@ -30,8 +35,6 @@ interface Measured {
 export class Interrupted extends Error {
   override readonly name = "Interrupted";
 }
-
-const POLL_MS = 100;
 
 /** Letters to cut values from: enough that neighbours differ. */
 const LETTER_COUNT = 1 << 16;
@@ -57,10 +60,7 @@ export async function measurePartition(
   try {
     const config = await clientConfig(context, flags);
     const written = await write(context, config, { topic, limits });
-    const read = await readBack(context, config, {
-      topic,
-      limits: { ...limits, sizeBytes: written.sizeBytes },
-    });
+    const read = await readBack(context, config, { topic, limits });
     if (context.interrupted.aborted) throw new Interrupted("Interrupted");
     return { produceRate: rate(written), consumeRate: rate(read) };
   } finally {
@@ -147,9 +147,14 @@ async function readBack(
 ): Promise<Measured> {
   const consumer = createConsumer(context.host, config);
   try {
-    consumer.assign([{ topic: load.topic, partition: 0 }]);
-    consumer.seekToBeginning();
-    return await receive(context, consumer, load.limits);
+    const place = { topic: load.topic, partition: 0 };
+    const [{ error, value }] = await consumer.endOffsets([place]);
+    if (error !== null) throw error;
+    return await receive(context, consumer, {
+      ...place,
+      from: 0,
+      to: value!.offset,
+    }, load.limits);
   } finally {
     consumer.close();
   }
@@ -158,16 +163,23 @@ async function readBack(
 async function receive(
   { host: { clock }, interrupted }: CommandContext,
   consumer: Consumer,
+  range: OffsetRange,
   limits: MeasureLimits,
 ): Promise<Measured> {
   let sizeBytes = 0;
   const startMs = clock.monotonicMs();
-  const endMs = startMs + limits.timeMs;
-  while (sizeBytes < limits.sizeBytes && clock.monotonicMs() < endMs) {
-    if (interrupted.aborted) break;
-    for (const { records } of await consumer.poll(POLL_MS)) {
-      for (const { value } of records) sizeBytes += value?.length ?? 0;
-    }
+  const reader = new RangeReader(consumer, [range], {
+    signal: interrupted,
+    deadlineMs: startMs + limits.timeMs,
+  });
+  for await (const { records } of reader) {
+    for (const { value } of records) sizeBytes += value?.length ?? 0;
   }
+  // The time limit ends a measurement normally, and the caller handles an interrupt.
+  requireComplete(
+    reader.missing.filter(({ cause }) =>
+      cause !== "deadline" && cause !== "interrupted"
+    ),
+  );
   return { sizeBytes, elapsedMs: clock.monotonicMs() - startMs };
 }

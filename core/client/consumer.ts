@@ -110,6 +110,12 @@ export function createConsumer(
   return new Consumer(new Cluster(host, settings.client), settings);
 }
 
+/** The state of an assigned partition, for the range reader. Not part of the library's API. */
+export let positionOf: (
+  consumer: Consumer,
+  partition: TopicPartition,
+) => PartitionPosition;
+
 /**
  * Reads assigned partitions. Calls may overlap, except that only one `poll` may run at
  * a time.
@@ -135,6 +141,10 @@ export class Consumer {
   /** The record that `for await` took last, until the loop asks for the next one. */
   #unfinished: ConsumerRecord | null = null;
   readonly #findCommitted: CommittedFinder | null;
+
+  static {
+    positionOf = (consumer, partition) => consumer.#assigned(partition);
+  }
 
   /** @param findCommitted Where new partitions start, before the reset policy. */
   constructor(
@@ -502,6 +512,7 @@ export class Consumer {
       // What came before it is given first.
       if (position.fetched.length > 0) continue;
       position.error = null;
+      position.thrown = error;
       throw error;
     }
     const failure = this.#watch.takeFailure();

@@ -23,6 +23,14 @@ export interface ResetTarget {
   readonly timestampMs: number;
 }
 
+/** Is notified when a position moves other than by reading. */
+export interface PositionObserver {
+  /** The topic has a new id. The position is then reset to its start. */
+  onRecreated(): void;
+  /** A seek or a reset has moved the position from one known offset to another. */
+  onJump(before: number, after: number): void;
+}
+
 /** Reads ahead by so many answers beyond the one in the application's hands. */
 const FETCHED_MAX = 2;
 
@@ -34,6 +42,9 @@ export class PartitionPosition implements TopicPartition {
   retryAtMs = 0;
   /** What the next poll has to throw. */
   error: Error | null = null;
+  /** The error of this partition that a poll threw last. */
+  thrown: Error | null = null;
+  observer: PositionObserver | null = null;
   /** How much to ask for where the next batch needs more than usual; else 0. */
   neededBytes = 0;
   /** Since when a response is waited for; `null` if nothing is asked. */
@@ -54,6 +65,8 @@ export class PartitionPosition implements TopicPartition {
   preferredReplica = -1;
   preferredUntilMs = 0;
   #offset = -1;
+  /** The last known offset, while a reset is in progress. */
+  #offsetBeforeReset = -1;
   #offsetEpoch = -1;
   #fetchOffset = -1;
   #reset: ResetTarget | null = null;
@@ -132,11 +145,14 @@ export class PartitionPosition implements TopicPartition {
     if (this.#topicIds.has(topicId)) return;
     this.#topicIds.add(topicId);
     if (this.#topicIds.size === 1) return;
+    this.observer?.onRecreated();
     this.requestReset({ timestampMs: OffsetAt.earliest });
   }
 
   /** Sets the position, and drops what is in hand. */
   seek(offset: number, offsetEpoch = -1): void {
+    const before = this.#needsReset ? this.#offsetBeforeReset : this.#offset;
+    if (before >= 0 && before !== offset) this.observer?.onJump(before, offset);
     this.#drop();
     this.#hindrance = null;
     this.#offset = offset;
@@ -156,6 +172,7 @@ export class PartitionPosition implements TopicPartition {
 
   /** Wants the position found; by the reset policy where `target` is `null`. */
   requestReset(target: ResetTarget | null): void {
+    if (!this.#needsReset) this.#offsetBeforeReset = this.#offset;
     this.#drop();
     this.#offset = -1;
     this.#fetchOffset = -1;

@@ -45,14 +45,21 @@ export async function onlinePartitions(
   }
 }
 
+/** The partitions that `onlinePartitions` left out. */
+export function skippedPartitions(
+  all: readonly TopicPartition[],
+  online: readonly TopicPartition[],
+): TopicPartition[] {
+  const keys = new Set(online.map(partitionKey));
+  return all.filter((each) => !keys.has(partitionKey(each)));
+}
+
 /** Filters later listings: a partition that was skipped must not pass for a new one. */
 export function withoutSkipped(
   all: readonly TopicPartition[],
   online: readonly TopicPartition[],
 ): (partitions: TopicPartition[]) => TopicPartition[] {
-  const skipped = new Set(all.map(partitionKey)).difference(
-    new Set(online.map(partitionKey)),
-  );
+  const skipped = new Set(skippedPartitions(all, online).map(partitionKey));
   return (partitions) =>
     partitions.filter((each) => !skipped.has(partitionKey(each)));
 }

@@ -8,14 +8,12 @@ import type { IsolationLevel } from "../../client/list_offsets.ts";
 import { partitionKey, type TopicPartition } from "../../client/metadata.ts";
 import { resolveOffsets } from "./offsets.ts";
 import { storedOffsets } from "./stored_offsets.ts";
+import type { OffsetRange } from "../../client/range_reader.ts";
 
 /** One partition's part: offsets `from` up to, and without, `to`. */
-export interface Reading extends TopicPartition {
-  readonly from: number;
+export interface Reading extends OffsetRange {
   /** Where the fetches begin: `from`, or the nearest offset that there is. */
   readonly position: number;
-  /** `Infinity` goes on with what is still to be written. */
-  readonly to: number;
 }
 
 export interface ReadingRequest {
@@ -59,6 +57,7 @@ export async function planReading(
   ]);
   return partitions.map((partition, index) => ({
     ...partition,
+    topicId: admin.cluster.metadata.topics.get(partition.topic)?.topicId,
     from: starts[index],
     // What has been deleted, or is still to be written, cannot be fetched.
     position: from.kind === "offset"

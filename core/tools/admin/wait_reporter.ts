@@ -6,6 +6,7 @@ import { ExitCode, exitCodeOf } from "../cli/exit_code.ts";
 import { ExitError } from "../cli/usage_error.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import type { Obstacle } from "../../client/stall_reason.ts";
+import type { StallLimits } from "../../client/range_reader.ts";
 
 /** What passes sooner is not worth a word; groups let their first members wait for 3 s. */
 const WORD_AFTER_MS = { cluster: 3000, others: 5000 };
@@ -13,10 +14,7 @@ const WORD_AFTER_MS = { cluster: 3000, others: 5000 };
 const LOOK_MS = 1000;
 
 /** How long failures of the cluster may last, and what other clients are at. */
-export interface WaitLimits {
-  readonly clusterMs: number;
-  readonly othersMs: number;
-}
+export type WaitLimits = StallLimits;
 
 /**
  * The limits of a command: `--timeout` holds for all that it waits for. Without it a
@@ -56,7 +54,7 @@ export class WaitReporter {
       const limitMs = obstacle.kind === "cluster" ? clusterMs : othersMs;
       if (nowMs - obstacle.sinceMs < limitMs) continue;
       throw new ExitError(
-        codeOf(obstacle.reason),
+        exitCodeOfWait(obstacle.reason),
         `gave up after ${limitMs} ms: ${textOf([obstacle])}`,
       );
     }
@@ -139,7 +137,8 @@ export async function untilInterrupted<T>(
   }
 }
 
-function codeOf(reason: Error): number {
+/** The exit code after giving up a wait for this reason. */
+export function exitCodeOfWait(reason: Error): number {
   const code = exitCodeOf(reason);
   const isTelling = code === ExitCode.NOT_FOUND ||
     code === ExitCode.UNREACHABLE;

@@ -6,7 +6,10 @@ import type { Input } from "../../processing/sql/cluster/cluster.ts";
 import type { TopicRecord } from "../../processing/sql/engine/record_reader.ts";
 import { TimeOrder } from "../../processing/sql/input/time_order.ts";
 import type { Reading } from "../admin/read_plan.ts";
-import { type WaitLimits, WaitReporter } from "../admin/wait_reporter.ts";
+import type { WaitLimits } from "../admin/wait_reporter.ts";
+import { RangeReader } from "../../client/range_reader.ts";
+import { readerOptions, requireComplete } from "../admin/incomplete_read.ts";
+import type { TopicPartition } from "../../client/metadata.ts";
 
 const POLL_MS = 1000;
 /** Where records never end, one that is there does not wait for long for others. */
@@ -15,10 +18,10 @@ const SILENCE_MS = 100;
 export class TopicReading implements Input {
   readonly #context: WaitContext;
   readonly #consumer: Consumer;
-  readonly #open: Map<number, Reading>;
-  readonly #waits: WaitReporter;
+  readonly #reader: RangeReader;
+  readonly #isEndless: boolean;
+  readonly #closed = new AbortController();
   readonly #release: () => void;
-  #isClosed = false;
   #isPolling = false;
   #order: TimeOrder<number, TopicRecord> | null = null;
 
@@ -35,39 +38,40 @@ export class TopicReading implements Input {
   ) {
     this.#context = context;
     this.#consumer = consumer;
-    this.#open = new Map(
-      readings.map((reading) => [reading.partition, reading]),
-    );
-    this.#waits = new WaitReporter(context, limits);
+    this.#reader = new RangeReader(consumer, readings, {
+      ...readerOptions(context, limits),
+      signal: this.#closed.signal,
+    });
+    this.#isEndless = readings.some(({ to }) => to === Infinity);
     const close = () => this.close();
     this.#release = () => {
       end.removeEventListener("abort", close);
       release(!this.#isPolling);
     };
     end.addEventListener("abort", close);
-    consumer.assign(readings);
-    for (const reading of readings) consumer.seek(reading, reading.position);
     if (end.aborted) close();
   }
 
   order(): void {
-    this.#order = new TimeOrder(this.#open.keys());
+    this.#order = new TimeOrder(this.#openPartitions());
   }
 
   close(): void {
-    if (this.#isClosed) return;
-    this.#isClosed = true;
-    if (this.#isPolling) this.#consumer.wakeup();
+    if (this.#closed.signal.aborted) return;
+    this.#closed.abort();
     this.#release();
   }
 
-  /** The next records, at least one; `null` at the end, or if the user interrupts. */
+  /**
+   * The next records, at least one; `null` at the end, or if the user interrupts.
+   *
+   * @throws {ExitError} In place of the end, if some records could not be read.
+   */
   async next(): Promise<TopicRecord[] | null> {
     const order = this.#order;
-    while (!this.#isClosed) {
-      this.#closeFinished();
+    while (!this.#closed.signal.aborted) {
       if (order === null) {
-        if (this.#open.size === 0) return null;
+        if (this.#reader.isDone) return this.#end();
         const lists = (await this.#poll(POLL_MS)).map(([, own]) => own);
         const records = lists.length === 1
           ? lists[0]
@@ -77,13 +81,16 @@ export class TopicReading implements Input {
       }
       const ordered = order.take().map(([, record]) => record);
       if (ordered.length > 0) return ordered;
-      if (this.#open.size === 0) return null;
+      if (this.#reader.isDone) return this.#end();
       this.#pauseOthers(order.waitedFor);
-      const isEndless = this.#open.values().some(({ to }) => to === Infinity);
-      const wait = isEndless && !order.isEmpty ? SILENCE_MS : POLL_MS;
+      const wait = this.#isEndless && !order.isEmpty ? SILENCE_MS : POLL_MS;
+      const before = this.#openPartitions();
       const lists = await this.#poll(wait);
       for (const [partition, records] of lists) order.add(partition, records);
-      if (lists.length > 0 || !isEndless) continue;
+      for (const ended of before.difference(this.#openPartitions())) {
+        order.end(ended);
+      }
+      if (lists.length > 0 || !this.#isEndless) continue;
       const late = order.take(true).map(([, record]) => record);
       if (late.length > 0) return late;
     }
@@ -93,53 +100,37 @@ export class TopicReading implements Input {
   /** Only what is waited for is fetched, so that the rest does not fill the memory. */
   #pauseOthers(waitedFor: readonly number[]): void {
     const wanted = new Set(waitedFor);
-    const open = [...this.#open.values()];
-    const isWanted = ({ partition }: Reading) => wanted.has(partition);
+    const open = this.#reader.open;
+    const isWanted = ({ partition }: TopicPartition) => wanted.has(partition);
     this.#consumer.resume(open.filter(isWanted));
     this.#consumer.pause(open.filter((reading) => !isWanted(reading)));
   }
 
   async #poll(timeoutMs: number): Promise<[number, TopicRecord[]][]> {
     this.#isPolling = true;
-    const chunks = await this.#consumer.poll(timeoutMs).catch((error) => {
-      if (this.#isClosed) return [];
-      throw error;
-    });
+    const chunks = await this.#reader.poll(timeoutMs);
     this.#isPolling = false;
-    if (this.#isClosed) return [];
-    this.#waits.look(this.#consumer.obstacles());
+    if (this.#closed.signal.aborted) return [];
     if (chunks.length === 0) this.#context.out?.checkReader();
-    return chunks.flatMap(({ records, partition }) => {
-      const reading = this.#open.get(partition);
-      if (reading === undefined) return [];
-      const own: TopicRecord[] = [];
-      for (const record of records) {
-        if (record.offset >= reading.to) break;
-        if (record.offset < reading.from) continue;
-        own.push({
-          key: record.key,
-          value: record.value,
-          timestampMs: record.timestampMs,
-          headers: record.headers,
-          partition,
-          offset: record.offset,
-        });
-      }
-      return own.length === 0 ? [] : [[partition, own]];
-    });
+    return chunks.map(({ records, partition }) => [
+      partition,
+      records.map(({ key, value, timestampMs, headers, offset }) => ({
+        key,
+        value,
+        timestampMs,
+        headers,
+        partition,
+        offset,
+      })),
+    ]);
   }
 
-  // Positions pass markers of transactions and holes of compaction.
-  #closeFinished(): void {
-    const finished = [...this.#open.values()].filter((reading) =>
-      (this.#consumer.currentPosition(reading) ?? reading.position) >=
-        reading.to
-    );
-    if (finished.length === 0) return;
-    for (const { partition } of finished) {
-      this.#open.delete(partition);
-      this.#order?.end(partition);
-    }
-    this.#consumer.assign([...this.#open.values()]);
+  #openPartitions(): Set<number> {
+    return new Set(this.#reader.open.map(({ partition }) => partition));
+  }
+
+  #end(): null {
+    requireComplete(this.#reader.missing);
+    return null;
   }
 }

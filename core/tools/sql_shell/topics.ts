@@ -73,6 +73,15 @@ export class SqlTopics implements UserCluster {
     return this.#lookUp(() => this.admin.listTopics({ includeInternal: true }));
   }
 
+  async topicId(topic: string): Promise<string | null> {
+    const [{ error, topicId }] = await this.#lookUp(() =>
+      this.admin.describeTopics([topic])
+    );
+    if (error === null) return topicId;
+    if (error.errorName === "UNKNOWN_TOPIC_OR_PARTITION") return null;
+    throw error;
+  }
+
   /**
    * The topic that a name in a query means: spelt so, or in another case.
    *

@@ -14,8 +14,11 @@ import {
 import { guidOf, RegistryState, type StoredVersion } from "./registry_state.ts";
 
 export interface SchemaLog {
-  /** The keys and values that were appended since the previous call. */
-  readNew(): AsyncIterable<readonly [JsonMap | null, JsonMap | null]>;
+  /**
+   * The keys and values that were appended since the previous call. `"reset"` means
+   * that the topic was deleted, so that the earlier entries no longer apply.
+   */
+  readNew(): AsyncIterable<readonly [JsonMap | null, JsonMap | null] | "reset">;
   append(key: object, value: object | null): Promise<void>;
 }
 
@@ -247,8 +250,9 @@ export class LogRegistry implements Registry {
   }
 
   async #catchUp(): Promise<void> {
-    for await (const [key, value] of this.log.readNew()) {
-      this.#state.apply(key, value);
+    for await (const entry of this.log.readNew()) {
+      if (entry === "reset") this.#state.clear();
+      else this.#state.apply(...entry);
     }
   }
 }

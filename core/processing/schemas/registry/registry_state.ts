@@ -56,6 +56,15 @@ export class RegistryState {
   readonly #subjects = new Map<string, Map<number, StoredVersion>>();
   readonly #byId = new Map<number, StoredVersion>();
 
+  /** Forgets everything, for a log that starts again. */
+  clear(): void {
+    this.configs.clear();
+    this.modes.clear();
+    this.lastId = 0;
+    this.#subjects.clear();
+    this.#byId.clear();
+  }
+
   byId(id: number): StoredVersion | null {
     return this.#byId.get(id) ?? null;
   }

@@ -44,6 +44,8 @@ export type TopicRight = "READ" | "WRITE" | "DELETE";
 
 export interface SqlCluster {
   list(): Promise<readonly ListedTopic[]>;
+  /** Changes when the topic is recreated; `null` if it does not exist. */
+  topicId(topic: string): Promise<string | null>;
   /** Leaves one that is there as it is. */
   make(topic: TopicToMake): Promise<void>;
   remove(topic: string): Promise<void>;

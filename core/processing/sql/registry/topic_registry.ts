@@ -5,7 +5,10 @@ import {
   LogRegistry,
   type SchemaLog,
 } from "../../schemas/registry/log_registry.ts";
-import { SCHEMAS_TOPIC } from "../../schemas/registry/registry.ts";
+import {
+  type SchemaJson,
+  SCHEMAS_TOPIC,
+} from "../../schemas/registry/registry.ts";
 import { type SqlCluster, TopicTail } from "../cluster/cluster.ts";
 import { jsonObject, jsonRecord } from "../formats/json_documents.ts";
 
@@ -16,17 +19,33 @@ export class TopicRegistry extends LogRegistry {
   constructor(cluster: SqlCluster, clock: Clock, defaultLevel = "NONE") {
     super(topicLog(cluster, clock), clock, defaultLevel);
   }
+
+  /** Reads the log first: a recreated topic gives the same ids to other schemas. */
+  override byId(id: number): Promise<SchemaJson | null> {
+    return this.withState((state) => state.byId(id));
+  }
 }
 
 /** The first write creates the topic. */
 function topicLog(cluster: SqlCluster, clock: Clock): SchemaLog {
-  const tail = new TopicTail(cluster, SCHEMAS_TOPIC);
+  let tail = new TopicTail(cluster, SCHEMAS_TOPIC);
+  /** The topic that the offsets of `tail` belong to. */
+  let topicId: string | null = null;
   let hasTopic = false;
   return {
     async *readNew() {
+      // A listing omits a topic that the user may not describe, and does not fail.
       hasTopic ||= (await cluster.list()).some(({ name }) =>
         name === SCHEMAS_TOPIC
       );
+      if (!hasTopic) return;
+      const currentId = await cluster.topicId(SCHEMAS_TOPIC);
+      if (currentId !== topicId) {
+        topicId = currentId;
+        tail = new TopicTail(cluster, SCHEMAS_TOPIC);
+        yield "reset";
+      }
+      hasTopic = currentId !== null;
       if (!hasTopic) return;
       for await (const records of tail.news()) {
         for (const { key, value } of records) {
