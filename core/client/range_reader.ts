@@ -162,13 +162,13 @@ export class RangeReader {
    */
   async poll(timeoutMs: number = POLL_MS): Promise<RecordChunk[]> {
     const { signal, deadlineMs = Infinity } = this.#options;
-    if (!this.#hasCheckedMetadata) await this.#refreshStaleMetadata();
     this.#closeEnded();
     if (this.#stopIfDue()) return [];
     const wake = () => this.#consumer.wakeup();
     signal?.addEventListener("abort", wake);
     let chunks: RecordChunk[] = [];
     try {
+      if (!this.#hasCheckedMetadata) await this.#refreshStaleMetadata();
       const waitMs = Math.min(timeoutMs, POLL_MS, deadlineMs - this.#nowMs());
       chunks = this.#clip(await this.#consumer.poll(Math.max(waitMs, 0)));
     } catch (error) {
