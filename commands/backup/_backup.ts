@@ -25,9 +25,9 @@ import {
 } from "../../core/client/client_settings.ts";
 import { Cluster } from "../../core/client/cluster.ts";
 import { adminConfig } from "../../core/platform/config/client/client_config.ts";
-import { sum } from "../../core/tools/mirror/link.ts";
 import { FrameMemory } from "../../core/platform/rpc/frame_memory.ts";
 import { keyFileFlags } from "../shared/backup_source.ts";
+import { sum } from "../../core/platform/base/sum.ts";
 
 export const locationFlags = {
   ...keyFileFlags,

@@ -15,10 +15,10 @@ import { inTurns } from "../../core/platform/base/in_turns.ts";
 import { outputFlags } from "../../core/tools/cli/args/flags.ts";
 import { command } from "../../core/tools/cli/command.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
-import { sum } from "../../core/tools/mirror/link.ts";
 import { CLUSTER_KEY } from "../../core/broker/features/tiered/layout.ts";
 import { backupIdFlags } from "../shared/backup_source.ts";
 import { BACKUP_COLUMNS, backupRow, fromFlags } from "./_backup.ts";
+import { sum } from "../../core/platform/base/sum.ts";
 
 const READS_AT_ONCE = 8;
 

@@ -23,7 +23,6 @@ import {
 import { checkTopicName } from "../../core/tools/cli/expressions/topic_spec.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
-import { sum } from "../../core/tools/mirror/link.ts";
 import { backupIdFlags } from "../shared/backup_source.ts";
 import {
   fromFlags,
@@ -32,6 +31,7 @@ import {
   topicFlags,
   withCluster,
 } from "./_backup.ts";
+import { sum } from "../../core/platform/base/sum.ts";
 
 const FLAGS = {
   ...fromFlags,

@@ -9,7 +9,6 @@ import {
 import { printable, printRows } from "../../core/tools/cli/formats/rows.ts";
 import { formatMoment } from "../../core/tools/cli/expressions/time_expression.ts";
 import { ExitError } from "../../core/tools/cli/usage_error.ts";
-import { sum } from "../../core/tools/mirror/link.ts";
 import {
   type Cost,
   Promotion,
@@ -24,6 +23,7 @@ import {
   type Surveyed,
   withSurveys,
 } from "./_mirror.ts";
+import { sum } from "../../core/platform/base/sum.ts";
 
 const promoteFlags = { ...askingFlags, ...lookFlags, ...outputFlags };
 

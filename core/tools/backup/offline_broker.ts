@@ -11,7 +11,7 @@ import {
   type Connection,
   sleep,
 } from "../../platform/host/host.ts";
-import { splitBatches } from "../mirror/source/batches.ts";
+import { splitBatches } from "../../client/batches/batch_views.ts";
 import { batchLastOffset } from "../../platform/record/batch_header.ts";
 import { memoryConnection } from "../../platform/rpc/memory_connection.ts";
 import { codecFor } from "../../platform/wire/kafka/codec.ts";

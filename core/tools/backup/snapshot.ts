@@ -6,7 +6,7 @@ import type {
   QuotaDescription,
 } from "../../client/admin/acls_and_quotas.ts";
 import type { AbortedTransaction } from "../../client/consumer/fetched_data.ts";
-import { splitBatches } from "../mirror/source/batches.ts";
+import { splitBatches } from "../../client/batches/batch_views.ts";
 import {
   batchMaxTimestampMs,
   decodeBatch,

@@ -2,7 +2,7 @@
 
 import { encodeHex, encodeUtf8 } from "../../platform/base/bytes.ts";
 import { hash } from "../../platform/base/hash.ts";
-import { joinBatches, splitBatches } from "../mirror/source/batches.ts";
+import { joinBatches, splitBatches } from "../../client/batches/batch_views.ts";
 import type { ObjectStore } from "../../platform/objects/object_store.ts";
 import {
   type BucketPartition,

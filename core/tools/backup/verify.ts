@@ -1,6 +1,6 @@
 // Reads backups completely, and checks every checksum and the order of their offsets.
 
-import { splitBatches } from "../mirror/source/batches.ts";
+import { splitBatches } from "../../client/batches/batch_views.ts";
 import {
   batchBaseOffset,
   batchCrcIsValid,

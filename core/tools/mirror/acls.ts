@@ -6,7 +6,8 @@
 import type { Admin } from "../../client/admin.ts";
 import type { AclEntry } from "../../client/admin/acls_and_quotas.ts";
 import { isUnsupported } from "../../client/client_error.ts";
-import { type Link, throwFirst } from "./link.ts";
+import type { Link } from "./link.ts";
+import { throwFirst } from "../../client/results.ts";
 
 const ANY = 1;
 const TOPIC = 2;

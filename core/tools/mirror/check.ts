@@ -10,12 +10,12 @@ import { decodeLatin1, NO_BYTES } from "../../platform/base/bytes.ts";
 import { crc32c } from "../../platform/base/crc32c.ts";
 import type { RecordChunk } from "../../client/consumer/fetched_data.ts";
 import type { Record } from "../../platform/record/record.ts";
-import { recordsFrom } from "./source/fetching.ts";
-import { type Span, spansOf } from "./link.ts";
+import { recordsFrom } from "../../client/batches/fetch_batches.ts";
 import type { Found } from "./offsets/offset_map.ts";
 import { differenceOf } from "./same_record.ts";
 import type { Mirrored } from "./flow_status.ts";
 import { isCompacted } from "./topic_settings.ts";
+import { type Span, spansOf } from "../../client/topic_lookups.ts";
 
 export interface Verdict extends Span {
   /** How many records were found equal, and a checksum of their keys and values. */

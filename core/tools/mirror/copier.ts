@@ -5,11 +5,12 @@
 
 import { Serial } from "../../platform/base/serial.ts";
 import { Alarm } from "./alarm.ts";
-import { type Link, refresh } from "./link.ts";
+import type { Link } from "./link.ts";
 import type { RateLimit } from "./rate_limit.ts";
 import { SourceReader } from "./source/source_reader.ts";
 import type { Pair, Piece, Sink, Track } from "./source/track.ts";
 import type { Troubles } from "./topic_errors.ts";
+import { refresh } from "../../client/topic_lookups.ts";
 
 const VERIFY_MS = 5000;
 

@@ -4,7 +4,7 @@ import type { Admin } from "../../client/admin.ts";
 import type { NewTopic } from "../../client/admin/types.ts";
 import type { TopicMetadata } from "../../client/metadata.ts";
 import { type Mark, markOf, settingsOf } from "./sink/mirror_calls.ts";
-import { inSlices, knownTopic, type Link } from "./link.ts";
+import { inSlices, type Link } from "./link.ts";
 import { replicasAt } from "./sink/producing.ts";
 import {
   changeSettings,
@@ -14,6 +14,7 @@ import {
   type Settings,
   TOPICS_PER_REQUEST,
 } from "./topic_settings.ts";
+import { knownTopic } from "../../client/topic_lookups.ts";
 
 /** A topic of one cluster. */
 export interface Described extends TopicMetadata {

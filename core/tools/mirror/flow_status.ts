@@ -5,17 +5,17 @@ import { asError } from "../../client/client_error.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { type Mark, markOf, NO_MARK, sourceOf } from "./sink/mirror_calls.ts";
 import { Ledger, SHARE_COUNT, shareOf } from "./offsets/ledger.ts";
-import {
-  knownNames,
-  knownTopic,
-  type Link,
-  mayBeSameTopic,
-  refresh,
-  spansOf,
-} from "./link.ts";
+import type { Link } from "./link.ts";
 import { type Found, OffsetMap, subjectOf } from "./offsets/offset_map.ts";
 import { describe, type Described } from "./described.ts";
 import { orThrow } from "./topic_settings.ts";
+import {
+  knownNames,
+  knownTopic,
+  mayBeSameTopic,
+  refresh,
+  spansOf,
+} from "../../client/topic_lookups.ts";
 
 /** A topic and its copy, either of which may be missing. */
 export class Mirrored {

@@ -7,13 +7,6 @@ import {
   readClientConfig,
 } from "../../client/client_settings.ts";
 import { Cluster } from "../../client/cluster.ts";
-import type { PartitionResult } from "../../client/leader_calls.ts";
-import { type IsolationLevel, OffsetAt } from "../../client/list_offsets.ts";
-import {
-  NO_TOPIC_ID,
-  type TopicMetadata,
-  type TopicPartition,
-} from "../../client/metadata.ts";
 import { adminConfig } from "../../platform/config/client/client_config.ts";
 import type { ClientHost } from "../../platform/host/host.ts";
 import { FrameMemory } from "../../platform/rpc/frame_memory.ts";
@@ -57,88 +50,6 @@ export class Link {
   }
 }
 
-/** Learns again of some topics, or of all. */
-export async function refresh(
-  { cluster }: Admin,
-  topics: readonly string[] | null,
-): Promise<void> {
-  await cluster.fetchMetadata(topics, {
-    deadlineMs: cluster.deadline(),
-    keep: () => topics !== null,
-  });
-}
-
-/** A topic as it was last heard of; `null` if there is none. */
-export function knownTopic(
-  { cluster }: Admin,
-  name: string,
-): TopicMetadata | null {
-  const topic = cluster.metadata.topics.get(name);
-  return topic === undefined || topic.partitions.length === 0 ? null : topic;
-}
-
-export function knownNames(admin: Admin): string[] {
-  return [...admin.cluster.metadata.topics.keys()].filter((name) =>
-    knownTopic(admin, name) !== null
-  );
-}
-
-/** False only where both ids are known, and differ. */
-export function mayBeSameTopic(oneId: string, otherId: string): boolean {
-  return oneId === otherId || oneId === NO_TOPIC_ID || otherId === NO_TOPIC_ID;
-}
-
-export function partitionsOf(topic: string, count: number): TopicPartition[] {
-  return Array.from(
-    { length: count },
-    (_, partition) => ({ topic, partition }),
-  );
-}
-
-/** @throws The first error among them. */
-export function valuesOf<T>(results: readonly PartitionResult<T>[]): T[] {
-  throwFirst(results);
-  return results.map(({ value }) => value!);
-}
-
-export function throwFirst(
-  results: readonly { readonly error: Error | null }[],
-): void {
-  for (const { error } of results) if (error !== null) throw error;
-}
-
-/** The offsets that a partition has: from `start` on, before `end`. */
-export interface Span {
-  readonly start: number;
-  readonly end: number;
-}
-
-export async function spansOf(
-  admin: Admin,
-  partitions: readonly TopicPartition[],
-  isolationLevel: IsolationLevel = "read_uncommitted",
-): Promise<Span[]> {
-  const at = async (timestampMs: number) =>
-    valuesOf(
-      await admin.listOffsets(
-        partitions.map(({ topic, partition }) => ({
-          topic,
-          partition,
-          timestampMs,
-        })),
-        { isolationLevel },
-      ),
-    );
-  const [starts, ends] = await Promise.all([
-    at(OffsetAt.earliest),
-    at(OffsetAt.latest),
-  ]);
-  return starts.map(({ offset }, index) => ({
-    start: offset,
-    end: ends[index].offset,
-  }));
-}
-
 /** Runs `use` on so many items at a time. */
 export async function inSlices<T, R>(
   items: readonly T[],
@@ -160,8 +71,4 @@ export function mapAtOnce<T, R>(
   use: (item: T) => Promise<R>,
 ): Promise<R[]> {
   return inSlices(items, AT_ONCE, (slice) => Promise.all(slice.map(use)));
-}
-
-export function sum(numbers: readonly number[]): number {
-  return numbers.reduce((total, each) => total + each, 0);
 }

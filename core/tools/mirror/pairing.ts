@@ -21,16 +21,7 @@ import {
 } from "./described.ts";
 import { intervalMs } from "./flow_config.ts";
 import { Ledger } from "./offsets/ledger.ts";
-import {
-  knownNames,
-  knownTopic,
-  type Link,
-  mapAtOnce,
-  mayBeSameTopic,
-  refresh,
-  spansOf,
-  throwFirst,
-} from "./link.ts";
+import { type Link, mapAtOnce } from "./link.ts";
 import { OWN_PREFIX } from "./names.ts";
 import { OffsetMap, subjectOf } from "./offsets/offset_map.ts";
 import { Resumption } from "./sink/resumption.ts";
@@ -42,6 +33,14 @@ import {
   Promoted,
   TopicStoppedError,
 } from "./topic_errors.ts";
+import {
+  knownNames,
+  knownTopic,
+  mayBeSameTopic,
+  refresh,
+  spansOf,
+} from "../../client/topic_lookups.ts";
+import { throwFirst } from "../../client/results.ts";
 
 /** For the topics of one share. */
 export class Pairing {

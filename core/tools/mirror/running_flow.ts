@@ -17,7 +17,7 @@ import { copySettings } from "./described.ts";
 import { type FlowConfig, intervalMs } from "./flow_config.ts";
 import { GroupFollower, unlistedGroups } from "./offsets/groups.ts";
 import { ensureLedger, SHARE_COUNT, shareOf } from "./offsets/ledger.ts";
-import { knownNames, type Link, refresh } from "./link.ts";
+import type { Link } from "./link.ts";
 import { encodeHeartbeat } from "./offsets/mm2_records.ts";
 import { HEARTBEATS } from "./names.ts";
 import { OffsetSyncs } from "./offsets/offset_syncs.ts";
@@ -27,6 +27,7 @@ import { Share } from "./share.ts";
 import type { Track } from "./source/track.ts";
 import { explained, isPassing } from "./topic_errors.ts";
 import { FlowLog } from "./flow_log.ts";
+import { knownNames, refresh } from "../../client/topic_lookups.ts";
 
 const LOOK_MS = 2000;
 const RETRY_MS = 500;

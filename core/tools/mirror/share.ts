@@ -5,7 +5,7 @@ import { Alarm } from "./alarm.ts";
 import { Copier } from "./copier.ts";
 import { ExactSink } from "./sink/exact_sink.ts";
 import { Ledger } from "./offsets/ledger.ts";
-import { knownTopic, type Link } from "./link.ts";
+import type { Link } from "./link.ts";
 import type { OffsetSync } from "./offsets/mm2_records.ts";
 import { HEARTBEATS } from "./names.ts";
 import type { RateLimit } from "./rate_limit.ts";
@@ -14,6 +14,7 @@ import type { Pair, Sink, Track } from "./source/track.ts";
 import { TranslatingSink } from "./sink/translating_sink.ts";
 import { DivergedError, isPassing, Promoted } from "./topic_errors.ts";
 import type { FlowLog } from "./flow_log.ts";
+import { knownTopic } from "../../client/topic_lookups.ts";
 
 const TICK_MS = 500;
 /** After which a topic that was stopped is retried, at least. */

@@ -21,7 +21,7 @@ import { type Host, sleep } from "../../../platform/host/host.ts";
 import {
   committedOf,
   splitBatches,
-} from "../../../tools/mirror/source/batches.ts";
+} from "../../../client/batches/batch_views.ts";
 import { decodeBatch } from "../../../platform/record/record_batch.ts";
 import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import { pauseCommitsRequest } from "../../../platform/wire/kafka/messages/backup.ts";

@@ -11,8 +11,7 @@ import { ExitError } from "../../cli/usage_error.ts";
 import type { Admin } from "../../../client/admin.ts";
 import { OffsetAt } from "../../../client/list_offsets.ts";
 import { partitionKey, type TopicMetadata } from "../../../client/metadata.ts";
-import { mayBeSameTopic, sum } from "../../mirror/link.ts";
-import { splitBatches } from "../../mirror/source/batches.ts";
+import { splitBatches } from "../../../client/batches/batch_views.ts";
 import {
   checkInterrupted,
   delay,
@@ -41,6 +40,8 @@ import { fetchBatches } from "./fetch_batches.ts";
 import { emptyPartition, PartitionCopy } from "./partition_copy.ts";
 import { Publisher } from "./publisher.ts";
 import { withoutLostData } from "./reused_data.ts";
+import { mayBeSameTopic } from "../../../client/topic_lookups.ts";
+import { sum } from "../../../platform/base/sum.ts";
 
 /** A restore reads each extent with one request. Two fit a pack, encrypted or not. */
 const EXTENT_BYTES = 4 * MIB - 64 * KIB;

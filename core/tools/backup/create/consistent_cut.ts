@@ -16,7 +16,6 @@ import { isUnsupported } from "../../../client/client_error.ts";
 import { OffsetAt } from "../../../client/list_offsets.ts";
 import type { TopicPartition } from "../../../client/metadata.ts";
 import { sleep } from "../../../platform/host/host.ts";
-import { valuesOf } from "../../mirror/link.ts";
 import { exchange } from "../../../platform/rpc/exchange.ts";
 import {
   pauseCommitsRequest,
@@ -25,6 +24,7 @@ import {
 import { RetryError } from "../errors.ts";
 import type { GroupOffset } from "../snapshot.ts";
 import { readGroupOffsets } from "./cluster_settings.ts";
+import { valuesOf } from "../../../client/results.ts";
 
 const PAUSE_COMMITS = exchange(pauseCommitsRequest, pauseCommitsResponse);
 const PAUSE_MS = 1000;

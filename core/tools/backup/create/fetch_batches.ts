@@ -10,7 +10,7 @@ import {
   FETCH,
   fetchRequestOf,
   NAMES_VERSION_MAX,
-} from "../../mirror/source/fetching.ts";
+} from "../../../client/batches/fetch_batches.ts";
 import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import { RetryError } from "../errors.ts";
 import type { PartitionCopy } from "./partition_copy.ts";

@@ -9,7 +9,7 @@ import {
   joinBatches,
   seamOf,
   splitBatches,
-} from "../../mirror/source/batches.ts";
+} from "../../../client/batches/batch_views.ts";
 import {
   batchBaseOffset,
   batchCrcIsValid,

@@ -3,7 +3,7 @@
 import { concatBytes } from "../../../platform/base/bytes.ts";
 import { MIB } from "../../../platform/base/units.ts";
 import { compressions } from "../../../platform/compress/codecs.ts";
-import { splitBatches } from "../../mirror/source/batches.ts";
+import { splitBatches } from "../../../client/batches/batch_views.ts";
 import {
   encodeEndTransactionMarker,
   readEndTransactionMarker,

@@ -2,9 +2,9 @@
 // manifest grows only with the logarithm of the data.
 
 import { encodeUtf8 } from "../../../platform/base/bytes.ts";
-import { sum } from "../../mirror/link.ts";
 import type { Blob, Extent, IndexEntry, IndexPage } from "./manifest.ts";
 import type { Repository } from "./repository.ts";
+import { sum } from "../../../platform/base/sum.ts";
 
 const ENTRIES_PER_PAGE = 16;
 

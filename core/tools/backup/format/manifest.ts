@@ -1,12 +1,12 @@
 // The contents of a manifest, format version 1. docs/files.md describes the objects.
 
-import { sum } from "../../mirror/link.ts";
 import type {
   AccessSettings,
   GroupOffset,
   GroupSettings,
   TopicDefinition,
 } from "../snapshot.ts";
+import { sum } from "../../../platform/base/sum.ts";
 
 export const FORMAT_VERSION = 1;
 

@@ -8,7 +8,6 @@
 import { concatBytes } from "../../../platform/base/bytes.ts";
 import { MIB } from "../../../platform/base/units.ts";
 import type { Admin } from "../../../client/admin.ts";
-import { partitionsOf, valuesOf } from "../../mirror/link.ts";
 import {
   askCopies,
   askMarked,
@@ -19,7 +18,7 @@ import {
   NO_MARK,
   setMark,
 } from "../../mirror/sink/mirror_calls.ts";
-import { splitBatches } from "../../mirror/source/batches.ts";
+import { splitBatches } from "../../../client/batches/batch_views.ts";
 import { orThrow, readSettings } from "../../mirror/topic_settings.ts";
 import { batchLastOffset } from "../../../platform/record/batch_header.ts";
 import { FrameMemory } from "../../../platform/rpc/frame_memory.ts";
@@ -42,6 +41,8 @@ import type {
   RestoredTopic,
   RestoreTarget,
 } from "./target.ts";
+import { partitionsOf } from "../../../client/topic_lookups.ts";
+import { valuesOf } from "../../../client/results.ts";
 
 /** Smaller runs of batches are joined, because every append waits for the replicas. */
 const APPEND_MIN_BYTES = MIB / 2;

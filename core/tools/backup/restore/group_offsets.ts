@@ -4,10 +4,10 @@ import { ExitCode } from "../../cli/exit_code.ts";
 import { ExitError } from "../../cli/usage_error.ts";
 import type { Admin } from "../../../client/admin.ts";
 import { isUnsupported } from "../../../client/client_error.ts";
-import { throwFirst } from "../../mirror/link.ts";
 import { hasName } from "../create/cluster_settings.ts";
 import { forEachSettled, type Job, retrying } from "../errors.ts";
 import type { GroupOffset } from "../snapshot.ts";
+import { throwFirst } from "../../../client/results.ts";
 
 const REQUESTS_AT_ONCE = 8;
 

@@ -4,10 +4,10 @@ import { readGroups } from "../../apply/cluster_state.ts";
 import type { Admin } from "../../../client/admin.ts";
 import { ConfigResourceType } from "../../../client/admin/types.ts";
 import { isUnsupported } from "../../../client/client_error.ts";
-import { throwFirst } from "../../mirror/link.ts";
 import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import { type Job, retrying } from "../errors.ts";
 import type { GroupSettings } from "../snapshot.ts";
+import { throwFirst } from "../../../client/results.ts";
 
 /**
  * A setting that a group already has is kept unless `overwrites`. If the cluster rejects

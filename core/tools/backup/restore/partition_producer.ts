@@ -8,10 +8,7 @@ import { errorOfCode } from "../../../client/client_error.ts";
 import { leaderOf } from "../../../client/leader_calls.ts";
 import type { TopicPartition } from "../../../client/metadata.ts";
 import type { ProducerEpoch } from "../../../client/transactions/transaction_calls.ts";
-import { refresh } from "../../mirror/link.ts";
-import { stampBatch } from "../../mirror/sink/batch_writer.ts";
-import { OutgoingBatch, sendParcels } from "../../mirror/sink/producing.ts";
-import type { Pack } from "../../mirror/sink/repack.ts";
+import type { Pack } from "../../../client/batches/repack.ts";
 import { batchRecordCount } from "../../../platform/record/batch_header.ts";
 import { exchange } from "../../../platform/rpc/exchange.ts";
 import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
@@ -20,6 +17,12 @@ import {
   initProducerIdResponse,
 } from "../../../platform/wire/kafka/messages/init_producer_id.ts";
 import { type Job, retrying } from "../errors.ts";
+import { refresh } from "../../../client/topic_lookups.ts";
+import {
+  OutgoingBatch,
+  sendParcels,
+  stampBatch,
+} from "../../../client/batches/produce_batches.ts";
 
 const INIT_PRODUCER_ID = exchange(
   initProducerIdRequest,

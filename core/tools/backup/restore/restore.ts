@@ -8,7 +8,6 @@ import { ExitCode } from "../../cli/exit_code.ts";
 import { ExitError } from "../../cli/usage_error.ts";
 import type { Admin } from "../../../client/admin.ts";
 import { partitionKey, type TopicPartition } from "../../../client/metadata.ts";
-import { knownTopic, refresh, sum } from "../../mirror/link.ts";
 import { canKeepOffsets } from "../../mirror/sink/mirror_calls.ts";
 import { hasName } from "../create/cluster_settings.ts";
 import {
@@ -31,6 +30,8 @@ import {
   type TopicOptions,
 } from "./topic_creation.ts";
 import { TranslatingTarget } from "./translating_target.ts";
+import { knownTopic, refresh } from "../../../client/topic_lookups.ts";
+import { sum } from "../../../platform/base/sum.ts";
 
 const PARTITIONS_AT_ONCE = 3;
 const REQUESTS_AT_ONCE = 8;

@@ -2,7 +2,6 @@
 
 import { formatMoment } from "../../cli/expressions/time_expression.ts";
 import type { Admin } from "../../../client/admin.ts";
-import { knownTopic, refresh } from "../../mirror/link.ts";
 import { replicasAt } from "../../mirror/sink/producing.ts";
 import { explained } from "../../mirror/topic_errors.ts";
 import { changeSettings } from "../../mirror/topic_settings.ts";
@@ -10,6 +9,7 @@ import { hasName } from "../create/cluster_settings.ts";
 import { type Job, RetryError, retrying } from "../errors.ts";
 import type { Settings } from "../snapshot.ts";
 import type { PlannedTopic, RestoredTopic, RestoreTarget } from "./target.ts";
+import { knownTopic, refresh } from "../../../client/topic_lookups.ts";
 
 const MIN_ISR = "min.insync.replicas";
 /** Leaves room for a suffix in a topic name. */

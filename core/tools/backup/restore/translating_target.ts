@@ -6,9 +6,11 @@
 
 import type { Admin } from "../../../client/admin.ts";
 import { OffsetAt } from "../../../client/list_offsets.ts";
-import { knownTopic, partitionsOf, throwFirst } from "../../mirror/link.ts";
-import { repack } from "../../mirror/sink/repack.ts";
-import { committedOf, splitBatches } from "../../mirror/source/batches.ts";
+import { repack } from "../../../client/batches/repack.ts";
+import {
+  committedOf,
+  splitBatches,
+} from "../../../client/batches/batch_views.ts";
 import {
   changeSettings,
   maxBatchBytes,
@@ -27,6 +29,8 @@ import type {
   RestoredTopic,
   RestoreTarget,
 } from "./target.ts";
+import { knownTopic, partitionsOf } from "../../../client/topic_lookups.ts";
+import { throwFirst } from "../../../client/results.ts";
 
 const LABEL_GROUP = "kq-restore";
 const INT64_MAX = "9223372036854775807";

@@ -8,10 +8,14 @@ import {
   batchBaseOffset,
   batchLastOffset,
 } from "../../../platform/record/batch_header.ts";
-import { isSameSeam, seamOf, splitBatches } from "../source/batches.ts";
-import { fetchAt, type Place } from "../source/fetching.ts";
-import { spansOf } from "../link.ts";
+import {
+  isSameSeam,
+  seamOf,
+  splitBatches,
+} from "../../../client/batches/batch_views.ts";
+import { fetchAt, type Place } from "../../../client/batches/fetch_batches.ts";
 import type { Mirrored } from "../flow_status.ts";
+import { spansOf } from "../../../client/topic_lookups.ts";
 
 export async function partingOffset(
   mirrored: Mirrored,

@@ -13,20 +13,16 @@ import {
   type GroupOffset,
   readOffsets,
 } from "../offsets/groups.ts";
-import {
-  type Link,
-  mapAtOnce,
-  refresh,
-  spansOf,
-  sum,
-  throwFirst,
-} from "../link.ts";
+import { type Link, mapAtOnce } from "../link.ts";
 import type { Mirrored } from "../flow_status.ts";
 import {
   type FailbackMethod,
   InUse,
   type ReturnParts,
 } from "./failback_method.ts";
+import { refresh, spansOf } from "../../../client/topic_lookups.ts";
+import { sum } from "../../../platform/base/sum.ts";
+import { throwFirst } from "../../../client/results.ts";
 
 export function isReturnable(mirrored: Mirrored): boolean {
   return mirrored.promotedOffsets.length > 0 || isReturning(mirrored);

@@ -5,7 +5,7 @@
 import { markAndAsk, NO_MARK } from "../sink/mirror_calls.ts";
 import type { Missing } from "../offsets/lag.ts";
 import { ensureLedger, Ledger, shareOf } from "../offsets/ledger.ts";
-import { mapAtOnce, type Span, spansOf, sum } from "../link.ts";
+import { mapAtOnce } from "../link.ts";
 import { OffsetMap, type Point, subjectOf } from "../offsets/offset_map.ts";
 import { partingOffset } from "./divergence.ts";
 import type { Mirrored } from "../flow_status.ts";
@@ -18,6 +18,8 @@ import {
   pairBack,
   type ReturnParts,
 } from "./failback_method.ts";
+import { type Span, spansOf } from "../../../client/topic_lookups.ts";
+import { sum } from "../../../platform/base/sum.ts";
 
 /** Where the two parted, on both sides. */
 async function partingOf(

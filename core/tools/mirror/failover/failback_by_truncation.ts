@@ -19,7 +19,7 @@ import {
 import { ExactSink } from "../sink/exact_sink.ts";
 import { commitOffsets, type GroupOffset } from "../offsets/groups.ts";
 import type { Missing } from "../offsets/lag.ts";
-import { mapAtOnce, partitionsOf, type Span, spansOf, sum } from "../link.ts";
+import { mapAtOnce } from "../link.ts";
 import { partingOffset } from "./divergence.ts";
 import type { Mirrored } from "../flow_status.ts";
 import { isCompacted } from "../topic_settings.ts";
@@ -33,6 +33,12 @@ import {
   patiently,
   type ReturnParts,
 } from "./failback_method.ts";
+import {
+  partitionsOf,
+  type Span,
+  spansOf,
+} from "../../../client/topic_lookups.ts";
+import { sum } from "../../../platform/base/sum.ts";
 
 /** The marks of the source's topic while it is cut, and afterwards. */
 function marksOf(

@@ -7,21 +7,21 @@ import type { Mark } from "../sink/mirror_calls.ts";
 import { intervalMs } from "../flow_config.ts";
 import type { GroupOffset } from "../offsets/groups.ts";
 import type { Missing } from "../offsets/lag.ts";
-import {
-  knownTopic,
-  type Link,
-  partitionsOf,
-  refresh,
-  spansOf,
-  sum,
-  throwFirst,
-} from "../link.ts";
+import type { Link } from "../link.ts";
 import type { RateLimit } from "../rate_limit.ts";
 import { describe, newCopy, syncSettings } from "../described.ts";
 import type { Mirrored } from "../flow_status.ts";
 import { maxBatchBytes, NO_SETTINGS, orThrow } from "../topic_settings.ts";
 import type { Pair, Sink, Track } from "../source/track.ts";
 import { isPassing, Outdated } from "../topic_errors.ts";
+import {
+  knownTopic,
+  partitionsOf,
+  refresh,
+  spansOf,
+} from "../../../client/topic_lookups.ts";
+import { sum } from "../../../platform/base/sum.ts";
+import { throwFirst } from "../../../client/results.ts";
 
 const RETRY_MS = 200;
 

@@ -8,7 +8,7 @@
 import { sleep } from "../../../platform/host/host.ts";
 import { BatchWriter } from "../sink/batch_writer.ts";
 import { askMarked, type Mark, markAndAsk } from "../sink/mirror_calls.ts";
-import { recordsOfTopic } from "../source/fetching.ts";
+import { recordsOfTopic } from "../../../client/batches/fetch_batches.ts";
 import { intervalMs } from "../flow_config.ts";
 import {
   activeGroups,
@@ -18,10 +18,12 @@ import {
   readOffsets,
 } from "../offsets/groups.ts";
 import { countOf, missingOf } from "../offsets/lag.ts";
-import { type Link, mapAtOnce, spansOf, sum } from "../link.ts";
+import { type Link, mapAtOnce } from "../link.ts";
 import { decodeCheckpoint } from "../offsets/mm2_records.ts";
 import type { Mirrored } from "../flow_status.ts";
 import { transactionalIdOf } from "../sink/translating_sink.ts";
+import { spansOf } from "../../../client/topic_lookups.ts";
+import { sum } from "../../../platform/base/sum.ts";
 
 /** How long a mirror that runs is given to copy the last records. */
 const CATCH_UP_MS = 5000;

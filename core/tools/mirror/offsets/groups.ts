@@ -4,11 +4,12 @@ import { HOUR_MS } from "../../../platform/base/units.ts";
 import type { Admin } from "../../../client/admin.ts";
 import { partitionKey, type TopicPartition } from "../../../client/metadata.ts";
 import { apiKeys } from "../../../platform/wire/kafka/api_keys.ts";
-import { type Link, mapAtOnce, throwFirst } from "../link.ts";
+import { type Link, mapAtOnce } from "../link.ts";
 import { type Checkpoint, encodeCheckpoint } from "./mm2_records.ts";
 import type { Names } from "../names.ts";
 import { emit } from "../sink/producing.ts";
 import type { Track } from "../source/track.ts";
+import { throwFirst } from "../../../client/results.ts";
 
 /** What a coordinator answers to a commit from outside, while the group has members. */
 const HAS_MEMBERS = new Set([

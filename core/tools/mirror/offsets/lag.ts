@@ -2,10 +2,12 @@
 
 import { KIB } from "../../../platform/base/units.ts";
 import { readBatchHeader } from "../../../platform/record/batch_header.ts";
-import { splitBatches } from "../source/batches.ts";
-import { fetchAt, type Place } from "../source/fetching.ts";
-import { mapAtOnce, spansOf, sum } from "../link.ts";
+import { splitBatches } from "../../../client/batches/batch_views.ts";
+import { fetchAt, type Place } from "../../../client/batches/fetch_batches.ts";
+import { mapAtOnce } from "../link.ts";
 import type { Mirrored } from "../flow_status.ts";
+import { spansOf } from "../../../client/topic_lookups.ts";
+import { sum } from "../../../platform/base/sum.ts";
 
 /** So much of what is missing is looked at; the rest is taken to be like it. */
 const SAMPLE_BYTES = 64 * KIB;

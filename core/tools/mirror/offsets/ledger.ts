@@ -14,11 +14,15 @@ import { partitionForKey } from "../../../platform/base/murmur2.ts";
 import { Serial } from "../../../platform/base/serial.ts";
 import type { Admin } from "../../../client/admin.ts";
 import type { TopicPartition } from "../../../client/metadata.ts";
-import { type Place, recordsFrom } from "../source/fetching.ts";
-import { knownTopic, type Link, spansOf } from "../link.ts";
+import {
+  type Place,
+  recordsFrom,
+} from "../../../client/batches/fetch_batches.ts";
+import type { Link } from "../link.ts";
 import type { KeyValue } from "./mm2_records.ts";
 import { ensureTopic, writeRecords } from "../sink/producing.ts";
 import { Outdated, TopicStoppedError } from "../topic_errors.ts";
+import { knownTopic, spansOf } from "../../../client/topic_lookups.ts";
 
 /** Stored data depends on it. */
 export const SHARE_COUNT = 8;

@@ -4,11 +4,6 @@
 // No batch is sent twice. If the outcome of one is unknown, the writer becomes
 // unusable, and the next writer's `begin` aborts what it left.
 
-import {
-  writeInt16,
-  writeInt32,
-  writeInt64,
-} from "../../../platform/base/big_endian.ts";
 import type { Admin } from "../../../client/admin.ts";
 import { isUnsupported } from "../../../client/client_error.ts";
 import { type LeaderAnswer, leaderOf } from "../../../client/leader_calls.ts";
@@ -20,8 +15,12 @@ import {
 } from "../../../client/transactions/transaction_calls.ts";
 import * as header from "../../../platform/record/batch_header.ts";
 import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
-import { OutgoingBatch, sendParcels } from "./producing.ts";
 import { Outdated } from "../topic_errors.ts";
+import {
+  OutgoingBatch,
+  sendParcels,
+  stampBatch,
+} from "../../../client/batches/produce_batches.ts";
 
 const TRANSACTION_TIMEOUT_MS = 60_000;
 const REQUESTS_AT_ONCE = 64;
@@ -219,33 +218,4 @@ function check({ failure }: StepOutcome<unknown>): void {
 function sequenceAfter(batch: Uint8Array): number {
   return (header.batchBaseSequence(batch) + header.batchRecordCount(batch)) %
     SEQUENCE_COUNT;
-}
-
-/** Makes a batch this producer's, in place; its records stay as they are. */
-export function stampBatch(
-  batch: Uint8Array,
-  producer: ProducerEpoch | null,
-  sequence: number,
-  isTransactional = producer !== null,
-): void {
-  const flags = isTransactional ? header.TRANSACTIONAL_FLAG : 0;
-  header.setBaseOffset(batch, 0, 0);
-  header.setPartitionLeaderEpoch(batch, 0, header.NO_LEADER_EPOCH);
-  writeInt16(
-    batch,
-    header.ATTRIBUTES_POSITION,
-    header.batchCompressionId(batch) | flags,
-  );
-  writeInt64(batch, header.PRODUCER_ID_POSITION, producer?.producerId ?? -1);
-  writeInt16(
-    batch,
-    header.PRODUCER_EPOCH_POSITION,
-    producer?.producerEpoch ?? -1,
-  );
-  writeInt32(
-    batch,
-    header.BASE_SEQUENCE_POSITION,
-    producer === null ? -1 : sequence,
-  );
-  header.sealBatch(batch);
 }

@@ -17,22 +17,15 @@ import {
   type Seam,
   seamOf,
   splitBatches,
-} from "../source/batches.ts";
+} from "../../../client/batches/batch_views.ts";
 import {
   askCopies,
   type CopyCall,
   type CopyEnds,
   isOtherMark,
 } from "./mirror_calls.ts";
-import { fetchAt } from "../source/fetching.ts";
-import {
-  type Link,
-  mapAtOnce,
-  partitionsOf,
-  spansOf,
-  sum,
-  valuesOf,
-} from "../link.ts";
+import { fetchAt } from "../../../client/batches/fetch_batches.ts";
+import { type Link, mapAtOnce } from "../link.ts";
 import type { RateLimit } from "../rate_limit.ts";
 import type { Pair, Piece, Sink, Track } from "../source/track.ts";
 import {
@@ -41,6 +34,9 @@ import {
   TopicStoppedError,
   type Troubles,
 } from "../topic_errors.ts";
+import { partitionsOf, spansOf } from "../../../client/topic_lookups.ts";
+import { sum } from "../../../platform/base/sum.ts";
+import { valuesOf } from "../../../client/results.ts";
 
 interface ExactTrack extends Track {
   ends: CopyEnds;

@@ -15,8 +15,9 @@ import {
   mirrorPartitionsRequest,
   mirrorPartitionsResponse,
 } from "../../../platform/wire/kafka/messages/mirror_partitions.ts";
-import { knownTopic, throwFirst, valuesOf } from "../link.ts";
 import { changeSettings, type Settings } from "../topic_settings.ts";
+import { knownTopic } from "../../../client/topic_lookups.ts";
+import { throwFirst, valuesOf } from "../../../client/results.ts";
 
 const MIRROR = exchange(mirrorPartitionsRequest, mirrorPartitionsResponse);
 

@@ -1,82 +1,23 @@
-// Produces batches to partition leaders, and the few records of a mirror's internal
-// topics.
+// Creates a mirror's internal topics, and writes their few records.
 
 import { KIB } from "../../../platform/base/units.ts";
 import type { Admin } from "../../../client/admin.ts";
 import type { Cluster } from "../../../client/cluster.ts";
-import { askLeaders, type LeaderAnswer } from "../../../client/leader_calls.ts";
+import { askLeaders } from "../../../client/leader_calls.ts";
 import type { TopicPartition } from "../../../client/metadata.ts";
-import {
-  sendProduce,
-  type SentBatch,
-} from "../../../client/producer/produce_call.ts";
-import { produceVersions } from "../../../client/transactions/transaction_versions.ts";
-import { compressions } from "../../../platform/compress/codecs.ts";
-import {
-  BatchBuilder,
-  batchCompressionId,
-  decodeBatch,
-} from "../../../platform/record/record_batch.ts";
-import type { KafkaConnection } from "../../../platform/rpc/client.ts";
-import { knownTopic, refresh, throwFirst } from "../link.ts";
+import { BatchBuilder } from "../../../platform/record/record_batch.ts";
 import type { KeyValue } from "../offsets/mm2_records.ts";
 import { explained } from "../topic_errors.ts";
+import {
+  OutgoingBatch,
+  sendParcels,
+} from "../../../client/batches/produce_batches.ts";
+import { knownTopic, refresh } from "../../../client/topic_lookups.ts";
+import { throwFirst } from "../../../client/results.ts";
 
 const OWN_BATCH_BYTES = 64 * KIB;
 const OWN_SEGMENT_BYTES = 2048 * KIB;
 const OWN_REPLICAS = 3;
-
-export class OutgoingBatch implements SentBatch {
-  readonly topic: string;
-  readonly partition: number;
-
-  constructor(to: TopicPartition, readonly batch: Uint8Array) {
-    this.topic = to.topic;
-    this.partition = to.partition;
-  }
-
-  bytes(): Uint8Array {
-    return this.batch;
-  }
-
-  get compression() {
-    return compressions[batchCompressionId(this.batch)].name;
-  }
-
-  get hasHeaders(): boolean {
-    return decodeBatch(this.batch).some(({ headers }) => headers.length > 0);
-  }
-}
-
-/** Sends one request; the values are the offsets that the batches got. */
-export async function sendParcels(
-  connection: KafkaConnection,
-  parcels: readonly OutgoingBatch[],
-  { timeoutMs, transactionalId }: {
-    readonly timeoutMs: number;
-    readonly transactionalId?: string;
-  },
-): Promise<LeaderAnswer<number>[]> {
-  const transaction = transactionalId === undefined
-    ? null
-    : { transactionalId, produceVersions: produceVersions(false) };
-  const answer = await sendProduce(connection, parcels, {
-    acks: -1,
-    timeoutMs,
-    transaction,
-  });
-  return answer!.responses.flatMap(({ name, partitionResponses }) =>
-    partitionResponses.map((
-      { index, errorCode, errorMessage, baseOffset },
-    ) => ({
-      topic: name,
-      partition: index,
-      errorCode,
-      errorMessage,
-      value: baseOffset,
-    }))
-  );
-}
 
 export function batchesOf(
   records: readonly KeyValue[],

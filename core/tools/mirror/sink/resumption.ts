@@ -8,17 +8,12 @@
 import { decodeUtf8Lossy } from "../../../platform/base/bytes.ts";
 import type { RecordChunk } from "../../../client/consumer/fetched_data.ts";
 import { partitionKey, type TopicPartition } from "../../../client/metadata.ts";
-import { recordsFrom, recordsOfTopic } from "../source/fetching.ts";
-import type { Ledger } from "../offsets/ledger.ts";
 import {
-  knownTopic,
-  type Link,
-  mayBeSameTopic,
-  partitionsOf,
-  refresh,
-  type Span,
-  spansOf,
-} from "../link.ts";
+  recordsFrom,
+  recordsOfTopic,
+} from "../../../client/batches/fetch_batches.ts";
+import type { Ledger } from "../offsets/ledger.ts";
+import type { Link } from "../link.ts";
 import { OffsetMap, type Point, subjectOf } from "../offsets/offset_map.ts";
 import { differenceOf } from "../same_record.ts";
 import type { Pair } from "../source/track.ts";
@@ -28,6 +23,14 @@ import {
   Promoted,
   TopicStoppedError,
 } from "../topic_errors.ts";
+import {
+  knownTopic,
+  mayBeSameTopic,
+  partitionsOf,
+  refresh,
+  type Span,
+  spansOf,
+} from "../../../client/topic_lookups.ts";
 
 /** So many last records of a copy have to follow each other at the source. */
 const TAIL_COUNT = 16;

@@ -5,15 +5,15 @@ import { asError } from "../../../client/client_error.ts";
 import type { CompressionName } from "../../../platform/compress/codecs.ts";
 import type { KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import { BatchWriter, Delivery } from "./batch_writer.ts";
-import { committedOf } from "../source/batches.ts";
+import { committedOf } from "../../../client/batches/batch_views.ts";
 import type { Flow } from "../flows.ts";
 import { type Ledger, recordOf } from "../offsets/ledger.ts";
-import { type Link, mapAtOnce, refresh, sum } from "../link.ts";
+import { type Link, mapAtOnce } from "../link.ts";
 import type { OffsetSync } from "../offsets/mm2_records.ts";
 import { type OffsetMap, subjectOf } from "../offsets/offset_map.ts";
 import type { RateLimit } from "../rate_limit.ts";
 import { batchesOf } from "./producing.ts";
-import { type Pack, repack } from "./repack.ts";
+import { type Pack, repack } from "../../../client/batches/repack.ts";
 import { Resumption } from "./resumption.ts";
 import type { Pair, Piece, Sink, Track } from "../source/track.ts";
 import {
@@ -22,6 +22,8 @@ import {
   TopicStoppedError,
   type Troubles,
 } from "../topic_errors.ts";
+import { refresh } from "../../../client/topic_lookups.ts";
+import { sum } from "../../../platform/base/sum.ts";
 
 interface MappedTrack extends Track {
   readonly map: OffsetMap;

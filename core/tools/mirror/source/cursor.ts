@@ -13,11 +13,16 @@ import { leaderEpochOf } from "../../../client/leader_calls.ts";
 import { batchBaseOffset } from "../../../platform/record/batch_header.ts";
 import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import type { FetchResponse } from "../../../platform/wire/kafka/messages/fetch.ts";
-import { isSameSeam, type Seam, seamOf, splitBatches } from "./batches.ts";
-import { readableEndOf } from "./fetching.ts";
-import { spansOf } from "../link.ts";
+import {
+  isSameSeam,
+  type Seam,
+  seamOf,
+  splitBatches,
+} from "../../../client/batches/batch_views.ts";
+import { readableEndOf } from "../../../client/batches/fetch_batches.ts";
 import type { Piece, Track } from "./track.ts";
 import { DivergedError } from "../topic_errors.ts";
+import { spansOf } from "../../../client/topic_lookups.ts";
 
 export type PartitionData =
   FetchResponse["responses"][number]["partitions"][number];

@@ -11,11 +11,16 @@ import { sleep } from "../../../platform/host/host.ts";
 import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import { Alarm } from "../alarm.ts";
 import { Cursor, type PartitionData } from "./cursor.ts";
-import { FETCH, fetchRequestOf, NAMES_VERSION_MAX } from "./fetching.ts";
-import { mapAtOnce, refresh } from "../link.ts";
+import {
+  FETCH,
+  fetchRequestOf,
+  NAMES_VERSION_MAX,
+} from "../../../client/batches/fetch_batches.ts";
+import { mapAtOnce } from "../link.ts";
 import type { RateLimit } from "../rate_limit.ts";
 import type { Piece, Track } from "./track.ts";
 import { explained, isPassing, type Troubles } from "../topic_errors.ts";
+import { refresh } from "../../../client/topic_lookups.ts";
 
 const WAIT_MS = 500;
 const RETRY_MS = 200;

@@ -2,7 +2,7 @@
 
 import type { AbortedTransaction } from "../../../client/consumer/fetched_data.ts";
 import type { TopicPartition } from "../../../client/metadata.ts";
-import type { Seam } from "./batches.ts";
+import type { Seam } from "../../../client/batches/batch_views.ts";
 import type { Troubles } from "../topic_errors.ts";
 
 /** A topic and its copy, which is there and has as many partitions. */

@@ -1,10 +1,10 @@
-// Batches as a mirror sees them: by their headers, each a view of what was fetched.
+// Splits fetched bytes into batches by their headers, without copying or decoding records.
 
-import { concatBytes } from "../../../platform/base/bytes.ts";
-import { crc32c } from "../../../platform/base/crc32c.ts";
-import type { AbortedTransaction } from "../../../client/consumer/fetched_data.ts";
-import { compressionOf } from "../../../platform/record/convert.ts";
-import { readMessage } from "../../../platform/record/message_set.ts";
+import { concatBytes } from "../../platform/base/bytes.ts";
+import { crc32c } from "../../platform/base/crc32c.ts";
+import type { AbortedTransaction } from "../consumer/fetched_data.ts";
+import { compressionOf } from "../../platform/record/convert.ts";
+import { readMessage } from "../../platform/record/message_set.ts";
 import {
   BATCH_HEADER_BYTES,
   batchIsControl,
@@ -13,11 +13,11 @@ import {
   batchProducerId,
   encodeBatch,
   readBatchHeader,
-} from "../../../platform/record/record_batch.ts";
+} from "../../platform/record/record_batch.ts";
 import {
   batchesIn,
   recordsOfBatch,
-} from "../../../platform/record/record_stream.ts";
+} from "../../platform/record/record_stream.ts";
 
 /** The whole batches among bytes; messages of before Kafka 0.11 become one each. */
 export function splitBatches(bytes: Uint8Array): Uint8Array[] {

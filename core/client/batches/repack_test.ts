@@ -1,12 +1,12 @@
 import { deepEqual, equal, throws } from "node:assert/strict";
-import { concatBytes, encodeUtf8 } from "../../../platform/base/bytes.ts";
-import { encodeMessageSet } from "../../../platform/record/message_set.ts";
+import { concatBytes, encodeUtf8 } from "../../platform/base/bytes.ts";
+import { encodeMessageSet } from "../../platform/record/message_set.ts";
 import {
   batchCompressionId,
   decodeBatch,
   encodeBatch,
-} from "../../../platform/record/record_batch.ts";
-import { splitBatches } from "../source/batches.ts";
+} from "../../platform/record/record_batch.ts";
+import { splitBatches } from "./batch_views.ts";
 import { repack } from "./repack.ts";
 
 const OPTIONS = { from: 0, maxBytes: 1000, compression: "none" } as const;

@@ -1,14 +1,14 @@
 // Converts source batches into batches that a leader accepts from a producer.
 //
 // Most are sent unchanged. Batches with offset gaps, with broker timestamps, or too
-// large for the mirror topic are rebuilt with their original compression. Small
+// large for the target topic are rebuilt with their original compression. Small
 // uncompressed ones are merged, since each batch costs a request.
 
-import { KIB } from "../../../platform/base/units.ts";
+import { KIB } from "../../platform/base/units.ts";
 import {
   type CompressionName,
   compressions,
-} from "../../../platform/compress/codecs.ts";
+} from "../../platform/compress/codecs.ts";
 import {
   batchCrcIsValid,
   type BatchHeader,
@@ -16,8 +16,7 @@ import {
   encodeBatch,
   readBatchHeader,
   type Record,
-} from "../../../platform/record/record_batch.ts";
-import { TopicStoppedError } from "../topic_errors.ts";
+} from "../../platform/record/record_batch.ts";
 
 const SMALL_BYTES = 2 * KIB;
 const GATHERED_BYTES = 256 * KIB;
@@ -39,7 +38,7 @@ export interface PackOptions {
 /**
  * A single record above `maxBytes` is left for the leader to reject.
  *
- * @throws {TopicStoppedError} If a batch is corrupt.
+ * @throws {Error} If a batch is corrupt.
  */
 export function repack(
   batches: readonly Uint8Array[],
@@ -65,7 +64,7 @@ export function repack(
     const header = readBatchHeader(batch);
     if (header.lastOffset < options.from) continue;
     if (!batchCrcIsValid(batch)) {
-      throw new TopicStoppedError(
+      throw new Error(
         `the batch at offset ${header.baseOffset} is corrupt at the source`,
       );
     }

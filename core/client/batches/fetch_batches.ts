@@ -1,31 +1,32 @@
 // Fetches that return batches as they are stored in the log, and the lookups that need
 // only a single fetch.
 
-import { byTopic } from "../../../platform/base/by_topic.ts";
-import { NO_BYTES } from "../../../platform/base/bytes.ts";
-import { MIB } from "../../../platform/base/units.ts";
-import type { Admin } from "../../../client/admin.ts";
-import type { Cluster } from "../../../client/cluster.ts";
+import { byTopic } from "../../platform/base/by_topic.ts";
+import { NO_BYTES } from "../../platform/base/bytes.ts";
+import { MIB } from "../../platform/base/units.ts";
+import type { Admin } from "../admin.ts";
+import type { Cluster } from "../cluster.ts";
 import type {
   FetchPartition,
   SessionRequest,
-} from "../../../client/consumer/fetch_session.ts";
+} from "../consumer/fetch_session.ts";
 import {
   type AbortedTransaction,
   FetchedData,
   type RecordChunk,
   sizeOfCutBatch,
-} from "../../../client/consumer/fetched_data.ts";
-import { askLeaders } from "../../../client/leader_calls.ts";
-import { NO_TOPIC_ID, type TopicPartition } from "../../../client/metadata.ts";
-import type { Record } from "../../../platform/record/record.ts";
-import { exchange } from "../../../platform/rpc/exchange.ts";
-import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
+} from "../consumer/fetched_data.ts";
+import { askLeaders } from "../leader_calls.ts";
+import { NO_TOPIC_ID, type TopicPartition } from "../metadata.ts";
+import type { Record } from "../../platform/record/record.ts";
+import { exchange } from "../../platform/rpc/exchange.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   fetchRequest,
   fetchResponse,
-} from "../../../platform/wire/kafka/messages/fetch.ts";
-import { knownTopic, spansOf, valuesOf } from "../link.ts";
+} from "../../platform/wire/kafka/messages/fetch.ts";
+import { knownTopic, spansOf } from "../topic_lookups.ts";
+import { valuesOf } from "../results.ts";
 
 export const FETCH = exchange(fetchRequest, fetchResponse);
 /** The last version that names topics rather than their ids. */

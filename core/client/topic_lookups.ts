@@ -1,0 +1,80 @@
+// Looks up topics in a client's metadata cache, and the offsets of their partitions.
+
+import { Admin } from "./admin.ts";
+import { type IsolationLevel, OffsetAt } from "./list_offsets.ts";
+import {
+  NO_TOPIC_ID,
+  type TopicMetadata,
+  type TopicPartition,
+} from "./metadata.ts";
+import { valuesOf } from "./results.ts";
+
+/** Refreshes the metadata of some topics, or of all. */
+export async function refresh(
+  { cluster }: Admin,
+  topics: readonly string[] | null,
+): Promise<void> {
+  await cluster.fetchMetadata(topics, {
+    deadlineMs: cluster.deadline(),
+    keep: () => topics !== null,
+  });
+}
+
+/** A topic in the cached metadata; `null` if there is none. */
+export function knownTopic(
+  { cluster }: Admin,
+  name: string,
+): TopicMetadata | null {
+  const topic = cluster.metadata.topics.get(name);
+  return topic === undefined || topic.partitions.length === 0 ? null : topic;
+}
+
+export function knownNames(admin: Admin): string[] {
+  return [...admin.cluster.metadata.topics.keys()].filter((name) =>
+    knownTopic(admin, name) !== null
+  );
+}
+
+/** False only where both ids are known, and differ. */
+export function mayBeSameTopic(oneId: string, otherId: string): boolean {
+  return oneId === otherId || oneId === NO_TOPIC_ID || otherId === NO_TOPIC_ID;
+}
+
+export function partitionsOf(topic: string, count: number): TopicPartition[] {
+  return Array.from(
+    { length: count },
+    (_, partition) => ({ topic, partition }),
+  );
+}
+
+/** The offsets that a partition has: from `start` on, before `end`. */
+export interface Span {
+  readonly start: number;
+  readonly end: number;
+}
+
+export async function spansOf(
+  admin: Admin,
+  partitions: readonly TopicPartition[],
+  isolationLevel: IsolationLevel = "read_uncommitted",
+): Promise<Span[]> {
+  const at = async (timestampMs: number) =>
+    valuesOf(
+      await admin.listOffsets(
+        partitions.map(({ topic, partition }) => ({
+          topic,
+          partition,
+          timestampMs,
+        })),
+        { isolationLevel },
+      ),
+    );
+  const [starts, ends] = await Promise.all([
+    at(OffsetAt.earliest),
+    at(OffsetAt.latest),
+  ]);
+  return starts.map(({ offset }, index) => ({
+    start: offset,
+    end: ends[index].offset,
+  }));
+}
