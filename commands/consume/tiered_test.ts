@@ -26,7 +26,7 @@ for (const state of ["down", "hanging"] as const) {
       equal(await bounded.ended, 5);
       match(
         bounded.process.stderr,
-        RegExp(`gave up after 10000 ms: ${REASON}`),
+        /t:0 offsets 0 to 1 \(gave up after 10000 ms: its leader cannot read offset 0/,
       );
       const { process, ended } = consume("-n 1 --timeout 5m");
       await world.sleep(30_000);
