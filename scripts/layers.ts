@@ -49,6 +49,9 @@ const GROUPS: readonly Group[] = [
   {
     name: "broker",
     description: "the server: request handlers, features, start and stop",
+    folders:
+      "common auth metadata_copy config append workers deleted_topics transactions share_partitions api quotas fetch monitor dispatch handlers " +
+      "features/trash features/mirror_topics features/tiered features/console features/validation features/faults features lifecycle kraft adoption",
   },
   {
     name: "tools",
@@ -151,14 +154,16 @@ function isPrivateOfAnother(from: string, to: string): boolean {
     from.slice(0, from.lastIndexOf("/")) !== to.slice(0, slash);
 }
 
-/** The groups as a Markdown table. */
+/** The groups as a Markdown table. The broker's folders have a section of their own. */
 export function formatMap(): string {
   return [
     "| group | what |",
     "| --- | --- |",
     ...GROUPS.map(({ name, description, folders }) =>
       `| \`core/${name}/\` | ${description}${
-        folders === undefined ? "" : `: ${folders.replaceAll(" ", ", ")}`
+        folders === undefined || name === "broker"
+          ? ""
+          : `: ${folders.replaceAll(" ", ", ")}`
       } |`
     ),
   ].join("\n");

@@ -9,7 +9,7 @@ function lint(path: string, source: string): string[] {
 }
 
 Deno.test("kq/layers follows static, type, dynamic and export imports", () => {
-  const broker = "../broker/broker.ts";
+  const broker = "../broker/api/broker.ts";
   for (
     const source of [
       `import { a } from "${broker}";`,
@@ -20,8 +20,8 @@ Deno.test("kq/layers follows static, type, dynamic and export imports", () => {
     ]
   ) {
     deepStrictEqual(lint("core/log/a.ts", source), [
-      "kq/layers: Cannot import core/broker/broker.ts: core/log/ may import " +
-      "only what scripts/layers.ts lists before it, not core/broker/",
+      "kq/layers: Cannot import core/broker/api/broker.ts: core/log/ may import " +
+      "only what scripts/layers.ts lists before it, not core/broker/api/",
     ], source);
     deepStrictEqual(lint("core/log/a_test.ts", source), [], source);
   }

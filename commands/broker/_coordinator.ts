@@ -2,7 +2,7 @@
 // ensemble at zookeeper.connect, or from the controller quorum of a KRaft-style node.
 
 import type { Trace } from "../../core/platform/base/trace.ts";
-import type { MetadataQuorum } from "../../core/broker/metadata_quorum.ts";
+import type { MetadataQuorum } from "../../core/broker/common/metadata_quorum.ts";
 import type { CommandContext } from "../../core/tools/cli/command.ts";
 import { coordinatorLogin } from "../../core/tools/cli/jaas_file.ts";
 import { dataDirectories } from "../../core/platform/config/broker/broker_checks.ts";

@@ -11,7 +11,7 @@ import type { ServiceManager } from "../../core/tools/cli/service_manager.ts";
 import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import { openObjectStore } from "../../core/platform/objects/open_store.ts";
 import type { RunningBroker } from "../../core/broker/lifecycle/broker_options.ts";
-import { startBroker } from "../../core/broker/server.ts";
+import { startBroker } from "../../core/broker/lifecycle/server.ts";
 import { dataDirectories } from "../../core/platform/config/broker/broker_checks.ts";
 import type { BrokerConfig } from "../../core/platform/config/broker/broker_config.ts";
 import { speedUpCrc32c } from "../../core/platform/base/crc32c.ts";
@@ -50,6 +50,8 @@ import {
   thisProgram,
   withLog,
 } from "../shared/server_monitoring.ts";
+import { servedApis } from "../../core/broker/features/mod.ts";
+import { BrokerSchemas } from "../../core/broker/features/validation/broker_schemas.ts";
 
 export default command({
   details: "Without a configuration, starts one broker on 127.0.0.1:9092 " +
@@ -200,8 +202,10 @@ async function start(
       beforeReady: apply === null && setup === null
         ? undefined
         : async (broker, listener) => {
-          const { localNet } = await import("../../core/broker/local_net.ts");
-          const net = localNet(broker, listener);
+          const { localNet } = await import(
+            "../../core/broker/dispatch/local_net.ts"
+          );
+          const net = localNet(broker, listener, servedApis);
           await apply?.("localhost:9092", net);
           if (setup === null) return;
           const { createUsersAndTopics } = await import("./_container.ts");
@@ -267,7 +271,7 @@ async function runBroker(
   const { note } = context;
   for (const line of open) note(line, WARN);
   for (const line of httpLines(broker)) note(line);
-  for (const url of broker.broker.schemas.urls) {
+  for (const url of broker.broker.features.get(BrokerSchemas).urls) {
     note(`schema registry on ${url}`);
   }
   if (container?.isImage) {

@@ -5,7 +5,7 @@ import {
   namedBrokerConfig,
 } from "../../core/tools/admin/broker_config.ts";
 import { isConfirmed } from "../../core/tools/admin/connect.ts";
-import { readParticipant } from "../../core/broker/recovery/join_coordinator.ts";
+import { readParticipant } from "../../core/broker/lifecycle/join_coordinator.ts";
 import { outputFlags } from "../../core/tools/cli/args/flags.ts";
 import { command } from "../../core/tools/cli/command.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
@@ -16,12 +16,12 @@ import {
 } from "../../core/tools/cli/jaas_file.ts";
 import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import { brokerZnodes } from "../../core/client/zookeeper/broker_znodes.ts";
-import { describeChanges } from "../../core/replication/controller/recovery/changes.ts";
-import { readCoordinatorState } from "../../core/replication/controller/recovery/history.ts";
+import { describeChanges } from "../../core/replication/controller/metadata_recovery/changes.ts";
+import { readCoordinatorState } from "../../core/replication/controller/metadata_recovery/history.ts";
 import {
   beginRecovery,
   planMerge,
-} from "../../core/replication/controller/recovery/metadata_recovery.ts";
+} from "../../core/replication/controller/metadata_recovery/metadata_recovery.ts";
 
 export default command({
   details:

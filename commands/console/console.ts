@@ -14,7 +14,7 @@ import {
   isStrictEnvironment,
 } from "../../core/platform/config/ports.ts";
 import { ConsoleRoutes } from "../../core/broker/features/console/console_routes.ts";
-import { HttpUsers } from "../../core/broker/features/console/http_users.ts";
+import { HttpUsers } from "../../core/broker/auth/http_users.ts";
 import { builtPage } from "../../core/platform/host/deno/page.ts";
 import { startHttpServer } from "../../core/platform/http/http_server.ts";
 import { serve } from "../shared/run_server.ts";

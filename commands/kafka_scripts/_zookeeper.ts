@@ -8,8 +8,8 @@ import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import type { ZnodeClient } from "../../core/platform/coordination/znode_client.ts";
-import { childrenOf } from "../../core/replication/controller/recovery/snapshot.ts";
-import { find } from "../../core/replication/controller/recovery/history.ts";
+import { childrenOf } from "../../core/replication/controller/metadata_recovery/snapshot.ts";
+import { find } from "../../core/replication/controller/metadata_recovery/history.ts";
 import { sleep } from "../../core/platform/host/host.ts";
 import {
   BROKER_IDS,

@@ -28,7 +28,7 @@ import { CLEANED_SUFFIX, Segment, SWAP_SUFFIX } from "./segment/segment.ts";
 import type { SegmentList } from "./segment/segment_list.ts";
 import { SegmentRemovals } from "./segment/segment_removals.ts";
 import { newSegmentOptions, SegmentWriter } from "./segment/segment_writer.ts";
-import { isSmall } from "./recovery/small_log.ts";
+import { isSmall } from "./log_recovery/small_log.ts";
 import { TimeSlices } from "./time_slices.ts";
 import {
   type AppendStart,
@@ -445,7 +445,7 @@ export class LogStorage {
 
   /**
    * Puts a segment in the place of neighbours, the first of which begins where it
-   * does. After a crash at any step a start finishes it (see `core/log/recovery/sweep_folder.ts`),
+   * does. After a crash at any step a start finishes it (see `core/log/log_recovery/sweep_folder.ts`),
    * or knows nothing of it.
    *
    * @param cleaned Synced, with names that end with `.cleaned`.

@@ -14,7 +14,7 @@ import {
   formatOffsetCheckpoint,
   readOffsetCheckpoint,
 } from "./checkpoint_file.ts";
-import { readCleanShutdown } from "./recovery/clean_shutdown.ts";
+import { readCleanShutdown } from "./log_recovery/clean_shutdown.ts";
 import { CorruptFileError } from "./corrupt_file_error.ts";
 import { readMetaProperties } from "./directories/meta_properties.ts";
 import { deletedName, parsePartitionName } from "./partition_files.ts";

@@ -2,7 +2,7 @@
 // configuration keys, versions of protocols, functions of the client library.
 
 import { commands } from "../../commands/mod.ts";
-import { servedApis } from "../../core/broker/apis.ts";
+import { servedApis } from "../../core/broker/features/mod.ts";
 import type { ArgumentRow, FlagRow } from "../../core/tools/cli/args/flags.ts";
 import { generalFlags } from "../../core/tools/cli/args/flags.ts";
 import { ExitCode, exitCodeOfName } from "../../core/tools/cli/exit_code.ts";

@@ -17,8 +17,8 @@ import {
 import {
   createIfMissing,
   find,
-} from "../../replication/controller/recovery/history.ts";
-import { childrenOf } from "../../replication/controller/recovery/snapshot.ts";
+} from "../../replication/controller/metadata_recovery/history.ts";
+import { childrenOf } from "../../replication/controller/metadata_recovery/snapshot.ts";
 import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
 import {
   type Disk,

@@ -20,7 +20,7 @@ import {
 import { readMetaProperties } from "../../log/directories/meta_properties.ts";
 import { readRetired } from "../../log/directories/retired_logs.ts";
 import { DELETE_SUFFIX } from "../../log/partition_files.ts";
-import { CLEAN_SHUTDOWN } from "../../log/recovery/clean_shutdown.ts";
+import { CLEAN_SHUTDOWN } from "../../log/log_recovery/clean_shutdown.ts";
 import { readWhole, replaceFile } from "../../log/replace_file.ts";
 import {
   decodeSnapshotFile,

@@ -9,12 +9,12 @@ import {
   createIfMissing,
   find,
   RECOVERY,
-} from "../../replication/controller/recovery/history.ts";
+} from "../../replication/controller/metadata_recovery/history.ts";
 import {
   childrenOf,
   type MetadataSnapshot,
   readSnapshot,
-} from "../../replication/controller/recovery/snapshot.ts";
+} from "../../replication/controller/metadata_recovery/snapshot.ts";
 import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
 import { type Clock, type Host, sleep } from "../../platform/host/host.ts";
 import { WaitLog } from "../kraft/wait_log.ts";

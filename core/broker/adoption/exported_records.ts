@@ -5,7 +5,7 @@ import { encodeBase64Url, encodeUtf8 } from "../../platform/base/bytes.ts";
 import { hash } from "../../platform/base/hash.ts";
 import { isPassword } from "../../platform/config/broker/listener_keys.ts";
 import { KQ_GROUP_SETTINGS } from "../../platform/config/group/group_config.ts";
-import type { MetadataSnapshot } from "../../replication/controller/recovery/snapshot.ts";
+import type { MetadataSnapshot } from "../../replication/controller/metadata_recovery/snapshot.ts";
 import { NO_LEADER } from "../../replication/metadata/cluster_image.ts";
 import { decodeName } from "../../replication/metadata/entity_admin.ts";
 import type { SavedTopic } from "../../replication/metadata/saved_topic.ts";

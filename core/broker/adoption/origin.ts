@@ -7,8 +7,8 @@
 //   /kq/kraft_export               exists once an export has begun; no node starts then
 //   /kq/kraft_export/ID            a voter that has saved the exported snapshot
 
-import { find } from "../../replication/controller/recovery/history.ts";
-import { KRAFT_ORIGIN } from "../../replication/controller/recovery/snapshot.ts";
+import { find } from "../../replication/controller/metadata_recovery/history.ts";
+import { KRAFT_ORIGIN } from "../../replication/controller/metadata_recovery/snapshot.ts";
 import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
 import { KQ_ROOT } from "../../replication/metadata/tombstones.ts";
 import { parseObject } from "../../replication/metadata/znode_layout.ts";

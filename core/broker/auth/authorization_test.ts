@@ -31,7 +31,7 @@ import {
   importScramCredentialsRequest,
   importScramCredentialsResponse,
 } from "../../platform/wire/kafka/messages/backup.ts";
-import { servedApis } from "../apis.ts";
+import { servedApis } from "../features/mod.ts";
 
 const SHARED = [...kafkaRequests, ...brokerRequests];
 const ALL = [...SHARED, ...newerRequests, ...shareRequests];

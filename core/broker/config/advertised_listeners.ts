@@ -11,8 +11,8 @@ import {
   advertisedEndpoints,
   type BoundListener,
   type OwnName,
-} from "../bound_listeners.ts";
-import type { Trace } from "../broker.ts";
+} from "./bound_listeners.ts";
+import type { Trace } from "../../platform/base/trace.ts";
 
 export interface AdvertisingOptions {
   readonly cluster: ClusterMembership;

@@ -7,8 +7,8 @@ import {
   kraftSettings,
 } from "../../platform/config/broker/kraft_settings.ts";
 import type { ClusterOptions } from "../../replication/controller/cluster.ts";
-import type { MetadataQuorum } from "../metadata_quorum.ts";
-import { scanLogs } from "../recovery/metadata_copy.ts";
+import type { MetadataQuorum } from "../common/metadata_quorum.ts";
+import { scanLogs } from "../metadata_copy/metadata_copy.ts";
 import type { Host } from "../../platform/host/host.ts";
 import { dataDirectories } from "../../platform/config/broker/broker_checks.ts";
 import {

@@ -4,8 +4,8 @@
 // Source: KIP-951.
 
 import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
-import { brokersFor, type NodeEndpoint } from "../broker_endpoints.ts";
-import type { RequestContext } from "../context.ts";
+import { brokersFor, type NodeEndpoint } from "../api/broker_endpoints.ts";
+import type { RequestContext } from "../api/context.ts";
 import type { Partition } from "../../replication/replicas/partition.ts";
 
 /** Collects the leaders that one response names. */

@@ -18,9 +18,9 @@ import type {
   fetchResponse,
 } from "../../platform/wire/kafka/messages/fetch.ts";
 import type { InferInput } from "../../platform/wire/kafka/schema.ts";
-import type { RequestContext } from "../context.ts";
+import type { RequestContext } from "../api/context.ts";
 import { CurrentLeaders } from "./current_leaders.ts";
-import { refusalOf } from "../error_response.ts";
+import { refusalOf } from "../common/error_response.ts";
 import { INITIAL_EPOCH } from "../../platform/wire/kafka/fetch_session_epoch.ts";
 import type {
   FollowerId,

@@ -13,8 +13,11 @@ import {
   recordSize,
   type RecordSource,
 } from "../../platform/wire/writer.ts";
-import type { RemoteLogManager } from "../features/tiered/remote_log_manager.ts";
-import type { AnsweredPartition, WantedPartition } from "./fetch_sessions.ts";
+import type { RemoteLogs } from "../common/remote_logs.ts";
+import type {
+  AnsweredPartition,
+  WantedPartition,
+} from "../common/fetch_sessions.ts";
 import type { Partition } from "../../replication/replicas/partition.ts";
 
 type PartitionResponse = InferInput<
@@ -62,7 +65,7 @@ export interface Conversion {
 
 export interface PartitionReadOptions {
   /** Without it, only local records are read. */
-  readonly tiered?: Pick<RemoteLogManager, "read" | "newReplicaStart">;
+  readonly tiered?: Pick<RemoteLogs, "read" | "newReplicaStart">;
   readonly apiVersion: number;
   readonly maxBytes: number;
   /** Gives one batch whole, even past `maxBytes`. */

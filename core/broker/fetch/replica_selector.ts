@@ -5,7 +5,7 @@
 
 import { endpointOf } from "../../replication/metadata/cluster_image.ts";
 import { preferredReplica } from "../../replication/replicas/leader/preferred_replica.ts";
-import type { RequestContext } from "../context.ts";
+import type { RequestContext } from "../api/context.ts";
 import type { Partition } from "../../replication/replicas/partition.ts";
 
 /** Value of `replica.selector.class` that has racks looked at. */

@@ -11,8 +11,8 @@ import {
   alterFailure,
   alterResources,
   valueOf,
-} from "../config/alter_resources.ts";
-import { serve } from "../context.ts";
+} from "./configs/alter_resources.ts";
+import { serve } from "../api/context.ts";
 
 export const alterConfigs = serve(alterConfigsRequest, alterConfigsResponse, {
   requires: "each",

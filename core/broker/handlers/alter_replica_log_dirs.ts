@@ -10,9 +10,9 @@ import {
   alterReplicaLogDirsRequest,
   alterReplicaLogDirsResponse,
 } from "../../platform/wire/kafka/messages/alter_replica_log_dirs.ts";
-import type { Broker } from "../broker.ts";
-import { serve } from "../context.ts";
-import { failureOf, refusalOf } from "../error_response.ts";
+import type { Broker } from "../api/broker.ts";
+import { serve } from "../api/context.ts";
+import { failureOf, refusalOf } from "../common/error_response.ts";
 
 interface Wanted {
   readonly topic: string;

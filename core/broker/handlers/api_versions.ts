@@ -15,12 +15,10 @@ import {
   apiRanges,
   checkApiVersionsRequest,
   SOFTWARE_NAME_SINCE,
-} from "../api_negotiation.ts";
-import { serve, type ServedApi } from "../context.ts";
-import { featureFields, FEATURES_EPOCH } from "../feature_levels.ts";
-import { shareApis } from "./share/apis.ts";
-
-export const API_VERSIONS_KEY = apiVersionsRequest.key;
+} from "../api/api_negotiation.ts";
+import { serve, type ServedApi } from "../api/context.ts";
+import { featureFields, FEATURES_EPOCH } from "../common/feature_levels.ts";
+import { shareApis } from "./share_groups/apis.ts";
 
 /**
  * Makes the row for ApiVersions.

@@ -9,10 +9,10 @@ import {
   createPartitionsResponse,
 } from "../../platform/wire/kafka/messages/create_partitions.ts";
 import type { InferInput } from "../../platform/wire/kafka/schema.ts";
-import { repeated } from "../config/config_changes.ts";
-import { type RequestContext, serve } from "../context.ts";
+import { repeated } from "./configs/config_changes.ts";
+import { type RequestContext, serve } from "../api/context.ts";
 import { countMutations } from "../quotas/client_throttle.ts";
-import { refusalOf } from "../error_response.ts";
+import { refusalOf } from "../common/error_response.ts";
 import { PARTITION_COUNT_MAX } from "./create_topics.ts";
 
 /** First version whose clients know THROTTLING_QUOTA_EXCEEDED. */

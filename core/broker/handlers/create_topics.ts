@@ -23,12 +23,12 @@ import {
   createTopicsResponse,
 } from "../../platform/wire/kafka/messages/create_topics.ts";
 import type { InferInput } from "../../platform/wire/kafka/schema.ts";
-import type { Broker } from "../broker.ts";
-import { checkTopicConfig, repeated } from "../config/config_changes.ts";
-import { type RequestContext, serve } from "../context.ts";
+import type { Broker } from "../api/broker.ts";
+import { checkTopicConfig, repeated } from "./configs/config_changes.ts";
+import { type RequestContext, serve } from "../api/context.ts";
 import { countMutations } from "../quotas/client_throttle.ts";
-import { type Failure } from "../error_response.ts";
-import { refusalOf } from "../error_response.ts";
+import { type Failure } from "../common/error_response.ts";
+import { refusalOf } from "../common/error_response.ts";
 
 type TopicRequest = CreateTopicsRequest["topics"][number];
 type TopicResponse = InferInput<typeof createTopicsResponse>["topics"][number];

@@ -11,9 +11,9 @@ import {
   deleteRecordsResponse,
 } from "../../platform/wire/kafka/messages/delete_records.ts";
 import type { InferInput } from "../../platform/wire/kafka/schema.ts";
-import { type RequestContext, serve } from "../context.ts";
+import { type RequestContext, serve } from "../api/context.ts";
 import { deleteOnReplicas } from "../../replication/replicas/leader/delete_records.ts";
-import { refusalOf } from "../error_response.ts";
+import { refusalOf } from "../common/error_response.ts";
 
 type PartitionRequest =
   DeleteRecordsRequest["topics"][number]["partitions"][number];

@@ -14,11 +14,11 @@ import {
   type InferInput,
   ZERO_UUID,
 } from "../../platform/wire/kafka/schema.ts";
-import { repeated } from "../config/config_changes.ts";
-import { type RequestContext, serve } from "../context.ts";
+import { repeated } from "./configs/config_changes.ts";
+import { type RequestContext, serve } from "../api/context.ts";
 import { countMutations } from "../quotas/client_throttle.ts";
-import { type Failure } from "../error_response.ts";
-import { refusalOf } from "../error_response.ts";
+import { type Failure } from "../common/error_response.ts";
+import { refusalOf } from "../common/error_response.ts";
 
 type Response = InferInput<typeof deleteTopicsResponse>;
 type TopicResponse = Response["responses"][number];

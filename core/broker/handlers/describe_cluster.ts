@@ -12,9 +12,9 @@ import {
   OPERATIONS_NOT_ASKED,
   operationsOnCluster,
 } from "../auth/authorized_operations.ts";
-import { brokersFor } from "../broker_endpoints.ts";
-import { serve } from "../context.ts";
-import type { Failure } from "../error_response.ts";
+import { brokersFor } from "../api/broker_endpoints.ts";
+import { serve } from "../api/context.ts";
+import type { Failure } from "../common/error_response.ts";
 
 export const EndpointType = { brokers: 1, controllers: 2 } as const;
 

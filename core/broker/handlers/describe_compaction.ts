@@ -10,9 +10,9 @@ import {
   describeCompactionResponse,
 } from "../../platform/wire/kafka/messages/describe_compaction.ts";
 import type { InferInput } from "../../platform/wire/kafka/schema.ts";
-import { type RequestContext, serve } from "../context.ts";
-import { type Failure } from "../error_response.ts";
-import { refusalOf } from "../error_response.ts";
+import { type RequestContext, serve } from "../api/context.ts";
+import { type Failure } from "../common/error_response.ts";
+import { refusalOf } from "../common/error_response.ts";
 import { eachPartition, ledLog } from "./each_partition.ts";
 
 type PartitionResponse = InferInput<

@@ -20,16 +20,16 @@ import {
   describeConfigsResponse,
 } from "../../platform/wire/kafka/messages/describe_configs.ts";
 import type { InferInput } from "../../platform/wire/kafka/schema.ts";
-import type { Broker } from "../broker.ts";
+import type { Broker } from "../api/broker.ts";
 import {
   configTarget,
   isOfLoggers,
   needConfigRight,
   overridesOf,
-} from "../config/config_changes.ts";
-import { type RequestContext, serve } from "../context.ts";
-import { type Failure } from "../error_response.ts";
-import { refusalOf } from "../error_response.ts";
+} from "./configs/config_changes.ts";
+import { type RequestContext, serve } from "../api/context.ts";
+import { type Failure } from "../common/error_response.ts";
+import { refusalOf } from "../common/error_response.ts";
 import { describeLoggers } from "../monitor/loggers.ts";
 
 type ResourceRequest = DescribeConfigsRequest["resources"][number];

@@ -4,8 +4,8 @@ import {
   describeConnectionsRequest,
   describeConnectionsResponse,
 } from "../../platform/wire/kafka/messages/describe_connections.ts";
-import { serve } from "../context.ts";
-import type { BrokerConnection } from "../dispatch.ts";
+import { serve } from "../api/context.ts";
+import type { BrokerConnection } from "../dispatch/dispatch.ts";
 
 export const describeConnections = serve(
   describeConnectionsRequest,

@@ -14,8 +14,8 @@ import {
   describeLogDirsResponse,
 } from "../../platform/wire/kafka/messages/describe_log_dirs.ts";
 import type { InferInput } from "../../platform/wire/kafka/schema.ts";
-import type { Broker } from "../broker.ts";
-import { serve } from "../context.ts";
+import type { Broker } from "../api/broker.ts";
+import { serve } from "../api/context.ts";
 
 type Response = InferInput<typeof describeLogDirsResponse>;
 type DirectoryResponse = Response["results"][number];

@@ -28,10 +28,10 @@ import {
   OPERATIONS_NOT_ASKED,
   operationsOn,
 } from "../auth/authorized_operations.ts";
-import type { Broker } from "../broker.ts";
-import { brokersFor } from "../broker_endpoints.ts";
-import { type RequestContext, serve } from "../context.ts";
-import { offlineReplicas } from "../lifecycle/offline_replicas.ts";
+import type { Broker } from "../api/broker.ts";
+import { brokersFor } from "../api/broker_endpoints.ts";
+import { type RequestContext, serve } from "../api/context.ts";
+import { offlineReplicas } from "./offline_replicas.ts";
 import { describeElr } from "../../replication/metadata/eligible_replicas.ts";
 
 type Response = InferInput<typeof describeTopicPartitionsResponse>;

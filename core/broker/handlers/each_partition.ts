@@ -6,7 +6,7 @@ import { topicNameProblem } from "../../replication/metadata/topic_name.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
 import type { Partition } from "../../replication/replicas/partition.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
-import type { RequestContext } from "../context.ts";
+import type { RequestContext } from "../api/context.ts";
 
 interface NamedPartitions {
   readonly name: string;

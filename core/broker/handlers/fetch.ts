@@ -28,13 +28,13 @@ import {
   fetchResponse,
 } from "../../platform/wire/kafka/messages/fetch.ts";
 import type { InferInput } from "../../platform/wire/kafka/schema.ts";
-import type { Broker } from "../broker.ts";
-import { type RequestContext, serve } from "../context.ts";
+import type { Broker } from "../api/broker.ts";
+import { type RequestContext, serve } from "../api/context.ts";
 import { countRead } from "../monitor/traffic.ts";
 import { quotaUserOf, waitBeforeFetch } from "../quotas/client_throttle.ts";
 import { CurrentLeaders } from "../fetch/current_leaders.ts";
-import { refusalOf } from "../error_response.ts";
-import type { FetchPlan, WantedPartition } from "../fetch/fetch_sessions.ts";
+import { refusalOf } from "../common/error_response.ts";
+import type { FetchPlan, WantedPartition } from "../common/fetch_sessions.ts";
 import { ANY_REPLICA_SINCE, placeOfReader } from "../fetch/replica_selector.ts";
 import { answerFollower } from "../fetch/follower_fetch.ts";
 import type { FollowerId } from "../../replication/replicas/leader/follower_reads.ts";
@@ -46,7 +46,7 @@ import {
   readPartition,
   WHOLE_BATCH_SINCE,
 } from "../fetch/read_partition.ts";
-import { DownConversion, freedAfterUse } from "../workers/down_conversion.ts";
+import { DownConversion, freedAfterUse } from "../fetch/down_conversion.ts";
 
 type Response = InferInput<typeof fetchResponse>;
 type TopicResponse = Response["responses"][number];

@@ -17,11 +17,11 @@ import {
   findCoordinatorResponse,
 } from "../../platform/wire/kafka/messages/find_coordinator.ts";
 import type { InferInput } from "../../platform/wire/kafka/schema.ts";
-import type { Broker } from "../broker.ts";
-import { brokersFor } from "../broker_endpoints.ts";
-import { type RequestContext, serve } from "../context.ts";
-import { type Failure } from "../error_response.ts";
-import { refusalOf } from "../error_response.ts";
+import type { Broker } from "../api/broker.ts";
+import { brokersFor } from "../api/broker_endpoints.ts";
+import { type RequestContext, serve } from "../api/context.ts";
+import { type Failure } from "../common/error_response.ts";
+import { refusalOf } from "../common/error_response.ts";
 
 type Response = InferInput<typeof findCoordinatorResponse>;
 

@@ -20,9 +20,9 @@ import {
   alterFailure,
   alterResources,
   valueOf,
-} from "../config/alter_resources.ts";
-import { ResourceType } from "../config/config_changes.ts";
-import { serve } from "../context.ts";
+} from "./configs/alter_resources.ts";
+import { ResourceType } from "./configs/config_changes.ts";
+import { serve } from "../api/context.ts";
 
 type ResourceRequest = IncrementalAlterConfigsRequest["resources"][number];
 type Operation = ResourceRequest["configs"][number];

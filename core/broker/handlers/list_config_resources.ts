@@ -10,8 +10,8 @@ import {
   listConfigResourcesResponse,
 } from "../../platform/wire/kafka/messages/list_config_resources.ts";
 import type { ClusterImage } from "../../replication/metadata/cluster_image.ts";
-import { ResourceType } from "../config/config_changes.ts";
-import { serve } from "../context.ts";
+import { ResourceType } from "./configs/config_changes.ts";
+import { serve } from "../api/context.ts";
 
 export const listConfigResources = serve(
   listConfigResourcesRequest,

@@ -25,10 +25,10 @@ import {
   listOffsetsResponse,
 } from "../../platform/wire/kafka/messages/list_offsets.ts";
 import type { InferInput } from "../../platform/wire/kafka/schema.ts";
-import { type RequestContext, serve } from "../context.ts";
-import { refusalOf } from "../error_response.ts";
-import { isTiered } from "../features/tiered/remote_log_manager.ts";
-import type { Broker } from "../broker.ts";
+import { type RequestContext, serve } from "../api/context.ts";
+import { refusalOf } from "../common/error_response.ts";
+import { isTiered } from "../common/remote_logs.ts";
+import type { Broker } from "../api/broker.ts";
 import type { Partition } from "../../replication/replicas/partition.ts";
 
 type TopicRequest = ListOffsetsRequest["topics"][number];

@@ -33,9 +33,9 @@ import {
   operationsOn,
   operationsOnCluster,
 } from "../auth/authorized_operations.ts";
-import { brokersFor } from "../broker_endpoints.ts";
-import { type RequestContext, serve } from "../context.ts";
-import { offlineReplicas } from "../lifecycle/offline_replicas.ts";
+import { brokersFor } from "../api/broker_endpoints.ts";
+import { type RequestContext, serve } from "../api/context.ts";
+import { offlineReplicas } from "./offline_replicas.ts";
 
 type Response = InferInput<typeof metadataResponse>;
 type TopicResponse = Response["topics"][number];

@@ -5,7 +5,7 @@ import {
   type TestClient,
   until,
 } from "../../testing/fixtures/broker_fixture.ts";
-import type { RequestContext } from "../context.ts";
+import type { RequestContext } from "../api/context.ts";
 import { Authorizer } from "../auth/authorizer.ts";
 import { metadata } from "./metadata.ts";
 import { simHost } from "../../testing/sim/host.ts";

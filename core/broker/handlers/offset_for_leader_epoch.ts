@@ -11,8 +11,8 @@ import {
   offsetForLeaderEpochResponse,
 } from "../../platform/wire/kafka/messages/offset_for_leader_epoch.ts";
 import type { InferInput } from "../../platform/wire/kafka/schema.ts";
-import { type RequestContext, serve } from "../context.ts";
-import { refusalOf } from "../error_response.ts";
+import { type RequestContext, serve } from "../api/context.ts";
+import { refusalOf } from "../common/error_response.ts";
 
 type PartitionRequest =
   OffsetForLeaderEpochRequest["topics"][number]["partitions"][number];

@@ -15,7 +15,6 @@
 // (the new leader in the answer), KIP-890 (verification).
 
 import { RejectedRecordsError } from "../../platform/record/validate_checks.ts";
-import { isInternalTopic } from "../../replication/metadata/topic_name.ts";
 import { FrameError } from "../../platform/rpc/frame_reader.ts";
 import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
@@ -24,10 +23,10 @@ import {
   produceResponse,
 } from "../../platform/wire/kafka/messages/produce.ts";
 import type { InferInput } from "../../platform/wire/kafka/schema.ts";
-import { type RequestContext, serve } from "../context.ts";
+import { type RequestContext, serve } from "../api/context.ts";
 import { dropDuplicatePartitions } from "./produce_duplicates.ts";
 import { CurrentLeaders } from "../fetch/current_leaders.ts";
-import { failureOf, refusalOf } from "../error_response.ts";
+import { failureOf, refusalOf } from "../common/error_response.ts";
 import { countAppended, countRefused } from "../monitor/traffic.ts";
 import type {
   Appended,
@@ -36,18 +35,11 @@ import type {
 import {
   type ProducedTransaction,
   verifyProduced,
-} from "../transactions/produce_transactions.ts";
+} from "./transactions/produce_transactions.ts";
 import { reachAllReplicas } from "../../replication/replicas/leader/await_replication.ts";
-import { produceOrder } from "../request_order.ts";
-import {
-  requireValidated,
-  type Validated,
-  validateProduced,
-} from "../schemas/produce_validation.ts";
-import {
-  type Inspections,
-  inspectRequest,
-} from "../workers/inspect_request.ts";
+import { produceOrder } from "../api/request_order.ts";
+import { type Inspections, inspectRequest } from "./inspect_request.ts";
+import type { AppendSource, Reviews } from "../append/admission.ts";
 
 type Response = InferInput<typeof produceResponse>;
 type PartitionData =
@@ -114,13 +106,13 @@ export const produce = serve(produceRequest, produceResponse, {
 /** The results of the checks that a request may have to wait for before its append. */
 interface Checks {
   readonly inspections: Inspections | null;
-  readonly validated: Validated | null;
+  readonly reviews: Reviews | null;
   readonly transaction: ProducedTransaction | null;
 }
 
 const UNCHECKED: Checks = {
   inspections: null,
-  validated: null,
+  reviews: null,
   transaction: null,
 };
 
@@ -132,11 +124,14 @@ function prepare(
   if (inspections instanceof Promise) {
     return inspections.then((done) => prepare(request, context, done));
   }
-  const validating = validateProduced(request, context);
-  return validating === null
+  const reviewing = context.broker.admission.review(
+    request.topicData,
+    context.authorizer,
+  );
+  return reviewing === null
     ? verify(request, context, inspections, null)
-    : validating.then((validated) =>
-      verify(request, context, inspections, validated)
+    : reviewing.then((reviews) =>
+      verify(request, context, inspections, reviews)
     );
 }
 
@@ -144,19 +139,19 @@ function verify(
   request: ProduceRequest,
   context: RequestContext,
   inspections: Inspections | null,
-  validated: Validated | null,
+  reviews: Reviews | null,
 ): Checks | Promise<Checks> {
   const transaction = verifyProduced(request, context);
   if (transaction instanceof Promise) {
     return transaction.then((done) => ({
       inspections,
-      validated,
+      reviews,
       transaction: done,
     }));
   }
-  return (inspections ?? validated ?? transaction) === null
+  return (inspections ?? reviews ?? transaction) === null
     ? UNCHECKED
-    : { inspections, validated, transaction };
+    : { inspections, reviews, transaction };
 }
 
 function areAcksValid({ acks }: ProduceRequest): boolean {
@@ -235,7 +230,7 @@ function appendAll(
   return results;
 }
 
-interface AppendOptions extends Checks {
+interface AppendOptions extends Checks, AppendSource {
   readonly context: RequestContext;
   readonly nowMs: number;
   readonly produceVersion: number;
@@ -249,13 +244,16 @@ interface AppendOptions extends Checks {
 function appendOptions(
   { acks }: ProduceRequest,
   context: RequestContext,
-  { transaction, validated, inspections }: Checks,
+  { transaction, reviews, inspections }: Checks,
 ): AppendOptions {
   const { host, producerIds } = context.broker;
   return {
     context,
+    authorizer: context.authorizer,
+    mayWriteInternal: context.clientId === ADMIN_CLIENT_ID,
+    isMirror: false,
     transaction,
-    validated,
+    reviews,
     inspections,
     nowMs: host.clock.wallMs(),
     produceVersion: context.apiVersion,
@@ -273,18 +271,9 @@ function appendOne(
   options: AppendOptions,
   position: number,
 ): Outcome {
-  const { transaction, context: { broker, clientId, authorizer: rights } } =
-    options;
+  const { transaction, context: { broker } } = options;
   try {
-    rights.need("Write", "Topic", topic);
-    const partition = broker.partitions.get(topic, index);
-    if (isInternalTopic(topic) && clientId !== ADMIN_CLIENT_ID) {
-      throw new KafkaError(
-        "INVALID_TOPIC_EXCEPTION",
-        `Cannot append to internal topic ${topic}.`,
-      );
-    }
-    requireValidated(partition.log?.config, records, options.validated);
+    const partition = broker.admission.admit(topic, index, records, options);
     const inspected = options.inspections?.get(records ?? NO_RECORDS);
     const appended = partition.append(
       records ?? NO_RECORDS,

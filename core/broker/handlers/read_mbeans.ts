@@ -5,7 +5,7 @@ import {
   readMbeansRequest,
   readMbeansResponse,
 } from "../../platform/wire/kafka/messages/read_mbeans.ts";
-import { serve } from "../context.ts";
+import { serve } from "../api/context.ts";
 
 export const readMbeans = serve(readMbeansRequest, readMbeansResponse, {
   versions: [0, 0],

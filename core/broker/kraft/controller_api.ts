@@ -2,7 +2,7 @@
 
 import type { Access, Authorizer, ClientIdentity } from "../auth/authorizer.ts";
 import type { SaslAuthenticator } from "../auth/sasl_authenticator.ts";
-import type { Failure } from "../error_response.ts";
+import type { Failure } from "../common/error_response.ts";
 import { superUsersOf } from "../../platform/config/broker/broker_checks.ts";
 import type { ZooKeeperOptions } from "../../client/zookeeper/zookeeper_client.ts";
 import type { Voter } from "../../platform/config/broker/kraft_settings.ts";
@@ -24,7 +24,7 @@ import type { QuorumNet } from "./quorum_net.ts";
 
 type KeyedSchema = MessageSchema & { readonly key: number };
 
-/** What the APIs see of a controller; `Controller` documents each member. */
+/** What the APIs see of a controller; `KraftController` documents each member. */
 export interface ControllerState {
   readonly context: NodeContext;
   readonly net: QuorumNet;

@@ -12,8 +12,8 @@ import {
   featureFields,
   updateFeatures,
   updateFeaturesFailure,
-} from "../feature_levels.ts";
-import { apiRanges, checkApiVersionsRequest } from "../api_negotiation.ts";
+} from "../common/feature_levels.ts";
+import { apiRanges, checkApiVersionsRequest } from "../api/api_negotiation.ts";
 import {
   checkEndpointType,
   describeClusterFailure,

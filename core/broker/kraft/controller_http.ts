@@ -12,14 +12,14 @@ import {
   type HttpServer,
   startHttpServer,
 } from "../../platform/http/http_server.ts";
-import type { Controller } from "./controller.ts";
+import type { KraftController } from "./kraft_controller.ts";
 
 /**
  * @returns How to close the listeners.
  * @throws {HostError} If an address cannot be bound.
  */
 export async function serveControllerHttp(
-  controller: Controller,
+  controller: KraftController,
 ): Promise<() => void> {
   const { host, config, texts, trace } = controller.context;
   const keys = new ListenerTls({

@@ -11,11 +11,11 @@ import {
   bindListeners,
   type BoundListener,
   ownNameOf,
-} from "../bound_listeners.ts";
+} from "../config/bound_listeners.ts";
 import { Configuration } from "../config/configuration.ts";
 import { BrokerLimits } from "../config/limits.ts";
-import { answerBare } from "../dispatch.ts";
-import { refusalOf } from "../error_response.ts";
+import { answerBare } from "../dispatch/dispatch.ts";
+import { refusalOf } from "../common/error_response.ts";
 import type { Voter } from "../../platform/config/broker/kraft_settings.ts";
 import { BrokerMetrics } from "../../platform/metrics/broker_metrics.ts";
 import { FrameError } from "../../platform/rpc/frame_reader.ts";

@@ -20,7 +20,7 @@ import {
   addRaftVoterResponse,
 } from "../../platform/wire/kafka/messages/add_raft_voter.ts";
 import { ZERO_UUID } from "../../platform/wire/kafka/schema.ts";
-import { Controller } from "./controller.ts";
+import { KraftController } from "./kraft_controller.ts";
 import { controllerSecurity } from "./controller_security.ts";
 import { readFormattedStorage, rejectKafkaMetadata } from "./format.ts";
 import type { NodeContext } from "./node_context.ts";
@@ -34,7 +34,7 @@ const JOIN_TIMEOUT_MS = 10_000;
 export class KraftNode {
   readonly quorum: QuorumClient;
   /** `null` on a node without the controller role. */
-  readonly controller: Controller | null;
+  readonly controller: KraftController | null;
   readonly #context: NodeContext;
   #started: Promise<void> | null = null;
 
@@ -42,7 +42,7 @@ export class KraftNode {
     const { host, config, settings } = context;
     this.#context = context;
     const controller = this.controller = settings.isController
-      ? new Controller(
+      ? new KraftController(
         context,
         net,
         readFormattedStorage(host.disk, config, context.adoption?.log),
@@ -127,7 +127,7 @@ export class KraftNode {
   }
 
   /** @returns Why that failed; `null` if it did not. */
-  async #joinVoters(controller: Controller): Promise<string | null> {
+  async #joinVoters(controller: KraftController): Promise<string | null> {
     const { id, host, port } = await controller.listeners.self();
     const name = this.#context.settings.listenerName;
     try {

@@ -9,8 +9,8 @@ import {
   describeQuorumFailure,
   quorumResponse,
   type ReplicaState,
-} from "../metadata_quorum.ts";
-import { registrationPath } from "../lifecycle/fenced_brokers.ts";
+} from "../common/metadata_quorum.ts";
+import { registrationPath } from "../common/fenced_brokers.ts";
 import { connectZooKeeper } from "../../client/zookeeper/zookeeper_client.ts";
 import type { LeaderTerm } from "../../ensemble/quorum/leader_term.ts";
 import { leaderTermOf, roleOf } from "../../ensemble/server/server_view.ts";

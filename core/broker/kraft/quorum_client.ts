@@ -2,8 +2,8 @@
 // quorum's leader. It starts with the configured controllers and learns the current voters.
 
 import type { Trace } from "../../platform/base/trace.ts";
-import { failureOf } from "../error_response.ts";
-import type { ControllerQuorum } from "../metadata_quorum.ts";
+import { failureOf } from "../common/error_response.ts";
+import type { ControllerQuorum } from "../common/metadata_quorum.ts";
 import { lastingZnodes } from "../../client/zookeeper/lasting_znodes.ts";
 import { connectZnodes } from "../../client/zookeeper/networked_znodes.ts";
 import {
@@ -24,7 +24,7 @@ import type {
   MessageSchema,
 } from "../../platform/wire/kafka/schema.ts";
 import { Channel, votersOf } from "./channels.ts";
-import type { Controller } from "./controller.ts";
+import type { KraftController } from "./kraft_controller.ts";
 import { controllerApis } from "./controller_apis.ts";
 import type { NodeContext } from "./node_context.ts";
 import { ANY_NODE, asHostError, type QuorumNet } from "./quorum_net.ts";
@@ -50,7 +50,7 @@ export class QuorumClient implements ControllerQuorum {
   readonly #context: NodeContext;
   readonly #net: QuorumNet;
   /** The controller in this process, once it runs. */
-  readonly #local: () => Controller | null;
+  readonly #local: () => KraftController | null;
   /** The voters that a controller last reported. */
   #reported: readonly Voter[] = [];
   #nextIndex: number;
@@ -58,7 +58,7 @@ export class QuorumClient implements ControllerQuorum {
   constructor(
     context: NodeContext,
     net: QuorumNet,
-    local: () => Controller | null,
+    local: () => KraftController | null,
   ) {
     this.#context = context;
     this.#net = net;

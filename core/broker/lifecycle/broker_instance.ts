@@ -1,38 +1,39 @@
-// The parts of one run of a broker, from its startup to its shutdown. A part that is `null`
-// has not been opened yet, so a failed startup can close exactly what it opened.
+// One run of a broker: the parts that exist before its startup, and its state. Each phase of
+// the startup returns its own parts, and registers here how to close them.
 
 import { ERROR, stackOf } from "../../platform/base/trace.ts";
-import type { Access } from "../auth/authorizer.ts";
 import { ListenerTls } from "../auth/listener_tls.ts";
-import { type OwnName, ownNameOf } from "../bound_listeners.ts";
-import type { Broker, Trace } from "../broker.ts";
-import { BrokerServices } from "../broker_services.ts";
+import { type OwnName, ownNameOf } from "../config/bound_listeners.ts";
+import type { Broker, Trace } from "../api/broker.ts";
+import type { BrokerServices } from "./broker_services.ts";
 import { Configuration } from "../config/configuration.ts";
 import { BrokerLimits } from "../config/limits.ts";
 import { windowsOf } from "../config/start_settings.ts";
 import type { BrokerOptions } from "./broker_options.ts";
 import { MonitorServer } from "../monitor/monitor_server.ts";
-import { Monitoring } from "../monitor/monitoring.ts";
-import { RestartForRecovery } from "../recovery/join_coordinator.ts";
-import { MetadataKeeper } from "../recovery/metadata_keeper.ts";
-import { BrokerSchemas } from "../schemas/broker_schemas.ts";
+import { Monitoring } from "../common/monitoring.ts";
+import { RestartForRecovery } from "./join_coordinator.ts";
+import type { MetadataKeeper } from "../metadata_copy/metadata_keeper.ts";
 import { BrokerLogger, logLevels } from "../../platform/config/log_levels.ts";
-import type { ClusterMembership } from "../../replication/controller/cluster.ts";
 import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
-import type { Listener } from "../../platform/host/host.ts";
-import { LogDirs } from "../../log/directories/log_dirs.ts";
 import type { FilePool } from "../../log/segment/file_pool.ts";
 import { sharedFiles } from "../../log/segment/open_files.ts";
 import { BrokerMetrics } from "../../platform/metrics/broker_metrics.ts";
 import { ServerLog } from "../../platform/monitor/server_log.ts";
-import type { ObjectStore } from "../../platform/objects/object_store.ts";
-import { type LinkSecurity, UNSECURED } from "../../platform/rpc/client.ts";
 import { RpcServer } from "../../platform/rpc/server.ts";
 import {
   type FrameHandler,
   PendingAnswer,
 } from "../../platform/rpc/server_connection.ts";
 import { ClientQuotas } from "../../platform/security/quotas/client_quotas.ts";
+
+/** The parts of a broker whose startup is complete. */
+export interface Serving {
+  readonly broker: Broker;
+  readonly services: BrokerServices;
+  readonly znodes: ZnodeClient;
+  readonly keeper: MetadataKeeper;
+}
 
 export class BrokerInstance {
   readonly options: BrokerOptions;
@@ -46,24 +47,17 @@ export class BrokerInstance {
   readonly ownName: OwnName;
   readonly listenerTls: ListenerTls;
   readonly quotas: ClientQuotas;
-  readonly schemas = new BrokerSchemas();
   /** Resolves when the broker has failed or must restart. */
   readonly failed: Promise<Error>;
 
-  objectStore: ObjectStore | null = null;
-  links: LinkSecurity = UNSECURED;
-  jmx: Listener | null = null;
-  znodes: ZnodeClient | null = null;
-  cluster: ClusterMembership | null = null;
-  logDirs: LogDirs | null = null;
-  keeper: MetadataKeeper | null = null;
-  access: Access | null = null;
-  stopQuotas: () => void = () => {};
-  services: BrokerServices | null = null;
-  broker: Broker | null = null;
+  /** The result of the startup, for callbacks that may also run before it is complete. */
+  serving: Serving | null = null;
   /** The shutdown, once it has begun. */
   stopped: Promise<boolean> | null = null;
 
+  readonly #closers: (() => void)[] = [];
+  readonly #undoers: (() => Promise<void> | void)[] = [];
+  #endSession: () => void = () => {};
   #resolveFailed: (error: Error) => void = () => {};
   #handler: FrameHandler | null = null;
   #resolveServing: () => void = () => {};
@@ -145,11 +139,38 @@ export class BrokerInstance {
     this.#resolveServing();
   }
 
+  /** Registers a part to close before the logs, in a shutdown or after a failed startup. */
+  onClose(close: () => void): void {
+    this.#closers.push(close);
+  }
+
+  /** Registers a part to release after a failed startup; a shutdown does that in its own way. */
+  onUndo(undo: () => Promise<void> | void): void {
+    this.#undoers.push(undo);
+  }
+
+  /** Ends this session if the startup fails or is aborted. */
+  ownSession(znodes: ZnodeClient): void {
+    const end = () => znodes.close().catch(() => {});
+    this.#endSession = end;
+    this.onUndo(end);
+  }
+
+  /** Runs what `onClose` has registered, the newest first. */
+  closeParts(): void {
+    for (const close of this.#closers.splice(0).reverse()) close();
+  }
+
+  /** Runs what `onUndo` has registered, the newest first. */
+  async undo(): Promise<void> {
+    for (const undo of this.#undoers.splice(0).reverse()) await undo();
+  }
+
   /** Ends a startup that still waits for the coordinator or for a recovery. */
   abort(): void {
-    if (this.broker !== null) return;
+    if (this.serving !== null) return;
     this.#isAborted = true;
-    this.znodes?.close().catch(() => {});
+    this.#endSession();
   }
 
   /** Asks the owner to replace this instance, for a metadata recovery. */

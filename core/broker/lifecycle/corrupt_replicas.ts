@@ -8,7 +8,7 @@ import {
   partitionOf,
 } from "../../replication/metadata/cluster_image.ts";
 import type { LogDirs } from "../../log/directories/log_dirs.ts";
-import type { Trace } from "../broker.ts";
+import type { Trace } from "../api/broker.ts";
 
 /** Takes corrupt replicas offline before other brokers learn of this one. */
 export function withholdCorrupt(

@@ -2,13 +2,13 @@
 // recovers its logs, and registers.
 
 import { ERROR } from "../../platform/base/trace.ts";
-import type { BoundListener } from "../bound_listeners.ts";
+import type { BoundListener } from "../config/bound_listeners.ts";
 import {
   balanceSettings,
   expectedCluster,
   knownIdentity,
 } from "../config/start_settings.ts";
-import { wantedReplicas } from "../internal_topic.ts";
+import { wantedReplicas } from "../common/internal_topic.ts";
 import type { BrokerInstance } from "./broker_instance.ts";
 import { withholdCorrupt } from "./corrupt_replicas.ts";
 import { endedRegistration, noteRegistration } from "./last_registration.ts";
@@ -18,8 +18,8 @@ import {
   findNewerLog,
   joinCoordinator,
   RestartForRecovery,
-} from "../recovery/join_coordinator.ts";
-import { MetadataKeeper } from "../recovery/metadata_keeper.ts";
+} from "./join_coordinator.ts";
+import { MetadataKeeper } from "../metadata_copy/metadata_keeper.ts";
 import { dataDirectories } from "../../platform/config/broker/broker_checks.ts";
 import {
   brokerSessionTimeoutMs,
@@ -28,12 +28,14 @@ import {
 import { topicConfigFromBroker } from "../../platform/config/topic/topic_defaults.ts";
 import type { ClusterMembership } from "../../replication/controller/cluster.ts";
 import { openCluster } from "../../replication/controller/cluster_member.ts";
-import { beginRecovery } from "../../replication/controller/recovery/metadata_recovery.ts";
+import { beginRecovery } from "../../replication/controller/metadata_recovery/metadata_recovery.ts";
 import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
 import { stalledError } from "../../log/directories/log_directory_state.ts";
 import { LogDirs } from "../../log/directories/log_dirs.ts";
 import type { StorageReport } from "../../replication/metadata/broker_start.ts";
 import { endpointBetweenBrokers } from "../../replication/replicas/peer_brokers.ts";
+import { assert } from "../../platform/base/assert.ts";
+import type { LinkSecurity } from "../../platform/rpc/client.ts";
 
 /**
  * A broker that was killed is registered until its session expires; a server counts
@@ -42,14 +44,31 @@ import { endpointBetweenBrokers } from "../../replication/replicas/peer_brokers.
 const REGISTRATION_SHARE = 1.2;
 const REGISTRATION_MIN_MS = 4000;
 
+/** The result of binding the listeners and connecting to the coordinator. */
+export interface Connected {
+  readonly listeners: readonly BoundListener[];
+  readonly links: LinkSecurity;
+  readonly znodes: ZnodeClient;
+  readonly jmxPort: number | undefined;
+}
+
+/** The result of joining the cluster. */
+export interface Registered {
+  readonly cluster: ClusterMembership;
+  readonly logDirs: LogDirs;
+  readonly keeper: MetadataKeeper;
+}
+
 /** Resolves when the broker is registered, and its logs and its copy of the metadata are open. */
 export async function joinCluster(
   instance: BrokerInstance,
-  znodes: ZnodeClient,
-  listeners: readonly BoundListener[],
-): Promise<ClusterMembership> {
+  { listeners, links, znodes, jmxPort }: Connected,
+): Promise<Registered> {
   const { host, config, trace } = instance.options;
   const identity = knownIdentity(host, config);
+  // `openCluster` calls back before it returns; `beforeJoining` sets these.
+  let member: ClusterMembership | undefined;
+  let recovered: LogDirs | undefined;
   let storage: StorageReport | null = null;
   const recovery = { host, znodes, trace };
   const joined = await joinCoordinator(
@@ -68,11 +87,11 @@ export async function joinCluster(
     endpoints: listeners,
     endpointBetweenBrokers: (broker) =>
       endpointBetweenBrokers(broker, instance.configuration.config),
-    linkSecurity: instance.links,
+    linkSecurity: links,
     controlTimeoutMs: () =>
       instance.configuration.config["controller.socket.timeout.ms"],
     rack: config["broker.rack"],
-    jmxPort: instance.jmx?.address.port,
+    jmxPort,
     trace: instance.traceOf("controller"),
     uncleanElectionDefault: () =>
       instance.configuration.config["unclean.leader.election.enable"],
@@ -83,7 +102,7 @@ export async function joinCluster(
     },
     recovery: {
       describeLogs: (brokerId, queries) =>
-        instance.services?.describeLogs(brokerId, queries) ??
+        instance.serving?.services.describeLogs(brokerId, queries) ??
           Promise.resolve(queries.map(() => null)),
       timeoutMs: () =>
         instance.configuration.config["unclean.recovery.timeout.ms"],
@@ -93,22 +112,23 @@ export async function joinCluster(
     wantedReplicas: () =>
       wantedReplicas(
         instance.configuration.config,
-        instance.cluster?.image.topics.keys() ?? [],
+        member?.image.topics.keys() ?? [],
       ),
     onElected: (tookMs) => instance.metrics.elections.add(tookMs),
     isReplicaLost: (topic, index) =>
-      instance.logDirs?.isOffline(topic, index) === true ||
-      instance.broker?.partitions.find(topic, index)?.isSteppingAside === true,
+      recovered?.isOffline(topic, index) === true ||
+      instance.serving?.broker.partitions.find(topic, index)
+          ?.isSteppingAside === true,
     endedEpoch: () =>
       endedRegistration(
         host.disk,
         dataDirectories(config)[0],
-        instance.cluster!.brokerId,
+        member!.brokerId,
       ),
     // The logs are recovered first, so that no client is sent here to wait for that.
     beforeJoining: async (cluster) => {
-      await recoverLogs(instance, cluster);
-      const logDirs = instance.logDirs!;
+      member = cluster;
+      const logDirs = recovered = await recoverLogs(instance, cluster);
       const newer = findNewerLog(logDirs.logs(), cluster.image);
       if (newer !== undefined && !joined.wasRecovered) {
         trace(
@@ -132,24 +152,26 @@ export async function joinCluster(
     },
   });
   trackRegistration(instance, cluster);
-  instance.keeper = new MetadataKeeper({
+  assert(recovered, "Logs are recovered before the broker registers");
+  const keeper = new MetadataKeeper({
     ...recovery,
     cluster,
     joined,
-    logDirs: instance.logDirs!,
+    logDirs: recovered,
     isEmbedded: hasEmbeddedCoordinator(config),
     onRecovery: (reason) => instance.restart(reason),
   });
-  await instance.keeper.start();
-  return cluster;
+  instance.onClose(() => keeper.close());
+  await keeper.start();
+  return { cluster, logDirs: recovered, keeper };
 }
 
 async function recoverLogs(
   instance: BrokerInstance,
   cluster: ClusterMembership,
-): Promise<void> {
+): Promise<LogDirs> {
   const { host, config } = instance.options;
-  instance.cluster = cluster;
+  instance.onUndo(() => cluster.close().catch(() => {}));
   cluster.onLost(() =>
     instance.fail(
       "the end of its session with the coordinator",
@@ -158,7 +180,9 @@ async function recoverLogs(
   );
   instance.http.phase = "recovering";
   instance.configuration.update(cluster.image, cluster.brokerId);
-  instance.logDirs = await LogDirs.open({
+  // A directory can fail while the logs are being opened.
+  let opened: LogDirs | null = null;
+  opened = await LogDirs.open({
     host,
     files: instance.files,
     config,
@@ -173,36 +197,41 @@ async function recoverLogs(
     topicId: (topic) => cluster.image.topics.get(topic)?.topicId,
     report: instance.traceOf("logs"),
     onLoading: instance.options.onLoading,
-    onLogMoved: () => instance.services?.refresh(),
-    onDirectoryFailure: (path, error) => loseDirectory(instance, path, error),
-    onStallChanged: () => followStalls(instance),
+    onLogMoved: () => instance.serving?.services.refresh(),
+    onDirectoryFailure: (path, error) =>
+      loseDirectory(instance, { cluster, logDirs: opened }, path, error),
+    onStallChanged: () => followStalls(instance, cluster),
     activity: () => instance.metrics.bytesReceived + instance.metrics.bytesSent,
   });
+  instance.onUndo(() => opened.abandon());
+  return opened;
 }
 
 /** Sends the producers of a stalled disk elsewhere, and has the controller check its replicas. */
-function followStalls(instance: BrokerInstance): void {
-  for (const partition of instance.broker?.partitions ?? []) {
+function followStalls(
+  instance: BrokerInstance,
+  cluster: ClusterMembership,
+): void {
+  for (const partition of instance.serving?.broker.partitions ?? []) {
     const writer = partition.log?.writer;
     if (writer?.isStalled) {
       partition.diskStalled(stalledError(writer.path));
     }
   }
-  if (instance.stopped === null) instance.cluster?.replicasLost();
+  if (instance.stopped === null) cluster.replicasLost();
 }
 
 function loseDirectory(
   instance: BrokerInstance,
+  { cluster, logDirs }: { cluster: ClusterMembership; logDirs: LogDirs | null },
   path: string,
   error: Error,
 ): void {
   const { trace } = instance.options;
   trace(`The log directory "${path}" has failed: ${error.message}`, ERROR);
-  instance.services?.refresh();
-  instance.cluster?.replicasLost();
-  const isAnyOnline = instance.logDirs?.directories.some(({ state }) =>
-    state.isOnline
-  );
+  instance.serving?.services.refresh();
+  cluster.replicasLost();
+  const isAnyOnline = logDirs?.directories.some(({ state }) => state.isOnline);
   if (isAnyOnline === false) {
     instance.fail("the loss of its last log directory", error);
   }

@@ -23,7 +23,7 @@ import { ZERO_UUID } from "../../replication/metadata/uuid.ts";
 import { lineageOf } from "../../replication/metadata/tombstones.ts";
 import type { LogDirs } from "../../log/directories/log_dirs.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
-import type { Trace } from "../broker.ts";
+import type { Trace } from "../api/broker.ts";
 import type { Configuration } from "../config/configuration.ts";
 import {
   type LeaderContext,
@@ -32,7 +32,7 @@ import {
 } from "../../replication/replicas/partition.ts";
 import type { Partitions } from "../../replication/replicas/partitions.ts";
 import { LogTurns } from "./log_turns.ts";
-import { RetiredIndex } from "./retired_index.ts";
+import type { DeletedTopics } from "../deleted_topics/deleted_topics.ts";
 
 export interface MetadataPublisherOptions {
   readonly clock: Clock;
@@ -49,8 +49,7 @@ export interface MetadataPublisherOptions {
   readonly onAdded: () => void;
   /** Whether the metadata was recovered since the last run; its epochs then prove nothing. */
   readonly wasRecovered: boolean;
-  /** Whether a topic is known to be deleted. */
-  readonly hasTombstone: (topicId: string) => boolean;
+  readonly deleted: Pick<DeletedTopics, "hasTombstone" | "findRetired">;
   readonly trace: Trace;
 }
 
@@ -93,12 +92,10 @@ export class MetadataPublisher {
   readonly #obsolete = new Map<string, PartitionLog[]>();
   /** Partitions that were reassigned to or from this broker, whose logs are created or deleted in a later turn. */
   readonly #reassigned = new Set<Partition>();
-  readonly #retired: RetiredIndex;
   readonly #turns: LogTurns;
 
   constructor(options: MetadataPublisherOptions) {
     this.#options = options;
-    this.#retired = new RetiredIndex(options.logDirs);
     this.#turns = new LogTurns(
       options.clock,
       options.partitions,
@@ -130,7 +127,7 @@ export class MetadataPublisher {
     for (const topic of cluster.image.topics.values()) this.#addTopic(topic);
     const strangers = [...logDirs.logs()].filter(({ topic, topicId }) =>
       !cluster.image.topics.has(topic) &&
-      (topicId === null || !this.#options.hasTombstone(topicId))
+      (topicId === null || !this.#options.deleted.hasTombstone(topicId))
     );
     if (strangers.length > 0) trace(ofNoTopic(strangers));
     this.#isStarting = false;
@@ -456,7 +453,10 @@ export class MetadataPublisher {
         config: this.topicConfig(topic),
         isNew: !this.#isStarting || image.partitionEpoch === -1,
       };
-      const retired = this.#retired.find(topic.topicId, image.index);
+      const retired = this.#options.deleted.findRetired(
+        topic.topicId,
+        image.index,
+      );
       if (retired === undefined) return logDirs.createLog(wanted);
       trace(
         `Restoring ${topic.name}-${image.index} from "${retired.place.path}"`,

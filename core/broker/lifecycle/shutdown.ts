@@ -2,7 +2,7 @@
 // requests, close the logs and mark them clean, end the session.
 
 import { stackOf } from "../../platform/base/trace.ts";
-import type { BrokerInstance } from "./broker_instance.ts";
+import type { BrokerInstance, Serving } from "./broker_instance.ts";
 import { controlledShutdown } from "./controlled_shutdown.ts";
 import type { ClusterMembership } from "../../replication/controller/cluster.ts";
 
@@ -17,8 +17,11 @@ const STOP_GRACE_MS = 400;
  *
  * @returns False if the next start will have to recover.
  */
-export function shutDown(instance: BrokerInstance): Promise<boolean> {
-  return instance.stopped ??= stop(instance);
+export function shutDown(
+  instance: BrokerInstance,
+  serving: Serving,
+): Promise<boolean> {
+  return instance.stopped ??= stop(instance, serving);
 }
 
 /** Closes what a failed startup has opened. */
@@ -27,63 +30,61 @@ export async function undoStartup(instance: BrokerInstance): Promise<void> {
   instance.http.close();
   instance.listenerTls.close();
   await instance.rpcServer.close(0);
-  closeParts(instance);
-  instance.logDirs?.abandon();
-  await instance.cluster?.close().catch(() => {});
-  await instance.znodes?.close().catch(() => {});
+  instance.closeParts();
+  await instance.undo();
 }
 
-async function stop(instance: BrokerInstance): Promise<boolean> {
+async function stop(
+  instance: BrokerInstance,
+  serving: Serving,
+): Promise<boolean> {
+  const { broker, keeper, znodes } = serving;
+  const { cluster, logDirs } = broker;
   instance.monitoring.isStopping = true;
   instance.http.phase = "stopping";
   if (!instance.hasFailed && !instance.isRestarting) {
-    await quietly(instance, "save the trash", () => saveTrash(instance));
-    await leaveLeaders(instance);
+    await quietly(
+      instance,
+      "save the trash",
+      () => saveTrash(instance, serving),
+    );
+    await leaveLeaders(instance, serving);
   }
   instance.rpcServer.stopAccepting();
-  instance.broker?.purgatory.expireAll();
-  instance.broker?.transactions.close();
-  instance.broker?.groups.close();
+  broker.purgatory.expireAll();
+  broker.transactions.close();
+  broker.groups.close();
   instance.listenerTls.close();
   await instance.rpcServer.close(instance.hasFailed ? 0 : STOP_GRACE_MS);
-  if (!instance.hasFailed) await instance.keeper?.save();
+  if (!instance.hasFailed) await keeper.save();
   // Apache Kafka and earlier releases would delete an undeleted topic's logs in the trash.
-  while (!instance.hasFailed && instance.broker?.partitions.creation) {
-    await instance.broker.partitions.creation;
+  while (!instance.hasFailed && broker.partitions.creation) {
+    await broker.partitions.creation;
   }
-  closeParts(instance);
-  const cluster = instance.cluster!;
-  const logDirs = instance.logDirs!;
+  instance.closeParts();
   if (instance.hasFailed) logDirs.abandon();
   const isClean = !instance.hasFailed &&
     await logDirs.close({ brokerEpoch: cluster.brokerEpoch });
   await quietly(instance, "leave the cluster", () => leave(instance, cluster));
-  await quietly(instance, "end the session", () => instance.znodes!.close());
+  await quietly(instance, "end the session", () => znodes.close());
   instance.http.close();
   return isClean;
 }
 
-function closeParts(instance: BrokerInstance): void {
-  instance.access?.store.close();
-  instance.stopQuotas();
-  instance.keeper?.close();
-  instance.services?.close();
-  instance.monitoring.close();
-  instance.schemas.close();
-  instance.jmx?.close();
-}
-
-async function leaveLeaders(instance: BrokerInstance): Promise<void> {
+async function leaveLeaders(
+  instance: BrokerInstance,
+  { broker, services }: Serving,
+): Promise<void> {
   const { config } = instance.configuration;
   await controlledShutdown({
     clock: instance.options.host.clock,
-    cluster: instance.cluster!,
-    partitions: instance.broker!.partitions,
-    peers: instance.services!.peers,
+    cluster: broker.cluster,
+    partitions: broker.partitions,
+    peers: services.peers,
     config,
     trace: instance.options.trace,
   });
-  instance.services!.replication.stopFetchers();
+  services.replication.stopFetchers();
 }
 
 /**
@@ -98,10 +99,14 @@ function leave(
 }
 
 /** Finishes recent topic deletions, in case Apache Kafka or an earlier release leads next. */
-async function saveTrash(instance: BrokerInstance): Promise<void> {
-  const { groups, trash } = instance.broker!;
+async function saveTrash(
+  instance: BrokerInstance,
+  { broker, services }: Serving,
+): Promise<void> {
+  const { groups } = broker;
+  const { deleted } = services;
   if (groups.cleaning !== null) await withinLimit(instance, groups.cleaning);
-  if (trash.hasUnsaved) await withinLimit(instance, trash.save());
+  if (deleted.hasUnsaved) await withinLimit(instance, deleted.save());
 }
 
 function withinLimit(

@@ -1,44 +1,47 @@
 // The last step of a broker's startup: it starts the services and opens the listeners to requests.
 
-import { assert } from "../../platform/base/assert.ts";
-import { servedApis } from "../apis.ts";
 import { SaslListeners } from "../auth/sasl_listeners.ts";
-import type { BoundListener } from "../bound_listeners.ts";
-import { type Broker, makeBroker } from "../broker.ts";
-import { BrokerServices } from "../broker_services.ts";
-import { dispatcher } from "../dispatch.ts";
-import { FetchSessions } from "../fetch/fetch_sessions.ts";
-import type { BrokerInstance } from "./broker_instance.ts";
-import { readFencedBrokers } from "./fenced_brokers.ts";
+import { makeBroker } from "../api/broker.ts";
+import { BrokerServices } from "./broker_services.ts";
+import { dispatcher } from "../dispatch/dispatch.ts";
+import { FetchSessions } from "../common/fetch_sessions.ts";
+import type { BrokerInstance, Serving } from "./broker_instance.ts";
+import { readFencedBrokers } from "../common/fenced_brokers.ts";
 import { requestTraces } from "../monitor/request_traces.ts";
-import type { ClusterMembership } from "../../replication/controller/cluster.ts";
+import type { Connected, Registered } from "./join_cluster.ts";
+import type { FeatureSet } from "./feature_set.ts";
+import type { Access } from "../auth/authorizer.ts";
+import type { Served } from "../api/feature.ts";
 
-/** Returns what the request handlers see. */
+/** What the earlier phases of the startup have returned. */
+interface Prepared extends Connected, Registered {
+  readonly features: FeatureSet;
+  readonly logins: SaslListeners;
+  readonly access: Access | null;
+}
+
 export function startServing(
   instance: BrokerInstance,
-  cluster: ClusterMembership,
-  bound: readonly BoundListener[],
-  logins: SaslListeners,
-): Broker {
+  prepared: Prepared,
+): Serving {
   const { host, config, trace } = instance.options;
-  assert(instance.logDirs !== null, "Logs are opened before they are served");
-  const services = instance.services = new BrokerServices(
-    instance.configuration,
-    {
-      host,
-      cluster,
-      trace,
-      logDirs: instance.logDirs,
-      metrics: instance.metrics,
-      znodes: instance.znodes!,
-      keeper: instance.keeper!,
-      links: instance.links,
-      objectStore: instance.objectStore,
-      listenerTls: instance.listenerTls,
-      traceOf: (part) => instance.traceOf(part),
-    },
-  );
-  services.start(bound, instance.ownName);
+  const { listeners: bound, logins, links, znodes } = prepared;
+  const { cluster, logDirs, keeper, features, access } = prepared;
+  const traceOf = instance.traceOf.bind(instance);
+  const services = new BrokerServices(instance.configuration, {
+    host,
+    cluster,
+    trace,
+    logDirs,
+    metrics: instance.metrics,
+    znodes,
+    keeper,
+    links,
+    remoteLogs: () => features.remoteLogs,
+    listenerTls: instance.listenerTls,
+    traceOf,
+  });
+  instance.onClose(() => services.close());
   const broker = makeBroker(instance.configuration, {
     ...services.parts,
     host,
@@ -46,11 +49,11 @@ export function startServing(
     clusterId: cluster.clusterId,
     cluster,
     quorum: instance.options.quorum ?? null,
-    fencedBrokers: () => readFencedBrokers(instance.znodes!, cluster.image),
-    access: instance.access,
+    fencedBrokers: () => readFencedBrokers(znodes, cluster.image),
+    access,
     quotas: instance.quotas,
     listenerTls: instance.listenerTls,
-    logDirs: instance.logDirs,
+    logDirs,
     fetchSessions: new FetchSessions({
       slotCount: config["max.incremental.fetch.session.cache.slots"],
       onEvicted: () => instance.metrics.sessionEvictions.count++,
@@ -59,34 +62,40 @@ export function startServing(
     answerRoomBytes: () => instance.rpcServer.answerRoomBytes,
     metrics: instance.metrics,
     monitoring: instance.monitoring,
-    schemas: instance.schemas,
+    features,
     log: instance.log,
     trace,
   });
-  instance.broker = broker;
+  const serving = instance.serving = { broker, services, znodes, keeper };
+  services.start(bound, instance.ownName);
+  const served: Served = {
+    broker,
+    peers: services.peers,
+    deleted: services.deleted,
+    links,
+    keeper,
+    logins,
+    session: znodes,
+    apis: features.apis,
+    endpoints: bound,
+    texts: instance.options.overrides,
+    traceOf,
+  };
+  instance.onClose(() => features.stop());
+  const apis = features.start(served);
+  instance.onClose(() => instance.monitoring.close());
   instance.monitoring.start(broker);
   const { sendSpan } = instance.options;
   if (sendSpan) instance.monitoring.onRequest = requestTraces(broker, sendSpan);
   for (const { listener } of bound) instance.metrics.listener(listener);
   const handler = dispatcher({
     broker,
-    apis: instance.options.wrapApis?.(servedApis) ?? servedApis,
+    apis,
     logins,
     certificates: instance.listenerTls,
     pool: () => instance.rpcServer.pool,
   });
-  const { overrides: texts, forConsole } = instance.options;
-  const served = {
-    broker,
-    peers: services.peers,
-    logins,
-    session: instance.znodes!,
-    endpoints: bound,
-    texts,
-    forConsole,
-  };
   instance.http.serve(served);
-  instance.schemas.serve(served, instance.links);
   instance.serveWith(handler);
-  return broker;
+  return serving;
 }

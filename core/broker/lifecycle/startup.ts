@@ -6,13 +6,13 @@ import type { Access } from "../auth/authorizer.ts";
 import { linkSecurity } from "../auth/inter_broker_security.ts";
 import { SaslListeners } from "../auth/sasl_listeners.ts";
 import { ScramCredentials } from "../auth/scram_credentials.ts";
-import { bindListeners } from "../bound_listeners.ts";
+import { bindListeners } from "../config/bound_listeners.ts";
 import { keptOverrides } from "../config/listener_overrides.ts";
 import { knownIdentity, rejectKraftData } from "../config/start_settings.ts";
 import type { BrokerInstance } from "./broker_instance.ts";
 import type { RunningBroker } from "./broker_options.ts";
-import { keepRegistration } from "./fenced_brokers.ts";
-import { joinCluster } from "./join_cluster.ts";
+import { keepRegistration } from "../common/fenced_brokers.ts";
+import { type Connected, joinCluster } from "./join_cluster.ts";
 import { shutDown } from "./shutdown.ts";
 import { startServing } from "./start_serving.ts";
 import { timedZnodes } from "../monitor/timed_znodes.ts";
@@ -26,36 +26,81 @@ import {
   type BrokerListener,
   brokerListeners,
 } from "../../platform/config/broker/listeners.ts";
-import { ConfigError } from "../../platform/config/config_error.ts";
 import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
 import type { Listener } from "../../platform/host/host.ts";
 import type { TlsThreading } from "../../platform/host/tls/tls.ts";
-import {
-  type ObjectStore,
-  ObjectStoreError,
-} from "../../platform/objects/object_store.ts";
-import { openObjectStore } from "../../platform/objects/open_store.ts";
 import { AclStore } from "../../platform/security/acl/acl_store.ts";
+import { FeatureSet } from "./feature_set.ts";
+import { builtInFeatures } from "../features/mod.ts";
 
 /** Resolves when the broker serves. After a rejection, call `undoStartup`. */
 export async function startUp(
   instance: BrokerInstance,
 ): Promise<RunningBroker> {
-  const { host, config, trace } = instance.options;
-  await instance.http.listen(httpListeners(config), {
-    open: (listener) => openTls(instance, listener),
+  const { trace, quorum } = instance.options;
+  const features = await openFeatures(instance);
+  const connected = await connect(instance);
+  const { listeners, znodes } = connected;
+  const registered = await joinCluster(instance, connected);
+  if (quorum?.kind === "controllers") {
+    await keepRegistration(znodes, registered.cluster.brokerId);
+  }
+  const access = await openAccess(instance, znodes);
+  instance.onClose(() => access?.store.close());
+  instance.onClose(await followQuotas(znodes, instance.quotas, trace));
+  const serving = startServing(instance, {
+    ...connected,
+    ...registered,
+    features,
+    access,
   });
-  await instance.schemas.listen(
-    config,
-    (each) => openTls(instance, each),
-    trace,
-  );
+  const { broker } = serving;
+  if (instance.options.beforeReady !== undefined) {
+    instance.http.phase = "applying";
+    try {
+      await instance.options.beforeReady(broker, listeners[0].listener);
+    } catch (error) {
+      await shutDown(instance, serving);
+      throw error;
+    }
+    instance.http.phase = "serving";
+  }
+  return {
+    broker,
+    addresses: listeners,
+    httpAddresses: instance.http.addresses,
+    failed: instance.failed,
+    shutdown: () => shutDown(instance, serving),
+  };
+}
+
+/** Binds the HTTP ports first, so that they can report the progress of the startup. */
+async function openFeatures(instance: BrokerInstance): Promise<FeatureSet> {
+  const { host, config, trace, features = [] } = instance.options;
+  const open = (listener: BrokerListener) => openTls(instance, listener);
+  await instance.http.listen(httpListeners(config), { open });
   rejectKraftData(host, config);
-  instance.objectStore = await openStore(instance);
+  return await FeatureSet.open([
+    ...builtInFeatures(instance.options),
+    ...features,
+  ], {
+    host,
+    config,
+    trace,
+    openTls: open,
+    onClose: (close) => instance.onClose(close),
+  });
+}
+
+/** Binds the listeners, and opens the session with the coordinator. */
+async function connect(
+  instance: BrokerInstance,
+): Promise<Connected & { logins: SaslListeners }> {
+  const { host, config } = instance.options;
   const wanted = brokerListeners(config);
-  await foreseeKeys(instance, wanted);
+  const earlySession = await foreseeKeys(instance, wanted);
   const logins = loginsAt(instance, wanted);
-  instance.links = linkSecurity({
+  const links = linkSecurity({
     host,
     config,
     texts: instance.configuration.texts,
@@ -70,70 +115,37 @@ export async function startUp(
     { open: (listener) => openTls(instance, listener) },
     (name) => tlsThreading(instance, name),
   );
-  instance.jmx = await startJmx(instance);
-  const znodes = await session(instance);
+  const jmx = await startJmx(instance);
+  instance.onClose(() => jmx?.close());
+  const znodes = earlySession ?? await openSession(instance);
   if (instance.isAborted) throw new Error("The start was aborted");
-  const cluster = await joinCluster(instance, znodes, listeners);
-  if (instance.options.quorum?.kind === "controllers") {
-    await keepRegistration(znodes, cluster.brokerId);
-  }
-  instance.access = await openAccess(instance, znodes);
-  instance.stopQuotas = await followQuotas(znodes, instance.quotas, trace);
-  const broker = startServing(instance, cluster, listeners, logins);
-  if (instance.options.beforeReady !== undefined) {
-    instance.http.phase = "applying";
-    try {
-      await instance.options.beforeReady(broker, listeners[0].listener);
-    } catch (error) {
-      await shutDown(instance);
-      throw error;
-    }
-    instance.http.phase = "serving";
-  }
-  return {
-    broker,
-    addresses: listeners,
-    httpAddresses: instance.http.addresses,
-    failed: instance.failed,
-    shutdown: () => shutDown(instance),
-  };
+  return { listeners, logins, links, znodes, jmxPort: jmx?.address.port };
 }
 
-/** Sends no request: a broker also starts while the store is down. */
-async function openStore(
-  instance: BrokerInstance,
-): Promise<ObjectStore | null> {
-  const { host, config, openStore } = instance.options;
-  const key = "remote.log.storage.url";
-  const url = config[key];
-  if (!url) return null;
-  try {
-    return await (openStore?.(url) ??
-      openObjectStore(url, { host, env: () => undefined }));
-  } catch (error) {
-    if (!(error instanceof ObjectStoreError)) throw error;
-    throw new ConfigError(`${key}: ${error.message}`, { key });
-  }
-}
-
-/** Stores and passwords may have been changed since the file was written. */
+/**
+ * Stores and passwords may have been changed since the file was written.
+ *
+ * @returns The session, if one had to be opened for that.
+ */
 async function foreseeKeys(
   instance: BrokerInstance,
   listeners: readonly BrokerListener[],
-): Promise<void> {
+): Promise<ZnodeClient | null> {
   const { host, config } = instance.options;
   const hasKeys = config["password.encoder.secret"] !== null ||
     listeners.some(({ securityProtocol }) => securityProtocol.endsWith("SSL"));
-  if (!hasKeys) return;
+  if (!hasKeys) return null;
   const { brokerId, clusterId } = knownIdentity(host, config);
   if (
     brokerId < 0 || (clusterId === null && hasEmbeddedCoordinator(config))
   ) {
-    return;
+    return null;
   }
+  const znodes = await openSession(instance);
   instance.configuration.foresee(
-    await keptOverrides(await session(instance), brokerId, instance.options),
+    await keptOverrides(znodes, brokerId, instance.options),
   );
+  return znodes;
 }
 
 function loginsAt(
@@ -151,9 +163,9 @@ function loginsAt(
     trace,
     metrics: instance.metrics,
     findToken: (id, mechanism) =>
-      instance.broker!.delegationTokens.account(id, mechanism),
+      instance.serving!.broker.delegationTokens.account(id, mechanism),
     findAccount: (user, mechanism) => {
-      accounts ??= new ScramCredentials(instance.cluster!);
+      accounts ??= new ScramCredentials(instance.serving!.broker.cluster);
       return accounts.find(user, mechanism);
     },
   });
@@ -190,18 +202,20 @@ async function startJmx(instance: BrokerInstance): Promise<Listener | null> {
   const { startBrokerJmx } = await import("../monitor/broker_jmx.ts");
   return await startBrokerJmx(
     { host, config, inheritedPort: jmxPort, trace },
-    () => instance.broker,
+    () => instance.serving?.broker ?? null,
     (listener) => openTls(instance, listener),
   );
 }
 
-async function session(instance: BrokerInstance): Promise<ZnodeClient> {
+async function openSession(instance: BrokerInstance): Promise<ZnodeClient> {
   const { host, connectZnodes } = instance.options;
-  return instance.znodes ??= timedZnodes(
+  const znodes = timedZnodes(
     await connectZnodes(instance.traceOf("session")),
     host.clock,
     instance.metrics.session,
   );
+  instance.ownSession(znodes);
+  return znodes;
 }
 
 /** No client is served before the ACLs are loaded. */

@@ -9,6 +9,8 @@ import {
   TestBroker,
 } from "../../testing/fixtures/broker_fixture.ts";
 import { simHost } from "../../testing/sim/host.ts";
+import { brokerMbeans } from "../monitor/broker_mbeans.ts";
+import { parseName } from "../../platform/monitor/object_name.ts";
 
 const STRAY = /^t-0\.[0-9a-f]{32}-stray$/;
 const LONG_MS = 600_000;
@@ -70,7 +72,10 @@ Deno.test("Retention does not apply to a log whose topic the metadata lacks", as
     const second = await TestBroker.start(sim.host);
     await sleep(clock, LONG_MS);
     strictEqual(second.broker.logDirs.log("t", 0)!.logStartOffset, 0);
-    strictEqual(second.broker.trash.setAsideLogs.length, 1);
+    const mbean = brokerMbeans(second.broker).find(
+      parseName("kq:type=SetAsideLogs"),
+    )!;
+    strictEqual(mbean.read(mbean.attribute("LogCount")!), 1);
     await second.stop();
   });
 });

@@ -10,7 +10,7 @@ import {
 } from "../../platform/monitor/jmx/jmx_server.ts";
 import { MbeanTable } from "../../platform/monitor/mbean_table.ts";
 import { tlsListening } from "../../platform/security/tls/secured_net.ts";
-import type { Broker } from "../broker.ts";
+import type { Broker } from "../api/broker.ts";
 import { brokerMbeans } from "./broker_mbeans.ts";
 
 /** Its keys are `ssl.*`, or `listener.name.jmx.ssl.*`; a password says who a client is. */

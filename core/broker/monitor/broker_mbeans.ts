@@ -14,8 +14,7 @@ import {
   processRows,
   type Program,
 } from "../../platform/monitor/process_mbeans.ts";
-import { isInTrash } from "../../log/directories/retired_logs.ts";
-import type { Broker } from "../broker.ts";
+import type { Broker } from "../api/broker.ts";
 import { certificateRows } from "./certificate_mbeans.ts";
 import { shareRows } from "./share_mbeans.ts";
 import { groupRows } from "./group_mbeans.ts";
@@ -24,7 +23,6 @@ import { networkRows } from "./network_mbeans.ts";
 import { quotaRows } from "./quota_mbeans.ts";
 import { replicaRows } from "./replica_mbeans.ts";
 import { requestRows } from "./request_mbeans.ts";
-import { tieredRows } from "./tiered_mbeans.ts";
 import { dataLossRows } from "./data_loss_mbeans.ts";
 
 /** Kafka's numbers. */
@@ -46,13 +44,12 @@ function allRows(broker: Broker): MbeanRow[] {
     ...requestRows(broker),
     ...networkRows(broker),
     ...logRows(broker),
-    ...tieredRows(broker),
+    ...broker.features.mbeans(),
     ...groupRows(broker),
     ...shareRows(broker),
     ...quotaRows(broker),
     ...serverRows(broker),
     ...sessionRows(broker),
-    ...retiredLogRows(broker),
     ...certificateRows(broker),
     ...program === null ? [] : programRows(broker, program),
   ];
@@ -83,26 +80,6 @@ function serverRows(
       double: {
         LoopBusyShare: () => Math.min(1, metrics.busy.oneMinuteRate),
         LoopBusySeconds: () => vitals?.loopBusySeconds() ?? 0,
-      },
-    }),
-  ];
-}
-
-function retiredLogRows({ trash, logDirs }: Broker): MbeanRow[] {
-  const sizeOf = (logs: readonly { sizeBytes: number }[]) =>
-    logs.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
-  const trashed = () => logDirs.retired().filter(isInTrash);
-  return [
-    ...new Rows("kq:type=SetAsideLogs", only(null)).plain({
-      long: {
-        LogCount: () => trash.setAsideLogs.length,
-        SizeBytes: () => sizeOf(trash.setAsideLogs),
-      },
-    }),
-    ...new Rows("kq:type=Trash", only(null)).plain({
-      long: {
-        LogCount: () => trashed().length,
-        SizeBytes: () => sizeOf(trashed()),
       },
     }),
   ];

@@ -29,10 +29,10 @@ import {
   fetchRequest,
   fetchResponse,
 } from "../../platform/wire/kafka/messages/fetch.ts";
-import type { RequestContext } from "../context.ts";
+import type { RequestContext } from "../api/context.ts";
 import { PeerBrokers } from "../../replication/replicas/peer_brokers.ts";
 import { brokerMbeans } from "./broker_mbeans.ts";
-import { withinLimit } from "./cluster_share.ts";
+import { withinLimit } from "./cluster_sample.ts";
 import { mbeanValues } from "./mbean_values.ts";
 import { metricsRoutes } from "./metrics_routes.ts";
 import { requestTraces } from "./request_traces.ts";

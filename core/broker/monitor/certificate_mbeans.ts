@@ -7,7 +7,7 @@ import { type MbeanRow, Rows, subjects } from "../../platform/monitor/mbean.ts";
 import { derValues } from "../../platform/base/der.ts";
 import { derOf, pemBlocks } from "../../platform/security/tls/pem.ts";
 import { subjectOf } from "../../platform/security/tls/subject.ts";
-import type { Broker } from "../broker.ts";
+import type { Broker } from "../api/broker.ts";
 
 /** Of the version, which certificates of the first lack. */
 const VERSION_TAG = 0xa0;

@@ -6,7 +6,7 @@ import {
   Rows,
   subjects,
 } from "../../platform/monitor/mbean.ts";
-import type { Broker } from "../broker.ts";
+import type { Broker } from "../api/broker.ts";
 import { PARTITION_TAGS } from "./replica_mbeans.ts";
 
 export function dataLossRows({ metrics, cluster }: Broker): MbeanRow[] {

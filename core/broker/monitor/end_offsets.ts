@@ -9,7 +9,7 @@ import {
 import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import { HostError } from "../../platform/host/host.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
-import type { Broker } from "../broker.ts";
+import type { Broker } from "../api/broker.ts";
 import type { PeerBrokers } from "../../replication/replicas/peer_brokers.ts";
 
 const LIST_OFFSETS = exchange(listOffsetsRequest, listOffsetsResponse);

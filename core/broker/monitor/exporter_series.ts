@@ -4,7 +4,7 @@
 
 import { only, subjects, sumOf } from "../../platform/monitor/mbean.ts";
 import { type Series, seriesOf } from "../../platform/monitor/prometheus.ts";
-import type { Broker } from "../broker.ts";
+import type { Broker } from "../api/broker.ts";
 import type { Partition } from "../../replication/replicas/partition.ts";
 import {
   type ClusterShare,
@@ -13,7 +13,7 @@ import {
   type Position,
   POSITION_SUMS,
   withinLimit,
-} from "./cluster_share.ts";
+} from "./cluster_sample.ts";
 import { isUnderReplicated, PARTITION_TAGS } from "./replica_mbeans.ts";
 
 /** @param samplesMax Of single partitions; lags are the last to be left out. */

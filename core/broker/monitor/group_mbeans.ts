@@ -9,7 +9,7 @@ import {
   Rows,
   sumOf,
 } from "../../platform/monitor/mbean.ts";
-import type { Broker } from "../broker.ts";
+import type { Broker } from "../api/broker.ts";
 
 /** The groups that this broker currently coordinates, each with its shard's offsets. */
 export function* coordinatedGroups({ groups }: Broker) {

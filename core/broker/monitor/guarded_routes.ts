@@ -8,20 +8,8 @@
 // (*) Open to all clients with http.metrics.open.
 
 import type { HttpListener } from "../../platform/config/broker/http_listeners.ts";
-import { configOfListener } from "../../platform/config/broker/listener_keys.ts";
-import {
-  type ConsoleProgram,
-  ConsoleRoutes,
-} from "../features/console/console_routes.ts";
-import {
-  HttpUsers,
-  loginNeeded,
-  type LoginWay,
-} from "../features/console/http_users.ts";
-import type { WayIn } from "../features/console/way_in.ts";
+import { HttpUsers, loginNeeded, type LoginWay } from "../auth/http_users.ts";
 import type { BrokerEndpoint } from "../../replication/metadata/cluster_image.ts";
-import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
-import { joinHostPort } from "../../platform/host/node/connection.ts";
 import {
   type HttpAnswer,
   HttpRefusal,
@@ -30,32 +18,18 @@ import type { HttpRequest } from "../../platform/http/http_request.ts";
 import type { HttpRoute } from "../../platform/http/http_server.ts";
 import { isOwnHost } from "../../platform/http/site_guard.ts";
 import { CLUSTER_NAME } from "../../platform/security/acl/rule.ts";
-import type { SaslListeners } from "../auth/sasl_listeners.ts";
 import { Authorizer } from "../auth/authorizer.ts";
-import { metricsRoutes, type Monitored } from "./metrics_routes.ts";
-
-/** What there is once the broker serves. */
-export interface Served extends Monitored {
-  readonly session: Pick<ZnodeClient, "livesUntilMs">;
-  readonly logins: SaslListeners;
-  /** As they were advertised at the start. */
-  readonly endpoints: readonly BrokerEndpoint[];
-  /** All keys as they were given. */
-  readonly texts: ReadonlyMap<string, string>;
-  /** Without it there is no console. */
-  readonly forConsole: ConsoleProgram | undefined;
-}
+import { metricsRoutes } from "./metrics_routes.ts";
+import type { Served } from "../api/feature.ts";
 
 export class GuardedRoutes {
   readonly #served: Served;
   readonly #users: HttpUsers;
   readonly #metrics: HttpRoute;
-  readonly #console: ConsoleRoutes | null;
 
   constructor(served: Served) {
-    const { broker, forConsole } = this.#served = served;
-    const { host, brokerId, trace } = broker;
-    const mode = broker.config["http.console"];
+    const { broker } = this.#served = served;
+    const { host, trace } = broker;
     this.#metrics = metricsRoutes(served);
     this.#users = new HttpUsers({
       host,
@@ -64,17 +38,6 @@ export class GuardedRoutes {
         broker.config["connection.failed.authentication.delay.ms"],
       trace,
     });
-    this.#console = mode === "off" || forConsole === undefined
-      ? null
-      : new ConsoleRoutes({
-        ...forConsole,
-        clock: host.clock,
-        brokerId,
-        mayWrite: mode === "write",
-        users: this.#users,
-        waysIn: () => waysIn(served),
-        trace,
-      });
   }
 
   async answer(
@@ -99,18 +62,16 @@ export class GuardedRoutes {
       if (needsLogin) await this.#expectDescriber(request);
       return await this.#metrics(request);
     }
-    if (this.#console === null) {
+    const { features } = this.#served.broker;
+    const response = features.route(request, this.#users, needsLogin);
+    if (response === null) {
       throw new HttpRefusal(
         404,
         "Available paths: /metrics, /jolokia, /livez and /readyz; " +
           "http.console is off.",
       );
     }
-    return await this.#console.answer(request, needsLogin);
-  }
-
-  close(): void {
-    this.#console?.close();
+    return await response;
   }
 
   #expectOwnHost(request: HttpRequest, listener: HttpListener): void {
@@ -166,15 +127,4 @@ export function loginWays(served: Served): LoginWay[] {
       })) ?? [];
     },
   );
-}
-
-export function waysIn(served: Served): WayIn[] {
-  return advertised(served).map((
-    { listener, securityProtocol, host, port },
-  ) => ({
-    listener,
-    securityProtocol,
-    address: joinHostPort(host, port),
-    config: configOfListener(served.broker.config, served.texts, listener),
-  }));
 }

@@ -8,7 +8,7 @@ import { ConsumerGroup } from "../../coordinators/groups/consumer/consumer_group
 import type { Group } from "../../coordinators/groups/group.ts";
 import { subjects, sumOf } from "../../platform/monitor/mbean.ts";
 import { type Series, seriesOf } from "../../platform/monitor/prometheus.ts";
-import type { Broker } from "../broker.ts";
+import type { Broker } from "../api/broker.ts";
 import type { Partition } from "../../replication/replicas/partition.ts";
 import {
   type ClusterShare,
@@ -17,7 +17,7 @@ import {
   type Position,
   POSITION_SUMS,
   withinLimit,
-} from "./cluster_share.ts";
+} from "./cluster_sample.ts";
 import { PARTITION_TAGS } from "./replica_mbeans.ts";
 
 const KAFKA = "kminion_kafka_";

@@ -13,8 +13,8 @@ import {
   sumOf,
 } from "../../platform/monitor/mbean.ts";
 import { quoted } from "../../platform/monitor/object_name.ts";
-import type { Broker } from "../broker.ts";
-import { spaceOf } from "./monitoring.ts";
+import type { Broker } from "../api/broker.ts";
+import { spaceOf } from "../common/monitoring.ts";
 import { PARTITION_TAGS } from "./replica_mbeans.ts";
 
 export function logRows(broker: Broker): MbeanRow[] {

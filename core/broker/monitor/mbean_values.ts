@@ -10,7 +10,7 @@ import {
 import { Pace } from "../../platform/monitor/pace.ts";
 import { CLUSTER_NAME } from "../../platform/security/acl/rule.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
-import type { RequestContext } from "../context.ts";
+import type { RequestContext } from "../api/context.ts";
 import type { Authorizer } from "../auth/authorizer.ts";
 import { brokerMbeans } from "./broker_mbeans.ts";
 

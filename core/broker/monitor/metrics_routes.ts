@@ -24,10 +24,10 @@ import {
   metricsText,
   type Series,
 } from "../../platform/monitor/prometheus.ts";
-import type { Broker } from "../broker.ts";
+import type { Broker } from "../api/broker.ts";
 import type { PeerBrokers } from "../../replication/replicas/peer_brokers.ts";
 import { brokerMbeans } from "./broker_mbeans.ts";
-import { clusterShare } from "./cluster_share.ts";
+import { clusterShare } from "./cluster_sample.ts";
 import { EndOffsets } from "./end_offsets.ts";
 import { exporterSeries } from "./exporter_series.ts";
 import { kminionSeries } from "./kminion_series.ts";

@@ -24,7 +24,8 @@ import {
   startHttpServer,
 } from "../../platform/http/http_server.ts";
 import type { ListenerTls } from "../auth/listener_tls.ts";
-import type { GuardedRoutes, Served } from "./guarded_routes.ts";
+import type { GuardedRoutes } from "./guarded_routes.ts";
+import type { Served } from "../api/feature.ts";
 
 /** Why a broker does not serve, in each phase of its lifecycle. */
 const OBSTACLES = {
@@ -96,7 +97,6 @@ export class MonitorServer {
   close(): void {
     this.#served = null;
     for (const server of this.#servers) server.close();
-    this.#routes?.close();
   }
 
   async #answer(

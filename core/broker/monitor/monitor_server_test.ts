@@ -9,7 +9,7 @@ import {
   requestBytes,
 } from "../../testing/http_client.ts";
 import { simHost } from "../../testing/sim/host.ts";
-import { startBroker } from "../server.ts";
+import { startBroker } from "../lifecycle/server.ts";
 import "./guarded_routes.ts";
 
 type Ask = (...request: Parameters<typeof requestBytes>) => Promise<Heard>;

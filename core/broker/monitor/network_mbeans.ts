@@ -15,8 +15,8 @@ import {
   sumOf,
 } from "../../platform/monitor/mbean.ts";
 import { quotedIfOdd } from "../../platform/monitor/object_name.ts";
-import type { Broker } from "../broker.ts";
-import type { ClientConnection } from "../context.ts";
+import type { Broker } from "../api/broker.ts";
+import type { ClientConnection } from "../api/context.ts";
 
 const SOCKETS = "kafka.server:type=socket-server-metrics";
 

@@ -6,7 +6,7 @@
 import { encodeName } from "../../replication/metadata/entity_admin.ts";
 import { type MbeanRow, Rows, subjects } from "../../platform/monitor/mbean.ts";
 import { quotedIfOdd } from "../../platform/monitor/object_name.ts";
-import type { Broker } from "../broker.ts";
+import type { Broker } from "../api/broker.ts";
 
 const KINDS = [
   ["Produce", "producer_byte_rate", "byte-rate"],

@@ -11,7 +11,7 @@ import {
   subjects,
   sumOf,
 } from "../../platform/monitor/mbean.ts";
-import type { Broker } from "../broker.ts";
+import type { Broker } from "../api/broker.ts";
 import type {
   Leadership,
   Partition,

@@ -12,7 +12,7 @@ import {
   sumOf,
 } from "../../platform/monitor/mbean.ts";
 import { errorByCode } from "../../platform/wire/kafka/errors.ts";
-import type { Broker } from "../broker.ts";
+import type { Broker } from "../api/broker.ts";
 
 const REQUESTS = "kafka.network:type=RequestMetrics";
 const TOPICS = "kafka.server:type=BrokerTopicMetrics";

@@ -9,7 +9,7 @@ import {
   type EndedRequest,
   phasesOf,
 } from "../../platform/metrics/request_metrics.ts";
-import type { Broker } from "../broker.ts";
+import type { Broker } from "../api/broker.ts";
 
 /** They wait for records or members, as their clients want: that is not being slow. */
 const WAITING: ReadonlySet<string> = new Set([

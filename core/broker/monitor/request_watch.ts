@@ -12,7 +12,7 @@ import {
 import type { SendWatch } from "../../platform/rpc/server_connection.ts";
 import { apiByKey, apiKeys } from "../../platform/wire/kafka/api_keys.ts";
 import { errorByCode } from "../../platform/wire/kafka/errors.ts";
-import type { RequestContext, ServedApi } from "../context.ts";
+import type { RequestContext, ServedApi } from "../api/context.ts";
 import { isOfFollower } from "../quotas/client_throttle.ts";
 import { errorWalkOf } from "./error_walk.ts";
 

@@ -10,7 +10,7 @@ import {
   sumOf,
 } from "../../platform/monitor/mbean.ts";
 import { AcknowledgeType } from "../../coordinators/share/acknowledgements.ts";
-import type { Broker } from "../broker.ts";
+import type { Broker } from "../api/broker.ts";
 import { coordinatedGroups, loadRows } from "./group_mbeans.ts";
 
 const GROUP_METRICS = "kafka.server:type=ShareGroupMetrics";

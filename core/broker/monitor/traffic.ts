@@ -10,7 +10,7 @@ import {
   LOG_OVERHEAD_BYTES,
 } from "../../platform/record/batch_header.ts";
 import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
-import { failureOf } from "../error_response.ts";
+import { failureOf } from "../common/error_response.ts";
 import type { Appended } from "../../replication/replicas/partition.ts";
 import type { PartitionRead } from "../fetch/read_partition.ts";
 

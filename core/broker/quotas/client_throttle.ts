@@ -10,7 +10,7 @@ import type {
 } from "../../platform/security/quotas/client_quotas.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { FetchRequest } from "../../platform/wire/kafka/messages/fetch.ts";
-import type { RequestContext, ServedApi } from "../context.ts";
+import type { RequestContext, ServedApi } from "../api/context.ts";
 
 /** The longest wait for time that was used on the broker, as in Kafka. */
 const REQUEST_WAIT_MAX_MS = 1000;

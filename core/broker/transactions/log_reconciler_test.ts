@@ -15,6 +15,7 @@ import {
   OLDER_PRODUCE,
   TestProducer,
 } from "../../testing/test_transactions.ts";
+import { TrashAdmin } from "../features/trash/trash_admin.ts";
 
 const CONFIG = {
   "transaction.state.log.num.partitions": 1,
@@ -124,7 +125,8 @@ for (const version of [OLDER_PRODUCE, NEWER_PRODUCE]) {
     for (const as of ["t", "u"]) {
       Deno.test(`a transaction is open when its topic is deleted (Produce v${version}, then ${end}, undeleted as ${as})`, () =>
         withMachine(async (sim, broker) => {
-          const { cluster, trashAdmin } = broker.broker;
+          const { cluster, features } = broker.broker;
+          const trashAdmin = features.get(TrashAdmin);
           const producer = await TestProducer.begin(broker, "x", version);
           equal(await producer.write(["a"]), 0);
           equal(await producer.end(end !== "commit"), 0);

@@ -20,16 +20,21 @@ import type {
   ReconcileLogsRequest,
   ReconcileLogsResponse,
 } from "../../platform/wire/kafka/messages/reconcile_logs.ts";
-import type { Broker } from "../broker.ts";
+import type { Host } from "../../platform/host/host.ts";
+import type { ClusterMembership } from "../../replication/controller/cluster.ts";
+import type { GroupCoordinator } from "../../coordinators/groups/group_coordinator.ts";
+import type { TransactionCoordinator } from "../../coordinators/transactions/transaction_coordinator.ts";
 
 /** The assumed difference between the clocks of two brokers. */
 const SKEW_MS = 1000;
 const READ_BYTES = 1024 * 1024;
 
-export type Coordinators = Pick<
-  Broker,
-  "host" | "cluster" | "groups" | "transactions"
->;
+export interface Coordinators {
+  readonly host: Host;
+  readonly cluster: ClusterMembership;
+  readonly groups: GroupCoordinator;
+  readonly transactions: TransactionCoordinator;
+}
 
 /** Handles a ReconcileLogs request. Partitions that are still loading are left out. */
 export async function searchCoordinators(

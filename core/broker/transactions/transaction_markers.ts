@@ -10,7 +10,7 @@ import type {
   TopicPartition,
 } from "../../coordinators/transactions/marker_writer.ts";
 import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
-import { failureOf } from "../error_response.ts";
+import { failureOf } from "../common/error_response.ts";
 import type { Partitions } from "../../replication/replicas/partitions.ts";
 import type { Purgatory } from "../../replication/replicas/purgatory.ts";
 import {

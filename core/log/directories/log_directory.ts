@@ -25,7 +25,7 @@ import {
   readCleanShutdown,
   removeCleanShutdown,
   writeCleanShutdown,
-} from "../recovery/clean_shutdown.ts";
+} from "../log_recovery/clean_shutdown.ts";
 import { CorruptFileError } from "../corrupt_file_error.ts";
 import { FreeSpace } from "./free_space.ts";
 import type { FilePool, Place } from "../segment/file_pool.ts";
@@ -35,10 +35,10 @@ import {
   forgetKernelLife,
   hasKernelLivedOn,
   noteKernelLife,
-} from "../recovery/boot_id.ts";
+} from "../log_recovery/boot_id.ts";
 import { isMetadataFolder } from "./kraft_directory.ts";
 import { removeFolder } from "./remove_folder.ts";
-import { createLog, loadLog } from "../recovery/load_log.ts";
+import { createLog, loadLog } from "../log_recovery/load_log.ts";
 import {
   type FailureListener,
   LogDirectoryState,

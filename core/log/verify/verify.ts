@@ -32,7 +32,7 @@ import {
   TIME_INDEX_SUFFIX,
   TRANSACTION_INDEX_SUFFIX,
 } from "../segment/segment.ts";
-import { isLeftOver } from "../recovery/sweep_folder.ts";
+import { isLeftOver } from "../log_recovery/sweep_folder.ts";
 import { NO_TIMESTAMP } from "../index/time_index.ts";
 import {
   abortsOf,

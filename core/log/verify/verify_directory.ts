@@ -8,7 +8,7 @@ import { readOffsetCheckpoint } from "../checkpoint_file.ts";
 import {
   CLEAN_SHUTDOWN,
   readCleanShutdown,
-} from "../recovery/clean_shutdown.ts";
+} from "../log_recovery/clean_shutdown.ts";
 import { CorruptFileError } from "../corrupt_file_error.ts";
 import {
   CHECKPOINT_FILES,

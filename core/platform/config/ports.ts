@@ -18,7 +18,10 @@ export interface PortRow {
 
 export const PORTS = {
   "broker listener": {
-    openedIn: ["core/platform/rpc/server.ts", "core/broker/bound_listeners.ts"],
+    openedIn: [
+      "core/platform/rpc/server.ts",
+      "core/broker/config/bound_listeners.ts",
+    ],
     fix: "use SASL_SSL, or SSL with ssl.client.auth=required",
     checkedIn: "core/platform/config/broker/open_listeners.ts",
   },

@@ -354,7 +354,6 @@ export class Partition {
   ): Appended {
     const log = this.leaderLog(-1);
     const { origin = "client" } = options;
-    if (origin === "client") checkOpenToClients(log);
     if (options.needsAll) this.#checkReplicas(log);
     if (options.isLeaderAck) this.#checkStillLeader();
     this.#growing(log);
@@ -700,15 +699,4 @@ export class Partition {
       this.readers.wake();
     });
   }
-}
-
-/** @throws {KafkaError} POLICY_VIOLATION where a mirror has the topic. */
-function checkOpenToClients({ config, topic }: PartitionLog): void {
-  const state = config["mirror.state"];
-  if (state !== "copy" && state !== "closed") return;
-  throw new KafkaError(
-    "POLICY_VIOLATION",
-    `Topic ${topic} is a mirror topic (mirror.state=${state}): write to its ` +
-      "source, or fail over with kq mirror promote.",
-  );
 }

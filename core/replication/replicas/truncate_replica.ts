@@ -4,7 +4,7 @@
 import { ERROR, INFO, type Trace, WARN } from "../../platform/base/trace.ts";
 import { type Host, HostError } from "../../platform/host/host.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
-import { keepTail } from "../../log/recovery/keep_tail.ts";
+import { keepTail } from "../../log/log_recovery/keep_tail.ts";
 import type { DataLosses } from "../../platform/metrics/data_loss.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { Partition } from "./partition.ts";

@@ -9,7 +9,7 @@
 import { decodeLatin1 } from "../../platform/base/bytes.ts";
 import { createAdmin } from "../../client/admin.ts";
 import { brokerZnodes } from "../../client/zookeeper/broker_znodes.ts";
-import { beginRecovery } from "../../replication/controller/recovery/metadata_recovery.ts";
+import { beginRecovery } from "../../replication/controller/metadata_recovery/metadata_recovery.ts";
 import { backUp, restore } from "../../ensemble/storage/backup_files.ts";
 import { type Disk, sleep } from "../../platform/host/host.ts";
 import { readWhole } from "../../log/replace_file.ts";

@@ -18,6 +18,7 @@ import {
   TieredWorld,
 } from "../fixtures/tiered_world.ts";
 import { check, type Scenario, type ScenarioRun } from "./scenario.ts";
+import { RemoteLogManager } from "../../broker/features/tiered/remote_log_manager.ts";
 
 export const tieredScenario: Scenario = {
   name: "tiered",
@@ -264,7 +265,8 @@ class TieredRun {
     check(isr.length === replicas.length, `The ISR is ${isr} of ${replicas}`);
     for (const each of replicas) {
       const partition = world.partition(each);
-      const status = world.broker(each).broker.tiered.status(partition)!;
+      const status = world.broker(each).broker.features.get(RemoteLogManager)
+        .status(partition)!;
       check(
         partition.log!.highWatermark === log!.logEndOffset &&
           status.lagBytes + status.heldBytes + status.missingOffsets === 0,

@@ -8,7 +8,7 @@ import { type LocalNode, localNode } from "../../broker/adoption/local_node.ts";
 import { dataDirectories } from "../../platform/config/broker/broker_checks.ts";
 import type { Disk } from "../../platform/host/host.ts";
 import { readMarker } from "../../log/directories/adoption_marker.ts";
-import { readCleanShutdown } from "../../log/recovery/clean_shutdown.ts";
+import { readCleanShutdown } from "../../log/log_recovery/clean_shutdown.ts";
 import {
   METADATA_VERSION,
   releaseOf,

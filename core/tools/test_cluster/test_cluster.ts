@@ -2,7 +2,7 @@
 
 import { Serial } from "../../platform/base/serial.ts";
 import type { RunningBroker } from "../../broker/lifecycle/broker_options.ts";
-import { startBroker } from "../../broker/server.ts";
+import { startBroker } from "../../broker/lifecycle/server.ts";
 import { UsageError } from "../cli/usage_error.ts";
 import { unknownKeyError } from "../../platform/config/broker/broker_checks.ts";
 import { loadBrokerConfig } from "../../platform/config/broker/broker_config_load.ts";

@@ -3,7 +3,7 @@
 import { decodeUtf8 } from "../../../core/platform/base/bytes.ts";
 import { loadBrokerConfig } from "../../../core/platform/config/broker/broker_config_load.ts";
 import { kraftSettings } from "../../../core/platform/config/broker/kraft_settings.ts";
-import { find } from "../../../core/replication/controller/recovery/history.ts";
+import { find } from "../../../core/replication/controller/metadata_recovery/history.ts";
 import type { ZnodeClient } from "../../../core/platform/coordination/znode_client.ts";
 import { denoHost } from "../../../core/platform/host/deno_host.ts";
 import { KraftNode } from "../../../core/broker/kraft/node.ts";

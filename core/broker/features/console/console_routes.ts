@@ -29,7 +29,7 @@ import {
   commandLine,
   type SessionInfo,
 } from "./call.ts";
-import { type HttpUsers, loginNeeded } from "./http_users.ts";
+import { type HttpUsers, loginNeeded } from "../../auth/http_users.ts";
 import { Runner } from "./runner.ts";
 import {
   jobOf,

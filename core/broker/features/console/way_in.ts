@@ -5,7 +5,7 @@
 import type { BrokerConfig } from "../../../platform/config/broker/broker_config.ts";
 import { Secret } from "../../../platform/config/secret.ts";
 import { type Call, type CallFlags, wordsOf } from "./call.ts";
-import { type HttpUser, takesTokens } from "./http_users.ts";
+import { type HttpUser, takesTokens } from "../../auth/http_users.ts";
 import { type Job, TOKEN_PATH } from "./runner_orders.ts";
 
 /** A listener of the broker, for a client. */

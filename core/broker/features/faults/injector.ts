@@ -2,13 +2,13 @@
 // `fault.injection.enable` uses the plain table and never loads this file.
 
 import { encodeHex } from "../../../platform/base/bytes.ts";
-import type { Broker } from "../../broker.ts";
+import type { Broker } from "../../api/broker.ts";
 import type {
   ClientConnection,
   RequestContext,
   ServedApi,
-} from "../../context.ts";
-import type { BrokerConnection } from "../../dispatch.ts";
+} from "../../api/context.ts";
+import type { BrokerConnection } from "../../dispatch/dispatch.ts";
 import { isOfFollower } from "../../quotas/client_throttle.ts";
 import { ClassicGroup } from "../../../coordinators/groups/classic/classic_group.ts";
 import { leaveGroup } from "../../../coordinators/groups/classic/classic_protocol.ts";

@@ -1,7 +1,7 @@
 // Finds the topics of a request, and fails some of them while the others are served.
 
-import type { RequestContext, ServedApi } from "../../context.ts";
-import type { Failure } from "../../error_response.ts";
+import type { RequestContext, ServedApi } from "../../api/context.ts";
+import type { Failure } from "../../common/error_response.ts";
 import { NO_BYTES } from "../../../platform/base/bytes.ts";
 import type { FetchRequest } from "../../../platform/wire/kafka/messages/fetch.ts";
 import type { FaultRule } from "./types.ts";

@@ -28,10 +28,11 @@ import {
   type TieredStatus,
 } from "./tiered_partition.ts";
 import {
-  type DeletedTopics,
   type TieredCluster,
+  type Tombstones,
   TopicObjects,
 } from "./topic_objects.ts";
+import { isTiered, type RemoteLogs } from "../../common/remote_logs.ts";
 
 /** Partitions that are worked on at the same time. Each may hold about 20 MiB. */
 const WORKERS = 4;
@@ -42,10 +43,10 @@ export interface RemoteLogManagerOptions
   readonly store: ObjectStore | null;
   readonly partitions: Partitions;
   readonly cluster: TieredCluster;
-  readonly trash: DeletedTopics;
+  readonly trash: Tombstones;
 }
 
-export class RemoteLogManager {
+export class RemoteLogManager implements RemoteLogs {
   readonly #options: RemoteLogManagerOptions;
   readonly #parts: {
     readonly context: PartitionContext;
@@ -304,9 +305,4 @@ export class RemoteLogManager {
     const why = isExpected(error) ? error.message : stackOf(error);
     this.#options.trace(`${what}: ${why}`, ERROR);
   }
-}
-
-/** Whether a log is copied to the store, or has records that are only there. */
-export function isTiered(log: PartitionLog): boolean {
-  return log.config["remote.storage.enable"] || log.remote.startOffset !== null;
 }

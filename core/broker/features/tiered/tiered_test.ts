@@ -2,7 +2,7 @@
 // `core/testing/scenarios/tiered.ts`.
 
 import assert from "node:assert/strict";
-import { changeConfig } from "../../config/config_changes.ts";
+import { changeConfig } from "../../handlers/configs/config_changes.ts";
 import { createAdmin } from "../../../client/admin.ts";
 import { tieredCheck } from "../../../tools/doctor/tiered_check.ts";
 import { ExaminedCluster } from "../../../tools/doctor/examined_cluster.ts";
@@ -25,6 +25,7 @@ import {
 import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
 import { readTieredBucket } from "./bucket_reader.ts";
 import { partitionFolder } from "./layout.ts";
+import { TrashAdmin } from "../trash/trash_admin.ts";
 
 type Settings = Record<string, string>;
 
@@ -374,7 +375,8 @@ test(
     await world.createTiered([1]);
     const values = fill(world, 12);
     await world.untilRemote(1);
-    const { cluster, trashAdmin } = world.broker(1).broker;
+    const { cluster, features } = world.broker(1).broker;
+    const trashAdmin = features.get(TrashAdmin);
     await cluster.deleteTopic({ name: "t" });
     await world.sleep(5000);
     assert.deepEqual((await openBucket(world))!.topics, []);

@@ -35,8 +35,8 @@ export interface TieredCluster {
   readonly isController: boolean;
 }
 
-/** What it needs of the trash. */
-export interface DeletedTopics {
+/** The part of `DeletedTopics` that tiered storage reads. */
+export interface Tombstones {
   tombstones(): readonly Tombstone[];
   expiryOf(tombstone: Tombstone): number;
 }
@@ -47,7 +47,7 @@ const SWEEP_AGAIN_MS = HOUR_MS;
 export class TopicObjects {
   readonly #context: TieredContext;
   readonly #cluster: TieredCluster;
-  readonly #trash: DeletedTopics;
+  readonly #trash: Tombstones;
   #claim: Promise<void> | null = null;
   /** The descriptions that this broker wrote, by topic id. */
   readonly #written = new Map<string, { text: string; done: Promise<void> }>();
@@ -58,7 +58,7 @@ export class TopicObjects {
   constructor(
     context: TieredContext,
     cluster: TieredCluster,
-    trash: DeletedTopics,
+    trash: Tombstones,
   ) {
     this.#context = context;
     this.#cluster = cluster;

@@ -8,8 +8,8 @@ import {
   allocateProducerIdsRequest,
   allocateProducerIdsResponse,
 } from "../../../platform/wire/kafka/messages/allocate_producer_ids.ts";
-import { serve } from "../../context.ts";
-import { checkAsController } from "../../controller_requests.ts";
+import { serve } from "../../api/context.ts";
+import { checkAsController } from "../../api/controller_requests.ts";
 
 export const allocateProducerIds = serve(
   allocateProducerIdsRequest,

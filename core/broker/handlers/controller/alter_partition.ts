@@ -11,8 +11,8 @@ import {
   alterPartitionRequest,
   alterPartitionResponse,
 } from "../../../platform/wire/kafka/messages/alter_partition.ts";
-import { serve } from "../../context.ts";
-import { checkAsController } from "../../controller_requests.ts";
+import { serve } from "../../api/context.ts";
+import { checkAsController } from "../../api/controller_requests.ts";
 
 /** `leaderRecoveryState` of a leader that was elected uncleanly. */
 const RECOVERING = 1;

@@ -8,7 +8,7 @@ import {
   alterPartitionReassignmentsRequest,
   alterPartitionReassignmentsResponse,
 } from "../../../platform/wire/kafka/messages/alter_partition_reassignments.ts";
-import { serve } from "../../context.ts";
+import { serve } from "../../api/context.ts";
 import { moveTopics } from "./reassignment_topics.ts";
 
 export const alterPartitionReassignments = serve(

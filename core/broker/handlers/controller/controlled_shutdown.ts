@@ -8,7 +8,7 @@ import {
   controlledShutdownRequest,
   controlledShutdownResponse,
 } from "../../../platform/wire/kafka/messages/controlled_shutdown.ts";
-import { serve } from "../../context.ts";
+import { serve } from "../../api/context.ts";
 
 export const controlledShutdown = serve(
   controlledShutdownRequest,

@@ -8,8 +8,8 @@ import {
   describeReplicaLogsRequest,
   describeReplicaLogsResponse,
 } from "../../../platform/wire/kafka/messages/describe_replica_logs.ts";
-import { serve } from "../../context.ts";
-import { refusalOf } from "../../error_response.ts";
+import { serve } from "../../api/context.ts";
+import { refusalOf } from "../../common/error_response.ts";
 
 const NO_LOG = { logEndOffset: -1, highWatermark: -1, epochs: [] } as const;
 

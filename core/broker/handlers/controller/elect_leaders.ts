@@ -11,10 +11,10 @@ import {
   electLeadersRequest,
   electLeadersResponse,
 } from "../../../platform/wire/kafka/messages/elect_leaders.ts";
-import type { Broker } from "../../broker.ts";
-import { serve } from "../../context.ts";
-import { type Failure } from "../../error_response.ts";
-import { refusalOf } from "../../error_response.ts";
+import type { Broker } from "../../api/broker.ts";
+import { serve } from "../../api/context.ts";
+import { type Failure } from "../../common/error_response.ts";
+import { refusalOf } from "../../common/error_response.ts";
 
 /** `electionType` of the request. */
 const PREFERRED = 0;

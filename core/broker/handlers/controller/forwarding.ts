@@ -15,7 +15,11 @@ import {
 import type { MessageSchema } from "../../../platform/wire/kafka/schema.ts";
 import { DecodeError } from "../../../platform/wire/reader.ts";
 import { Writer } from "../../../platform/wire/writer.ts";
-import { type RequestContext, serve, type ServedApi } from "../../context.ts";
+import {
+  type RequestContext,
+  serve,
+  type ServedApi,
+} from "../../api/context.ts";
 import { alterPartitionReassignments } from "./alter_partition_reassignments.ts";
 import { electLeaders } from "./elect_leaders.ts";
 import { listPartitionReassignments } from "./list_partition_reassignments.ts";

@@ -16,8 +16,8 @@ import {
   leaderAndIsrResponse,
 } from "../../../platform/wire/kafka/messages/leader_and_isr.ts";
 import type { InferInput } from "../../../platform/wire/kafka/schema.ts";
-import type { Broker } from "../../broker.ts";
-import { serve } from "../../context.ts";
+import type { Broker } from "../../api/broker.ts";
+import { serve } from "../../api/context.ts";
 
 type PartitionState = LeaderAndIsrRequest["ungroupedPartitionStates"][number];
 

@@ -9,7 +9,7 @@ import {
   listPartitionReassignmentsRequest,
   listPartitionReassignmentsResponse,
 } from "../../../platform/wire/kafka/messages/list_partition_reassignments.ts";
-import { serve } from "../../context.ts";
+import { serve } from "../../api/context.ts";
 
 export const listPartitionReassignments = serve(
   listPartitionReassignmentsRequest,

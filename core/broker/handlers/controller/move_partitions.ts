@@ -7,7 +7,7 @@ import {
   movePartitionsRequest,
   movePartitionsResponse,
 } from "../../../platform/wire/kafka/messages/move_partitions.ts";
-import { serve } from "../../context.ts";
+import { serve } from "../../api/context.ts";
 import { moveTopics } from "./reassignment_topics.ts";
 
 const NO_LIMIT = -1;

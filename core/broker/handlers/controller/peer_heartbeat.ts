@@ -5,7 +5,7 @@ import {
   peerHeartbeatRequest,
   peerHeartbeatResponse,
 } from "../../../platform/wire/kafka/messages/peer_heartbeat.ts";
-import { serve, topLevelFailure } from "../../context.ts";
+import { serve, topLevelFailure } from "../../api/context.ts";
 
 export const peerHeartbeat = serve(
   peerHeartbeatRequest,

@@ -31,16 +31,19 @@ import type {
   InferInput,
   MessageSchema,
 } from "../../../platform/wire/kafka/schema.ts";
-import type { Broker } from "../../broker.ts";
-import { brokersFor } from "../../broker_endpoints.ts";
-import { serve, type ServedApi } from "../../context.ts";
-import { updateFeatures, updateFeaturesFailure } from "../../feature_levels.ts";
+import type { Broker } from "../../api/broker.ts";
+import { brokersFor } from "../../api/broker_endpoints.ts";
+import { serve, type ServedApi } from "../../api/context.ts";
+import {
+  updateFeatures,
+  updateFeaturesFailure,
+} from "../../common/feature_levels.ts";
 import {
   adminFailure,
   type ControllerQuorum,
   describeQuorumFailure,
   quorumResponse,
-} from "../../metadata_quorum.ts";
+} from "../../common/metadata_quorum.ts";
 
 const DESCRIBE_QUORUM = exchange(describeQuorumRequest, describeQuorumResponse);
 

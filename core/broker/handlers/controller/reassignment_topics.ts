@@ -6,8 +6,8 @@
 
 import type { PartitionImage } from "../../../replication/metadata/cluster_image.ts";
 import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
-import type { Broker } from "../../broker.ts";
-import { refusalOf } from "../../error_response.ts";
+import type { Broker } from "../../api/broker.ts";
+import { refusalOf } from "../../common/error_response.ts";
 
 interface RequestTopic {
   readonly name: string;

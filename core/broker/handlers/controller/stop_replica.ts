@@ -10,8 +10,8 @@ import {
   stopReplicaRequest,
   stopReplicaResponse,
 } from "../../../platform/wire/kafka/messages/stop_replica.ts";
-import type { Broker } from "../../broker.ts";
-import { serve } from "../../context.ts";
+import type { Broker } from "../../api/broker.ts";
+import { serve } from "../../api/context.ts";
 
 interface Stop {
   readonly topicName: string;

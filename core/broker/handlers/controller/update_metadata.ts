@@ -11,8 +11,8 @@ import {
   updateMetadataRequest,
   updateMetadataResponse,
 } from "../../../platform/wire/kafka/messages/update_metadata.ts";
-import type { Broker } from "../../broker.ts";
-import { serve, topLevelFailure } from "../../context.ts";
+import type { Broker } from "../../api/broker.ts";
+import { serve, topLevelFailure } from "../../api/context.ts";
 
 type PartitionState = UpdateMetadataRequest["ungroupedPartitionStates"][number];
 

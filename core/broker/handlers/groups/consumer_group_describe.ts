@@ -16,8 +16,8 @@ import {
   OPERATIONS_NOT_ASKED,
   operationsOn,
 } from "../../auth/authorized_operations.ts";
-import { serve } from "../../context.ts";
-import { refusalOf } from "../../error_response.ts";
+import { serve } from "../../api/context.ts";
+import { refusalOf } from "../../common/error_response.ts";
 
 export const consumerGroupDescribe = serve(
   consumerGroupDescribeRequest,

@@ -8,8 +8,8 @@ import {
   consumerGroupHeartbeatRequest,
   consumerGroupHeartbeatResponse,
 } from "../../../platform/wire/kafka/messages/consumer_group_heartbeat.ts";
-import { serve } from "../../context.ts";
-import { callerOf } from "../../groups/group_caller.ts";
+import { serve } from "../../api/context.ts";
+import { callerOf } from "./group_caller.ts";
 
 export const consumerGroupHeartbeat = serve(
   consumerGroupHeartbeatRequest,

@@ -6,8 +6,8 @@ import {
   deleteGroupsRequest,
   deleteGroupsResponse,
 } from "../../../platform/wire/kafka/messages/delete_groups.ts";
-import { serve } from "../../context.ts";
-import { refusalOf } from "../../error_response.ts";
+import { serve } from "../../api/context.ts";
+import { refusalOf } from "../../common/error_response.ts";
 
 export const deleteGroups = serve(deleteGroupsRequest, deleteGroupsResponse, {
   versions: [0, 3],

@@ -5,7 +5,7 @@ import {
   heartbeatRequest,
   heartbeatResponse,
 } from "../../../platform/wire/kafka/messages/heartbeat.ts";
-import { serve, topLevelFailure } from "../../context.ts";
+import { serve, topLevelFailure } from "../../api/context.ts";
 
 export const heartbeat = serve(heartbeatRequest, heartbeatResponse, {
   requires: [["Read", "Group", ({ groupId }) => groupId]],

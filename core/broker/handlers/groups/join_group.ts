@@ -6,8 +6,8 @@ import {
   joinGroupRequest,
   joinGroupResponse,
 } from "../../../platform/wire/kafka/messages/join_group.ts";
-import { type RequestContext, serve } from "../../context.ts";
-import { callerOf } from "../../groups/group_caller.ts";
+import { type RequestContext, serve } from "../../api/context.ts";
+import { callerOf } from "./group_caller.ts";
 
 /** First version that may leave the protocol's name out. */
 const NO_PROTOCOL_NAME_SINCE = 7;

@@ -7,7 +7,7 @@ import {
   leaveGroupRequest,
   leaveGroupResponse,
 } from "../../../platform/wire/kafka/messages/leave_group.ts";
-import { serve, topLevelFailure } from "../../context.ts";
+import { serve, topLevelFailure } from "../../api/context.ts";
 
 const BATCHED_SINCE = 3;
 

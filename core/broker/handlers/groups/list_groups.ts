@@ -6,7 +6,7 @@ import {
   listGroupsRequest,
   listGroupsResponse,
 } from "../../../platform/wire/kafka/messages/list_groups.ts";
-import { serve } from "../../context.ts";
+import { serve } from "../../api/context.ts";
 
 export const listGroups = serve(listGroupsRequest, listGroupsResponse, {
   requires: "each",

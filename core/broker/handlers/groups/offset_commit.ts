@@ -6,12 +6,8 @@ import {
   offsetCommitRequest,
   offsetCommitResponse,
 } from "../../../platform/wire/kafka/messages/offset_commit.ts";
-import {
-  answerEach,
-  answerKnown,
-  knownPartitions,
-} from "../../groups/commit_response.ts";
-import { type RequestContext, serve } from "../../context.ts";
+import { answerEach, answerKnown, knownPartitions } from "./commit_response.ts";
+import { type RequestContext, serve } from "../../api/context.ts";
 
 export const offsetCommit = serve(offsetCommitRequest, offsetCommitResponse, {
   versions: [0, 10],

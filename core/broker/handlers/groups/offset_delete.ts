@@ -7,7 +7,7 @@ import {
   offsetDeleteRequest,
   offsetDeleteResponse,
 } from "../../../platform/wire/kafka/messages/offset_delete.ts";
-import { serve } from "../../context.ts";
+import { serve } from "../../api/context.ts";
 
 export const offsetDelete = serve(offsetDeleteRequest, offsetDeleteResponse, {
   requires: [["Delete", "Group", ({ groupId }) => groupId]],

@@ -15,8 +15,8 @@ import {
   offsetFetchResponse,
 } from "../../../platform/wire/kafka/messages/offset_fetch.ts";
 import type { InferInput } from "../../../platform/wire/kafka/schema.ts";
-import { type RequestContext, serve } from "../../context.ts";
-import { refusalOf } from "../../error_response.ts";
+import { type RequestContext, serve } from "../../api/context.ts";
+import { refusalOf } from "../../common/error_response.ts";
 
 type Response = InferInput<typeof offsetFetchResponse>;
 

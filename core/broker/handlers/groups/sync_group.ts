@@ -7,7 +7,7 @@ import {
   syncGroupResponse,
 } from "../../../platform/wire/kafka/messages/sync_group.ts";
 import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
-import { type RequestContext, serve } from "../../context.ts";
+import { type RequestContext, serve } from "../../api/context.ts";
 
 /** First version whose request names the group's protocol; it is then required. */
 const PROTOCOL_SINCE = 5;

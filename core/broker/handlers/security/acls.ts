@@ -35,9 +35,9 @@ import {
 } from "../../../platform/wire/kafka/messages/describe_acls.ts";
 import type { InferInput } from "../../../platform/wire/kafka/schema.ts";
 import { type NewRule, newRule, ruleFilter } from "../../auth/acl_requests.ts";
-import type { Broker } from "../../broker.ts";
-import { serve } from "../../context.ts";
-import { type Failure, refusalOf } from "../../error_response.ts";
+import type { Broker } from "../../api/broker.ts";
+import { serve } from "../../api/context.ts";
+import { type Failure, refusalOf } from "../../common/error_response.ts";
 import type { Access } from "../../auth/authorizer.ts";
 
 type FilterResult = InferInput<

@@ -11,14 +11,14 @@ import {
   alterClientQuotasRequest,
   alterClientQuotasResponse,
 } from "../../../platform/wire/kafka/messages/alter_client_quotas.ts";
-import type { Broker } from "../../broker.ts";
+import type { Broker } from "../../api/broker.ts";
 import {
   checkQuotaKey,
   clientEntityOf,
   formatQuota,
 } from "../../quotas/client_quotas.ts";
-import { serve } from "../../context.ts";
-import { refusalOf } from "../../error_response.ts";
+import { serve } from "../../api/context.ts";
+import { refusalOf } from "../../common/error_response.ts";
 
 type Entry = AlterClientQuotasRequest["entries"][number];
 

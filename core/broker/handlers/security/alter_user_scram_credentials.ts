@@ -9,9 +9,9 @@ import {
   alterUserScramCredentialsRequest,
   alterUserScramCredentialsResponse,
 } from "../../../platform/wire/kafka/messages/alter_user_scram_credentials.ts";
-import type { Broker } from "../../broker.ts";
-import { serve } from "../../context.ts";
-import { refusalOf } from "../../error_response.ts";
+import type { Broker } from "../../api/broker.ts";
+import { serve } from "../../api/context.ts";
+import { refusalOf } from "../../common/error_response.ts";
 import {
   formatScramCredential,
   SCRAM_ITERATIONS_MAX,

@@ -22,7 +22,7 @@ import {
   importScramCredentialsRequest,
   importScramCredentialsResponse,
 } from "../../../platform/wire/kafka/messages/backup.ts";
-import { serve } from "../../context.ts";
+import { serve } from "../../api/context.ts";
 
 const OK = { throttleTimeMs: 0, errorCode: 0 };
 

@@ -22,9 +22,9 @@ import {
   renewDelegationTokenRequest,
   renewDelegationTokenResponse,
 } from "../../../platform/wire/kafka/messages/renew_delegation_token.ts";
-import { type ClientConnection, serve } from "../../context.ts";
+import { type ClientConnection, serve } from "../../api/context.ts";
 import type { DelegationToken } from "../../../replication/metadata/token_znodes.ts";
-import type { Failure } from "../../error_response.ts";
+import type { Failure } from "../../common/error_response.ts";
 import { ANONYMOUS } from "../../auth/sasl_authenticator.ts";
 
 interface Principal {

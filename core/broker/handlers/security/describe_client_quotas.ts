@@ -14,7 +14,7 @@ import {
   entityPartsOf,
   isQuotaKey,
 } from "../../quotas/client_quotas.ts";
-import { serve } from "../../context.ts";
+import { serve } from "../../api/context.ts";
 
 /** `matchType` of a part of the filter. */
 const EXACT = 0;

@@ -9,9 +9,9 @@ import {
   describeUserScramCredentialsRequest,
   describeUserScramCredentialsResponse,
 } from "../../../platform/wire/kafka/messages/describe_user_scram_credentials.ts";
-import type { Broker } from "../../broker.ts";
-import { repeated } from "../../config/config_changes.ts";
-import { serve } from "../../context.ts";
+import type { Broker } from "../../api/broker.ts";
+import { repeated } from "../configs/config_changes.ts";
+import { serve } from "../../api/context.ts";
 import {
   SCRAM_MECHANISMS,
   scramIterations,

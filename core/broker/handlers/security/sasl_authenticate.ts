@@ -8,7 +8,7 @@ import {
   saslAuthenticateRequest,
   saslAuthenticateResponse,
 } from "../../../platform/wire/kafka/messages/sasl_authenticate.ts";
-import { serve } from "../../context.ts";
+import { serve } from "../../api/context.ts";
 
 export const saslAuthenticate = serve(
   saslAuthenticateRequest,

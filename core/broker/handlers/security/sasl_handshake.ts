@@ -9,7 +9,7 @@ import {
   saslHandshakeRequest,
   saslHandshakeResponse,
 } from "../../../platform/wire/kafka/messages/sasl_handshake.ts";
-import { serve } from "../../context.ts";
+import { serve } from "../../api/context.ts";
 
 export const saslHandshake = serve(
   saslHandshakeRequest,

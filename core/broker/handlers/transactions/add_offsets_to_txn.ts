@@ -9,7 +9,7 @@ import {
   addOffsetsToTxnRequest,
   addOffsetsToTxnResponse,
 } from "../../../platform/wire/kafka/messages/add_offsets_to_txn.ts";
-import { serve } from "../../context.ts";
+import { serve } from "../../api/context.ts";
 import { fencingCode } from "../../transactions/producer_fencing.ts";
 
 const DONE = { throttleTimeMs: 0, errorCode: ErrorCode.NONE } as const;

@@ -17,8 +17,8 @@ import {
   addPartitionsToTxnResponse,
 } from "../../../platform/wire/kafka/messages/add_partitions_to_txn.ts";
 import type { InferInput } from "../../../platform/wire/kafka/schema.ts";
-import { type RequestContext, serve } from "../../context.ts";
-import { refusalOf } from "../../error_response.ts";
+import { type RequestContext, serve } from "../../api/context.ts";
+import { refusalOf } from "../../common/error_response.ts";
 import { fencingCode } from "../../transactions/producer_fencing.ts";
 
 type Response = InferInput<typeof addPartitionsToTxnResponse>;

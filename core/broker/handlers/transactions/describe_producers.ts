@@ -9,8 +9,8 @@ import {
   describeProducersResponse,
 } from "../../../platform/wire/kafka/messages/describe_producers.ts";
 import type { InferInput } from "../../../platform/wire/kafka/schema.ts";
-import { type RequestContext, serve } from "../../context.ts";
-import { refusalOf } from "../../error_response.ts";
+import { type RequestContext, serve } from "../../api/context.ts";
+import { refusalOf } from "../../common/error_response.ts";
 import { authorizedPartition, eachPartition } from "../each_partition.ts";
 
 type PartitionResponse = InferInput<

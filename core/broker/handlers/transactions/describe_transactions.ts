@@ -10,8 +10,8 @@ import {
   describeTransactionsResponse,
 } from "../../../platform/wire/kafka/messages/describe_transactions.ts";
 import type { InferInput } from "../../../platform/wire/kafka/schema.ts";
-import { type RequestContext, serve } from "../../context.ts";
-import { refusalOf } from "../../error_response.ts";
+import { type RequestContext, serve } from "../../api/context.ts";
+import { refusalOf } from "../../common/error_response.ts";
 
 type State = InferInput<
   typeof describeTransactionsResponse

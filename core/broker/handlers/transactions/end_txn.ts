@@ -9,8 +9,8 @@ import {
   endTxnRequest,
   endTxnResponse,
 } from "../../../platform/wire/kafka/messages/end_txn.ts";
-import { serve } from "../../context.ts";
-import { commitPause } from "../../transactions/commit_pause.ts";
+import { serve } from "../../api/context.ts";
+import { commitPause } from "./commit_pause.ts";
 import { fencingCode } from "../../transactions/producer_fencing.ts";
 
 /** First version of clients that have an epoch for each transaction. */

@@ -11,7 +11,7 @@ import {
   initProducerIdRequest,
   initProducerIdResponse,
 } from "../../../platform/wire/kafka/messages/init_producer_id.ts";
-import { serve } from "../../context.ts";
+import { serve } from "../../api/context.ts";
 import { fencingCode } from "../../transactions/producer_fencing.ts";
 
 export const initProducerId = serve(

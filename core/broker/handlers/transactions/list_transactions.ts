@@ -11,7 +11,7 @@ import {
   listTransactionsResponse,
 } from "../../../platform/wire/kafka/messages/list_transactions.ts";
 import { transactionStatuses } from "../../../coordinators/transactions/transaction_state.ts";
-import { serve } from "../../context.ts";
+import { serve } from "../../api/context.ts";
 
 /** What transactions may be filtered by, where none is in such a state, too. */
 const STATE_NAMES: ReadonlySet<string> = new Set(transactionStatuses);

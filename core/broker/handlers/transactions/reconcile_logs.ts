@@ -5,7 +5,7 @@ import {
   reconcileLogsRequest,
   reconcileLogsResponse,
 } from "../../../platform/wire/kafka/messages/reconcile_logs.ts";
-import { serve } from "../../context.ts";
+import { serve } from "../../api/context.ts";
 import { searchCoordinators } from "../../transactions/search_coordinators.ts";
 
 export const reconcileLogs = serve(

@@ -20,12 +20,9 @@ import {
   answerEach,
   answerKnown,
   knownPartitions,
-} from "../../groups/commit_response.ts";
-import { type RequestContext, serve } from "../../context.ts";
-import {
-  type Verdict,
-  verifyTransaction,
-} from "../../transactions/verify_transaction.ts";
+} from "../groups/commit_response.ts";
+import { type RequestContext, serve } from "../../api/context.ts";
+import { type Verdict, verifyTransaction } from "./verify_transaction.ts";
 
 /** First version whose clients know COORDINATOR_LOAD_IN_PROGRESS here. */
 const LOADING_SINCE = 2;

@@ -14,7 +14,7 @@ import {
 } from "../../../platform/wire/kafka/messages/write_txn_markers.ts";
 import type { InferInput } from "../../../platform/wire/kafka/schema.ts";
 import type { TopicPartition } from "../../../coordinators/transactions/marker_writer.ts";
-import { type RequestContext, serve } from "../../context.ts";
+import { type RequestContext, serve } from "../../api/context.ts";
 
 type Marker = WriteTxnMarkersRequest["markers"][number];
 type Response = InferInput<typeof writeTxnMarkersResponse>;

@@ -31,7 +31,7 @@ import {
   lastKnownMembers,
   missingReplicas,
   type Recovery,
-} from "./decide_recovery.ts";
+} from "./decide_unclean_recovery.ts";
 import { recoveredState } from "./election.ts";
 
 /** The longest wait for replicas in an unclean election, which prefers availability. */

@@ -6,7 +6,7 @@
 //   once healed         all replicas are in sync and equal; if the controller waited for all
 //                       replicas and no fault destroyed an acknowledged record, they have all
 
-import { readCopy } from "../../../broker/recovery/metadata_copy.ts";
+import { readCopy } from "../../../broker/metadata_copy/metadata_copy.ts";
 import { sleep } from "../../../platform/host/host.ts";
 import { loadLazyModules } from "../../lazy_modules.ts";
 import { segmentValues } from "../../segment_values.ts";

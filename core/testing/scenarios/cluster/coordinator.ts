@@ -2,7 +2,7 @@
 
 import { brokerZnodes } from "../../../client/zookeeper/broker_znodes.ts";
 import { loadBrokerConfig } from "../../../platform/config/broker/broker_config_load.ts";
-import { beginRecovery } from "../../../replication/controller/recovery/metadata_recovery.ts";
+import { beginRecovery } from "../../../replication/controller/metadata_recovery/metadata_recovery.ts";
 import { backUp, restore } from "../../../ensemble/storage/backup_files.ts";
 import type { Host } from "../../../platform/host/host.ts";
 import {

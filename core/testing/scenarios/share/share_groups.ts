@@ -6,7 +6,7 @@
 //   once healed         every record is accepted, dead-lettered or deleted from the log
 
 import { decodeUtf8 } from "../../../platform/base/bytes.ts";
-import type { Broker } from "../../../broker/broker.ts";
+import type { Broker } from "../../../broker/api/broker.ts";
 import { OFFSETS_TOPIC } from "../../../coordinators/groups/group_coordinator.ts";
 import { sleep } from "../../../platform/host/host.ts";
 import type { Partition } from "../../../replication/replicas/partition.ts";

@@ -1,6 +1,6 @@
 import { equal, match } from "node:assert/strict";
-import { DeadLetterQueue } from "../../../broker/share/dead_letter_queue.ts";
-import { StatePersister } from "../../../broker/share/state_persister.ts";
+import { DeadLetterQueue } from "../../../broker/share_partitions/dead_letter_queue.ts";
+import { StatePersister } from "../../../broker/share_partitions/state_persister.ts";
 import { caseCount } from "../../thoroughness.ts";
 import { runScenario } from "../scenario.ts";
 import { shareScenario } from "./share_groups.ts";

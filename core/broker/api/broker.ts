@@ -1,0 +1,171 @@
+// The state that the parts of one broker share: the configuration, the cluster image,
+// the logs, and the partitions it serves. Handlers find everything here.
+
+import type { Trace } from "../../platform/base/trace.ts";
+import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
+import type { BrokerConfigLayers } from "../../platform/config/broker/broker_layers.ts";
+import type { ClusterMembership } from "../../replication/controller/cluster.ts";
+import type { Host } from "../../platform/host/host.ts";
+import type { LogDirs } from "../../log/directories/log_dirs.ts";
+import type { BrokerMetrics } from "../../platform/metrics/broker_metrics.ts";
+import type { GroupCoordinator } from "../../coordinators/groups/group_coordinator.ts";
+import type { ServerLog } from "../../platform/monitor/server_log.ts";
+import type { TransactionCoordinator } from "../../coordinators/transactions/transaction_coordinator.ts";
+import { AutoCreation } from "../common/auto_create.ts";
+import type { Configuration } from "../config/configuration.ts";
+import type { DelegationTokens } from "../auth/delegation_tokens.ts";
+import type { FetchSessions } from "../common/fetch_sessions.ts";
+import type { FollowerReads } from "../../replication/replicas/leader/follower_reads.ts";
+import {
+  InternalTopic,
+  offsetsTopicPlan,
+  transactionsTopicPlan,
+} from "../common/internal_topic.ts";
+import type { FencedBroker } from "../common/fenced_brokers.ts";
+import type { MetadataQuorum } from "../common/metadata_quorum.ts";
+import type { Monitoring } from "../common/monitoring.ts";
+import type { Partition } from "../../replication/replicas/partition.ts";
+import type { Partitions } from "../../replication/replicas/partitions.ts";
+import type { PeerBrokers } from "../../replication/replicas/peer_brokers.ts";
+import type { ProducerIds } from "../transactions/producer_ids.ts";
+import type { Purgatory } from "../../replication/replicas/purgatory.ts";
+import type { ClientQuotas } from "../../platform/security/quotas/client_quotas.ts";
+import type { Access } from "../auth/authorizer.ts";
+import type { RemoteCoordinators } from "../transactions/remote_coordinators.ts";
+import type { ShareService } from "../share_partitions/share_service.ts";
+import type { LocalMarkers } from "../transactions/transaction_markers.ts";
+import type { ListenerTls } from "../auth/listener_tls.ts";
+import type { RecordWorkers } from "../workers/record_workers.ts";
+import type { RemoteLogs } from "../common/remote_logs.ts";
+import type { Admission } from "../append/admission.ts";
+import type { HttpUsers } from "../auth/http_users.ts";
+import type { HttpRequest } from "../../platform/http/http_request.ts";
+import type { HttpAnswer } from "../../platform/http/http_answer.ts";
+import type { MbeanRow } from "../../platform/monitor/mbean.ts";
+
+export type { Trace };
+
+/** What the controller has a broker do with its replicas. */
+export interface ReplicaOrders {
+  /** Deletes one, and its log. */
+  delete(partition: Partition): void;
+  /** Stops replicating it until its next metadata update. */
+  pause(partition: Partition): void;
+}
+
+/** Serves an HTTP request; returns `null` if its path belongs to another feature. */
+export type FeatureRoute = (
+  request: HttpRequest,
+  users: HttpUsers,
+  needsLogin: boolean,
+) => Promise<HttpAnswer> | null;
+
+/** The started features of a broker, together. See `RunningFeature`. */
+export interface Features {
+  readonly remoteLogs: RemoteLogs;
+  readonly route: FeatureRoute;
+  /** The service of a feature, by its class. */
+  get<T>(type: new (...parameters: never[]) => T): T;
+  mbeans(): MbeanRow[];
+}
+
+export interface Broker {
+  readonly host: Host;
+  readonly brokerId: number;
+  readonly clusterId: string;
+  /**
+   * The configuration now in force; dynamic changes replace it, so read it again each
+   * time.
+   */
+  readonly config: BrokerConfig;
+  /** Where each part of the configuration comes from, as of now. */
+  readonly configLayers: BrokerConfigLayers;
+  readonly cluster: ClusterMembership;
+  /** `null` with `zookeeper.connect`. */
+  readonly quorum: MetadataQuorum | null;
+  /** Forwards requests to the controller, on a connection where they delay no others. */
+  readonly forwarding: PeerBrokers;
+  /** The offline brokers of a KRaft-style cluster. */
+  readonly fencedBrokers: () => Promise<FencedBroker[]>;
+  /** The authorization state; `null` if authorization is off. */
+  readonly access: Access | null;
+  /** How much of what clients may use. */
+  readonly quotas: ClientQuotas;
+  readonly listenerTls: ListenerTls;
+  readonly logDirs: LogDirs;
+  readonly tiered: RemoteLogs;
+  /** Every append of a client or a feature passes it. */
+  readonly admission: Admission;
+  readonly partitions: Partitions;
+  readonly purgatory: Purgatory;
+  readonly workers: RecordWorkers;
+  readonly fetchSessions: FetchSessions;
+  /** The followers that fetch from this broker. */
+  readonly followerReads: FollowerReads;
+  readonly replicas: ReplicaOrders;
+  readonly autoCreation: AutoCreation;
+  readonly producerIds: ProducerIds;
+  readonly delegationTokens: DelegationTokens;
+  readonly groups: GroupCoordinator;
+  readonly shares: ShareService;
+  readonly transactions: TransactionCoordinator;
+  /** Ends transactions in the partitions that this broker leads. */
+  readonly markers: LocalMarkers;
+  /** Of transactions that other brokers coordinate. */
+  readonly remoteCoordinators: RemoteCoordinators;
+  /** Makes `__consumer_offsets` when the first group comes. */
+  readonly offsetsTopic: InternalTopic;
+  /** Makes `__transaction_state` when the first transactional producer comes. */
+  readonly transactionsTopic: InternalTopic;
+  /** How large a response may be now, given what all that are on their way hold. */
+  readonly answerRoomBytes: () => number;
+  readonly metrics: BrokerMetrics;
+  readonly monitoring: Monitoring;
+  readonly features: Features;
+  /** Decides which lines of `trace` are logged. */
+  readonly log: ServerLog;
+  readonly trace: Trace;
+}
+
+/** What a broker is made of; the rest follows from it. */
+export type BrokerParts = Omit<
+  Broker,
+  | "config"
+  | "tiered"
+  | "configLayers"
+  | "autoCreation"
+  | "offsetsTopic"
+  | "transactionsTopic"
+>;
+
+/** Puts a broker together; its configuration is always the current one. */
+export function makeBroker(
+  configuration: Configuration,
+  parts: BrokerParts,
+): Broker {
+  const broker: Broker = {
+    ...parts,
+    get config() {
+      return configuration.config;
+    },
+    get configLayers() {
+      return configuration.layers;
+    },
+    get tiered() {
+      return parts.features.remoteLogs;
+    },
+    get autoCreation() {
+      return autoCreation;
+    },
+    get offsetsTopic() {
+      return offsetsTopic;
+    },
+    get transactionsTopic() {
+      return transactionsTopic;
+    },
+  };
+  const autoCreation = new AutoCreation(broker);
+  const offsetsTopic = new InternalTopic(broker, offsetsTopicPlan);
+  const transactionsTopic = new InternalTopic(broker, transactionsTopicPlan);
+  return broker;
+}

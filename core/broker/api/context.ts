@@ -1,0 +1,201 @@
+// What a request handler is given, and how a row of the API table is written.
+//
+// A handler is a function from a decoded request and its context to a decoded response.
+// It throws `KafkaError` if the whole request fails; errors of single topics or
+// partitions are values in the response. `dispatch.ts` decodes, encodes and turns a
+// thrown error into the response that `failure` builds.
+
+import { apiByKey } from "../../platform/wire/kafka/api_keys.ts";
+import type {
+  Infer,
+  InferInput,
+  MessageSchema,
+} from "../../platform/wire/kafka/schema.ts";
+import { assert } from "../../platform/base/assert.ts";
+import {
+  CLUSTER_NAME,
+  type Operation,
+  type ResourceType,
+} from "../../platform/security/acl/rule.ts";
+import type { Broker } from "./broker.ts";
+import { Failure } from "../common/error_response.ts";
+import type { SaslAuthenticator } from "../auth/sasl_authenticator.ts";
+import type { Authorizer } from "../auth/authorizer.ts";
+
+/** The connection that a request came by. */
+export interface ClientConnection {
+  readonly id: number;
+  /** `host:port` of the client. */
+  readonly peer: string;
+  readonly peerHost: string;
+  /**
+   * Name of the listener, such as `PLAINTEXT`; responses name brokers by their
+   * addresses for it.
+   */
+  readonly listenerName: string;
+  /** As in ACLs: `User:ANONYMOUS` on a listener without authentication. */
+  readonly principal: string;
+  /** The client's SASL authenticator; `null` if its listener requires no authentication. */
+  readonly login: SaslAuthenticator | null;
+  /** As reported in the client's ApiVersions request; `""` until then. */
+  clientSoftwareName: string;
+  clientSoftwareVersion: string;
+  /** False once the client has gone or is being disconnected. */
+  readonly isOpen: boolean;
+  /** False once the client has closed its side, even while a response is pending. */
+  readonly isReading: boolean;
+  readonly closed: Promise<void>;
+  /** Whether batches are sent from their files, without being read here. */
+  readonly sendsFiles?: boolean;
+  /** Serves no further request for a while. */
+  quiet(delayMs: number): void;
+  /** Serves no further request until a promise settles. */
+  holdUntil(settled: Promise<unknown>): void;
+}
+
+/** One request, without its body. */
+export interface RequestContext {
+  readonly broker: Broker;
+  readonly connection: ClientConnection;
+  /** Authorizes the sender's operations. */
+  readonly authorizer: Authorizer;
+  readonly apiKey: number;
+  readonly apiVersion: number;
+  readonly correlationId: number;
+  readonly clientId: string | null;
+  /** Time that worker threads spent on it, for the request quota. */
+  workerMs?: number;
+}
+
+/**
+ * A right without which the whole request is rejected; of the cluster where no name is
+ * given.
+ */
+export type Requirement<Q extends MessageSchema> =
+  | readonly [operation: Operation, resourceType: "Cluster"]
+  | readonly [
+    operation: Operation,
+    resourceType: Exclude<ResourceType, "Cluster">,
+    nameIn: (request: Infer<Q>) => string,
+  ];
+
+/**
+ * How one API is served.
+ *
+ * A response of `null` sends nothing (Produce with acks=0).
+ */
+export interface ApiHandler<Q extends MessageSchema, R extends MessageSchema> {
+  /** The versions served and advertised, both inclusive; Kafka 3.9's if omitted. */
+  readonly versions?: readonly [first: number, last: number];
+  /**
+   * The permissions that a client needs, in the order in which they are checked;
+   * `"each"` where the handler checks each resource that a request names.
+   */
+  readonly requires: "nothing" | "each" | readonly Requirement<Q>[];
+  /**
+   * Handles a request. Bytes in the request are views of the connection's buffer: they
+   * are valid until the promise settles, and must be copied to be kept longer.
+   *
+   * @throws {KafkaError} If the whole request is rejected.
+   */
+  readonly handle: (
+    request: Infer<Q>,
+    context: RequestContext,
+  ) => InferInput<R> | null | Promise<InferInput<R> | null>;
+  /**
+   * The response that says an error, for the whole request; `null` if the response has
+   * no place for it, and then the connection is closed. `request` is `null` where it
+   * could not be decoded.
+   */
+  readonly failure: (
+    failure: Failure,
+    request: Infer<Q> | null,
+    context: RequestContext,
+  ) => InferInput<R> | null;
+  /**
+   * True if the handler has done its work on the state before its first wait, so that
+   * the connection's next request may start meanwhile. Otherwise requests of one
+   * connection run one after another.
+   */
+  readonly letsNextStart?: boolean;
+}
+
+/** A row of the API table, its types erased. */
+export interface ServedApi {
+  readonly key: number;
+  readonly request: MessageSchema;
+  readonly response: MessageSchema;
+  readonly minVersion: number;
+  readonly maxVersion: number;
+  readonly requires: "nothing" | "each" | "rights";
+  /** True for what brokers ask each other, which no quota holds back. */
+  readonly isBetweenBrokers: boolean;
+  readonly letsNextStart: boolean;
+  /** @throws {KafkaError} If a right is missing that the whole request needs. */
+  readonly checkRights: (request: unknown, rights: Authorizer) => void;
+  readonly handle: (
+    request: unknown,
+    context: RequestContext,
+  ) => unknown;
+  readonly failure: (
+    failure: Failure,
+    request: unknown,
+    context: RequestContext,
+  ) => unknown;
+}
+
+/**
+ * Makes a row of the API table out of two schemas and what serves them.
+ *
+ * @param request The schema of the request; its key is the row's key.
+ */
+export function serve<Q extends MessageSchema, R extends MessageSchema>(
+  request: Q,
+  response: R,
+  serving: ApiHandler<Q, R>,
+): ServedApi {
+  const key = keyOf(request);
+  const versions = serving.versions ?? apiByKey(key)?.versions39;
+  assert(
+    versions,
+    `Kafka 3.9 does not serve ${request.name}: say which versions`,
+  );
+  return {
+    key,
+    request,
+    response,
+    minVersion: versions[0],
+    maxVersion: versions[1],
+    requires: typeof serving.requires === "string"
+      ? serving.requires
+      : "rights",
+    isBetweenBrokers: typeof serving.requires !== "string" &&
+      serving.requires.some(([operation]) => operation === "ClusterAction"),
+    checkRights: checkOf(serving.requires) as ServedApi["checkRights"],
+    letsNextStart: serving.letsNextStart === true,
+    handle: serving.handle as ServedApi["handle"],
+    failure: serving.failure as ServedApi["failure"],
+  };
+}
+
+function checkOf<Q extends MessageSchema>(
+  requires: ApiHandler<Q, MessageSchema>["requires"],
+) {
+  return (request: Infer<Q>, rights: Authorizer): void => {
+    if (typeof requires === "string") return;
+    for (const [operation, resourceType, nameIn] of requires) {
+      const name = nameIn === undefined ? CLUSTER_NAME : nameIn(request);
+      rights.need(operation, resourceType, name);
+    }
+  };
+}
+
+/** For responses that have one `errorCode` at the top and nothing else to say. */
+export function topLevelFailure(failure: Failure): { errorCode: number } {
+  return { errorCode: failure.errorCode };
+}
+
+function keyOf(schema: MessageSchema): number {
+  assert(schema.key !== undefined, `${schema.name} has no API key`);
+  return schema.key;
+}

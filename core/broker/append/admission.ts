@@ -1,0 +1,166 @@
+// The checks that records pass before a partition's leader appends them. Produce requests
+// (and so the registry and restores), dead letters and mirrors all come through here.
+//
+//   1. permission         Write on the topic; internal topics are closed to clients
+//   2. leadership         this broker leads the partition
+//   3. features' checks   in the order of `builtInFeatures`: mirror state, validation
+//   4. `Partition.append` `min.insync.replicas`, then disk space as the log writes
+//
+// A quota rejects nothing. As in Kafka, the dispatcher delays the client's next request.
+
+import type { PartitionLog } from "../../log/partition_log.ts";
+import type { TopicConfig } from "../../platform/config/topic/topic_config.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
+import { isInternalTopic } from "../../replication/metadata/topic_name.ts";
+import type { Partition } from "../../replication/replicas/partition.ts";
+import type { Partitions } from "../../replication/replicas/partitions.ts";
+import type { Authorizer } from "../auth/authorizer.ts";
+
+/** A feature's condition for an append. */
+export interface AppendCheck {
+  /** Starts an error message, such as "Schema validation". */
+  readonly name: string;
+  /**
+   * Runs before every append, so it must be cheap.
+   *
+   * @throws {KafkaError} To reject the records.
+   */
+  check?(log: PartitionLog, source: AppendSource): void;
+  /** For a check that reads the records or has to wait. A mirror's records skip it. */
+  readonly review?: {
+    appliesTo(config: TopicConfig): boolean;
+    /** @returns The error to reject the records with, or `null`. */
+    run(records: RecordsToReview): Promise<unknown>;
+  };
+}
+
+export interface RecordsToReview {
+  readonly topic: string;
+  readonly config: TopicConfig;
+  readonly bytes: Uint8Array;
+}
+
+/** The error or `null` of each review, by the reviewed records. */
+export type Reviews = ReadonlyMap<
+  Uint8Array,
+  ReadonlyMap<AppendCheck, unknown>
+>;
+
+/** Who appends. One object serves all partitions of a request. */
+export interface AppendSource {
+  /** `null` for the broker itself. */
+  readonly authorizer: Authorizer | null;
+  readonly mayWriteInternal: boolean;
+  /** A mirror replicates batches that its source cluster has accepted already. */
+  readonly isMirror: boolean;
+  /** The result of `Admission.review`. */
+  readonly reviews: Reviews | null;
+}
+
+/** The records for one topic, as in a Produce request. */
+interface TopicRecords {
+  readonly name: string;
+  readonly partitionData: readonly {
+    readonly index: number;
+    readonly records: Uint8Array | null;
+  }[];
+}
+
+export class Admission {
+  readonly #partitions: Partitions;
+  readonly #checks: AppendCheck[] = [];
+
+  constructor(partitions: Partitions) {
+    this.#partitions = partitions;
+  }
+
+  /** Adds a check after the existing ones. */
+  add(check: AppendCheck): void {
+    this.#checks.push(check);
+  }
+
+  /**
+   * Runs the checks that take time. `admit` enforces their results.
+   *
+   * @returns `null` if none applies to these topics.
+   */
+  review(
+    topics: readonly TopicRecords[],
+    authorizer: Authorizer | null,
+  ): Promise<Reviews> | null {
+    for (const { name, partitionData } of topics) {
+      for (const { index } of partitionData) {
+        const config = this.#partitions.find(name, index)?.log?.config;
+        if (config === undefined) continue;
+        for (const { review } of this.#checks) {
+          if (review?.appliesTo(config)) {
+            return this.#review(topics, authorizer);
+          }
+        }
+      }
+    }
+    return null;
+  }
+
+  /**
+   * Returns the partition to append to. Append before the next wait.
+   *
+   * @throws {KafkaError} The error of the first check that fails.
+   */
+  admit(
+    topic: string,
+    index: number,
+    records: Uint8Array | null,
+    source: AppendSource,
+  ): Partition {
+    source.authorizer?.need("Write", "Topic", topic);
+    const partition = this.#partitions.get(topic, index);
+    if (isInternalTopic(topic) && !source.mayWriteInternal) {
+      throw new KafkaError(
+        "INVALID_TOPIC_EXCEPTION",
+        `Cannot append to internal topic ${topic}.`,
+      );
+    }
+    const log = partition.leaderLog(-1);
+    for (const each of this.#checks) {
+      each.check?.(log, source);
+      if (records === null || source.isMirror) continue;
+      if (each.review?.appliesTo(log.config)) {
+        requirePassed(each, source.reviews?.get(records)?.get(each));
+      }
+    }
+    return partition;
+  }
+
+  async #review(
+    topics: readonly TopicRecords[],
+    authorizer: Authorizer | null,
+  ): Promise<Reviews> {
+    const reviews = new Map<Uint8Array, Map<AppendCheck, unknown>>();
+    for (const { name: topic, partitionData } of topics) {
+      if (authorizer?.may("Write", "Topic", topic) === false) continue;
+      for (const { index, records: bytes } of partitionData) {
+        const config = this.#partitions.find(topic, index)?.log?.config;
+        if (bytes === null || config === undefined) continue;
+        for (const each of this.#checks) {
+          if (!each.review?.appliesTo(config)) continue;
+          const error = await each.review.run({ topic, config, bytes });
+          reviews.set(
+            bytes,
+            (reviews.get(bytes) ?? new Map()).set(each, error),
+          );
+        }
+      }
+    }
+    return reviews;
+  }
+}
+
+function requirePassed({ name }: AppendCheck, error: unknown): void {
+  if (error === null) return;
+  // The topic's config changed, or the replica appeared, while the request waited.
+  throw error ?? new KafkaError(
+    "NOT_ENOUGH_REPLICAS",
+    `${name} was enabled while the request was in progress; retry it.`,
+  );
+}

@@ -1,0 +1,249 @@
+// Authenticates an HTTP request by its `Authorization` header:
+//
+//   Basic BASE64    a user and password of SCRAM or PLAIN
+//   Bearer TOKEN    a token of OAUTHBEARER
+//   Session ID      what the page was given for either, so that it keeps no password
+//
+// The credentials are verified by the same SASL exchange that a Kafka client goes
+// through.
+//
+// Source: RFC 7617, RFC 6750.
+
+import {
+  decodeBase64,
+  decodeUtf8,
+  encodeHex,
+  encodeUtf8,
+} from "../../platform/base/bytes.ts";
+import { hash } from "../../platform/base/hash.ts";
+import { Serial } from "../../platform/base/serial.ts";
+import { type Trace, WARN } from "../../platform/base/trace.ts";
+import { HOUR_MS, MINUTE_MS } from "../../platform/base/units.ts";
+import { Secret } from "../../platform/config/secret.ts";
+import { type ClientHost, sleep } from "../../platform/host/host.ts";
+import { HttpRefusal } from "../../platform/http/http_answer.ts";
+import type { HttpRequest } from "../../platform/http/http_request.ts";
+import {
+  type SaslClient,
+  SaslError,
+  type SaslLogin,
+  type SaslServer,
+} from "../../platform/security/sasl/mechanism.ts";
+import { BearerClient } from "../../platform/security/sasl/oauthbearer.ts";
+import { passwordLogin } from "../../platform/security/sasl/own_login.ts";
+
+/** One mechanism of one listener. */
+export interface LoginWay {
+  readonly listener: string;
+  readonly mechanism: string;
+  begin(): SaslServer;
+}
+
+/** An authenticated user, and how they authenticated. */
+export interface HttpUser {
+  readonly name: string;
+  readonly way: LoginWay;
+  /** The password or token. */
+  readonly secret: Secret;
+}
+
+export interface HttpUsersOptions {
+  readonly host: ClientHost;
+  /** In the order in which they are tried. */
+  readonly ways: readonly LoginWay[];
+  readonly failureDelayMs: () => number;
+  readonly trace: Trace;
+}
+
+/** A proof takes milliseconds: it is believed for so long. */
+const PROOF_MS = MINUTE_MS;
+const SESSION_MS = 12 * HOUR_MS;
+const KEPT_MAX = 1000;
+const WAITING_MAX = 16;
+
+export class HttpUsers {
+  readonly #options: HttpUsersOptions;
+  readonly #proved: Kept<HttpUser>;
+  /** The line that each was begun with. */
+  readonly #sessions: Kept<string>;
+  /** One at a time, so that guesses in parallel are no faster, and cost the broker little. */
+  readonly #proofs = new Serial();
+
+  constructor(options: HttpUsersOptions) {
+    this.#options = options;
+    this.#proved = new Kept(options.host);
+    this.#sessions = new Kept(options.host);
+  }
+
+  get logins(): readonly ("password" | "token")[] {
+    return [
+      ...new Set(
+        this.#options.ways.map((way) =>
+          takesTokens(way) ? "token" : "password"
+        ),
+      ),
+    ];
+  }
+
+  /**
+   * @returns `null` if the request names no user, or the broker has no users.
+   * @throws {HttpRefusal} If it does not prove whom it names.
+   */
+  async of(request: HttpRequest): Promise<HttpUser | null> {
+    if (this.#options.ways.length === 0) return null;
+    const line = this.#lineOf(request);
+    if (line === undefined) return null;
+    const known = this.#proved.get(line);
+    if (known !== undefined) return known;
+    if (this.#proofs.waitingCount >= WAITING_MAX) {
+      throw new HttpRefusal(429, "Too many concurrent logins: try again.");
+    }
+    return await this.#proofs.run(async () =>
+      this.#proved.get(line) ?? await this.#prove(line, request)
+    );
+  }
+
+  /** @returns What to send as `Authorization` from now on. */
+  async logIn(request: HttpRequest): Promise<string> {
+    const line = request.headers.get("authorization") ?? "";
+    if (isSession(line) || await this.of(request) === null) {
+      throw loginNeeded(request);
+    }
+    const session = `Session ${encodeHex(this.#options.host.randomBytes(32))}`;
+    this.#sessions.set(session, line, SESSION_MS);
+    return session;
+  }
+
+  logOut({ headers }: HttpRequest): void {
+    this.#sessions.delete(headers.get("authorization") ?? "");
+  }
+
+  #lineOf(request: HttpRequest): string | undefined {
+    const line = request.headers.get("authorization");
+    if (line === undefined || !isSession(line)) return line;
+    const first = this.#sessions.get(line);
+    if (first !== undefined) return first;
+    throw loginNeeded(request, "The session has ended: log in again.");
+  }
+
+  async #prove(line: string, request: HttpRequest): Promise<HttpUser> {
+    const { host, ways, failureDelayMs, trace } = this.#options;
+    const claim = claimOf(line);
+    if (claim === null) throw loginNeeded(request);
+    const { user, secret } = claim;
+    const reasons = new Set<string>();
+    for (
+      const way of ways.filter((way) => takesTokens(way) === (user === null))
+    ) {
+      const client = user === null
+        ? new BearerClient(secret)
+        : await passwordLogin({
+          mechanism: way.mechanism,
+          user,
+          password: secret,
+          isToken: false,
+        }).begin(host);
+      try {
+        const login = await exchange(client, way.begin());
+        const restMs = (login.endsMs ?? Infinity) - host.clock.wallMs();
+        if (restMs <= 0) throw new SaslError("the token has expired");
+        const proved = { name: login.user, way, secret };
+        this.#proved.set(line, proved, Math.min(restMs, PROOF_MS));
+        return proved;
+      } catch (error) {
+        if (!(error instanceof SaslError)) throw error;
+        reasons.add(error.message);
+      }
+    }
+    trace(
+      `A login over HTTP from ${request.peer} failed: ${
+        [...reasons].join("; ") || "no mechanism takes it"
+      }`,
+      WARN,
+    );
+    await sleep(host.clock, failureDelayMs());
+    throw loginNeeded(
+      request,
+      user === null
+        ? "The token is not accepted."
+        : "Wrong user name or password.",
+    );
+  }
+}
+
+/** The page has a form of its own; others are asked in the way of HTTP. */
+export function loginNeeded(
+  { headers }: HttpRequest,
+  text = "Log in as a user of the broker.",
+): HttpRefusal {
+  const scheme = headers.has("x-kq") ? "Session" : "Basic";
+  return new HttpRefusal(401, text, {
+    "WWW-Authenticate": `${scheme} realm="kq", charset="UTF-8"`,
+  });
+}
+
+export function takesTokens({ mechanism }: LoginWay): boolean {
+  return mechanism === "OAUTHBEARER";
+}
+
+function isSession(line: string): boolean {
+  return line.startsWith("Session ");
+}
+
+/** A token names no `user`. */
+function claimOf(line: string): { user: string | null; secret: Secret } | null {
+  const [, scheme, text] = /^(basic|bearer) +([\w.~+/=-]+)$/i.exec(line) ?? [];
+  if (scheme === undefined) return null;
+  if (scheme.toLowerCase() === "bearer") {
+    return { user: null, secret: new Secret(text) };
+  }
+  try {
+    const pair = /^([^:]+):(.+)$/.exec(decodeUtf8(decodeBase64(text)));
+    return pair && { user: pair[1], secret: new Secret(pair[2]) };
+  } catch {
+    return null;
+  }
+}
+
+/** @throws {SaslError} If the client proves nothing. */
+async function exchange(
+  client: SaslClient,
+  server: SaslServer,
+): Promise<SaslLogin> {
+  for (let token: Uint8Array | null = client.first(); token !== null;) {
+    const answer = await server.answer(token);
+    if (answer.login !== null) return answer.login;
+    token = client.next(answer.token);
+  }
+  throw new SaslError("the exchange has ended without a login");
+}
+
+/** Values for a while, by the hash of a secret; the oldest go where there are too many. */
+class Kept<T> {
+  readonly #entries = new Map<string, { value: T; endsMs: number }>();
+
+  constructor(private readonly host: ClientHost) {}
+
+  get(secret: string): T | undefined {
+    const nowMs = this.host.clock.monotonicMs();
+    for (const [key, { endsMs }] of this.#entries) {
+      if (endsMs <= nowMs) this.#entries.delete(key);
+    }
+    return this.#entries.get(keyOf(secret))?.value;
+  }
+
+  set(secret: string, value: T, forMs: number): void {
+    const [oldest] = this.#entries.keys();
+    if (this.#entries.size >= KEPT_MAX) this.#entries.delete(oldest);
+    const endsMs = this.host.clock.monotonicMs() + forMs;
+    this.#entries.set(keyOf(secret), { value, endsMs });
+  }
+
+  delete(secret: string): void {
+    this.#entries.delete(keyOf(secret));
+  }
+}
+
+function keyOf(secret: string): string {
+  return encodeHex(hash("SHA-256", encodeUtf8(secret)));
+}

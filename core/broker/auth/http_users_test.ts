@@ -1,0 +1,59 @@
+import { deepEqual, equal, ok, rejects } from "node:assert/strict";
+import { NO_BYTES } from "../../platform/base/bytes.ts";
+import { HOUR_MS, MINUTE_MS } from "../../platform/base/units.ts";
+import { sleep } from "../../platform/host/host.ts";
+import { plainUsers } from "../../platform/security/sasl/jaas_logins.ts";
+import { plainServer } from "../../platform/security/sasl/plain.ts";
+import { simHost } from "../../testing/sim/host.ts";
+import { HttpUsers } from "./http_users.ts";
+
+const sending = (line: string) => ({
+  method: "GET",
+  path: "/",
+  query: new URLSearchParams(),
+  headers: new Map([["authorization", line]]),
+  body: NO_BYTES,
+  peer: "127.0.0.1:1",
+});
+const basic = (password: string) =>
+  sending(`Basic ${btoa(`alice:${password}`)}`);
+
+Deno.test("sessions end with their password and with time, and guesses wait in line", async () => {
+  const sim = simHost(1);
+  const { host } = sim;
+  let password = "one";
+  const users = new HttpUsers({
+    host,
+    ways: [{
+      listener: "L",
+      mechanism: "PLAIN",
+      begin: () => plainServer(plainUsers(new Map([["user_alice", password]]))),
+    }],
+    failureDelayMs: () => 100,
+    trace: () => {},
+  });
+  await sim.run(async () => {
+    const first = sending(await users.logIn(basic("one")));
+    await rejects(users.logIn(first), { status: 401 });
+    password = "two";
+    await sleep(host.clock, MINUTE_MS + 1);
+    await rejects(users.of(first), { status: 401 });
+
+    const second = sending(await users.logIn(basic("two")));
+    await sleep(host.clock, 11 * HOUR_MS);
+    equal((await users.of(second))?.name, "alice");
+    const startMs = host.clock.monotonicMs();
+    const guesses = Array.from(
+      { length: 20 },
+      (_, index) => users.of(basic(`${index}`)).catch(({ status }) => status),
+    );
+    equal((await users.of(second))?.name, "alice");
+    deepEqual(await Promise.all(guesses), [
+      ...Array(16).fill(401),
+      ...Array(4).fill(429),
+    ]);
+    ok(host.clock.monotonicMs() - startMs > 1500);
+    await sleep(host.clock, HOUR_MS);
+    await rejects(users.of(second), /session has ended/);
+  }, { limitMs: 24 * HOUR_MS });
+});

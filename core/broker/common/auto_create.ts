@@ -1,0 +1,71 @@
+// Auto-creates missing topics that a client has requested.
+//
+// The request does not wait for the creation: the response says that the topic has no
+// leader yet, and the client retries.
+
+import { stackOf } from "../../platform/base/trace.ts";
+import {
+  collidingNames,
+  isInternalTopic,
+  topicNameProblem,
+} from "../../replication/metadata/topic_name.ts";
+import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
+import type { TopicMaker } from "./internal_topic.ts";
+
+/** Creates missing topics for one broker. */
+export class AutoCreation {
+  readonly #broker: TopicMaker;
+  /** Names that are being created now: clients ask many times meanwhile. */
+  readonly #creating = new Set<string>();
+
+  constructor(broker: TopicMaker) {
+    this.#broker = broker;
+  }
+
+  /**
+   * Starts to create a topic that is missing, where that is allowed.
+   *
+   * @param mayCreate Whether the client agrees.
+   * @returns The error code that the client gets for the topic now.
+   */
+  start(name: string, mayCreate: boolean): number {
+    if (topicNameProblem(name) !== null) {
+      return ErrorCode.INVALID_TOPIC_EXCEPTION;
+    }
+    const { config, cluster } = this.#broker;
+    const isOn = config["auto.create.topics.enable"];
+    if (!mayCreate || !isOn || isInternalTopic(name)) {
+      return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+    }
+    if (cluster.image.brokers.size < config["default.replication.factor"]) {
+      return ErrorCode.INVALID_REPLICATION_FACTOR;
+    }
+    if (collidingNames(name, cluster.image.topics.keys()).length > 0) {
+      return ErrorCode.INVALID_TOPIC_EXCEPTION;
+    }
+    if (!this.#creating.has(name)) {
+      this.#creating.add(name);
+      this.#create(name).finally(() => this.#creating.delete(name));
+    }
+    return ErrorCode.LEADER_NOT_AVAILABLE;
+  }
+
+  async #create(name: string): Promise<void> {
+    const { cluster, config, trace } = this.#broker;
+    try {
+      await cluster.createTopic({
+        name,
+        partitionCount: config["num.partitions"],
+        replicationFactor: config["default.replication.factor"],
+      });
+    } catch (error) {
+      if (!(error instanceof KafkaError)) {
+        trace(
+          `Cannot create the topic "${name}" on demand: ${stackOf(error)}`,
+        );
+      } else if (error.errorName !== "TOPIC_ALREADY_EXISTS") {
+        trace(`Cannot create the topic "${name}" on demand: ${error.message}`);
+      }
+    }
+  }
+}

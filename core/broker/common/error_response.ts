@@ -1,0 +1,55 @@
+// Maps an exception to the error code and message for a client.
+
+import { AssertionError } from "../../platform/base/assert.ts";
+import { ERROR, stackOf, type Trace } from "../../platform/base/trace.ts";
+import { HostError } from "../../platform/host/host.ts";
+import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
+
+/** What a rejection puts into a response. */
+export interface Failure {
+  readonly errorCode: number;
+  readonly errorMessage: string;
+}
+
+/** Where failures are counted and traced. */
+export interface FailureNotes {
+  readonly trace: Trace;
+}
+
+/** What an exception says to a client. */
+export function failureOf(error: unknown): Failure {
+  if (error instanceof KafkaError) {
+    return { errorCode: error.code, errorMessage: error.message };
+  }
+  if (error instanceof HostError) {
+    return {
+      errorCode: ErrorCode.KAFKA_STORAGE_ERROR,
+      errorMessage: error.message,
+    };
+  }
+  return {
+    errorCode: ErrorCode.UNKNOWN_SERVER_ERROR,
+    errorMessage: "The broker encountered an unexpected error",
+  };
+}
+
+/**
+ * Maps an exception to the error for one part of a request. An unexpected one is
+ * logged.
+ *
+ * @param action What failed, such as `append to orders-0`.
+ */
+export function refusalOf(
+  error: unknown,
+  broker: FailureNotes,
+  action: string,
+): Failure {
+  if (error instanceof AssertionError) throw error;
+  const failure = failureOf(error);
+  if (failure.errorCode === ErrorCode.UNKNOWN_SERVER_ERROR) {
+    broker.trace(`Failed to ${action}: ${stackOf(error)}`, ERROR);
+  } else if (failure.errorCode === ErrorCode.KAFKA_STORAGE_ERROR) {
+    broker.trace(`Failed to ${action}: ${failure.errorMessage}`, ERROR);
+  }
+  return failure;
+}

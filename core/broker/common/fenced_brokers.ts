@@ -1,0 +1,58 @@
+// The brokers of a KRaft-style cluster that are registered but offline ("fenced").
+//
+// A broker's znode ends with its session, so each broker also keeps a persistent copy in
+// /kq/registrations. UnregisterBroker deletes it.
+
+import {
+  createIfMissing,
+  find,
+} from "../../replication/controller/metadata_recovery/history.ts";
+import { childrenOf } from "../../replication/controller/metadata_recovery/snapshot.ts";
+import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
+import type { ClusterImage } from "../../replication/metadata/cluster_image.ts";
+import { KQ_ROOT } from "../../replication/metadata/tombstones.ts";
+import {
+  brokerPath,
+  type BrokerRegistration,
+  parseBroker,
+} from "../../replication/metadata/znode_layout.ts";
+
+const REGISTRATIONS = `${KQ_ROOT}/registrations`;
+
+export interface FencedBroker extends BrokerRegistration {
+  readonly id: number;
+}
+
+export function registrationPath(brokerId: number): string {
+  return `${REGISTRATIONS}/${brokerId}`;
+}
+
+/** Copies the current registration of a broker. */
+export async function keepRegistration(
+  znodes: ZnodeClient,
+  brokerId: number,
+): Promise<void> {
+  const path = registrationPath(brokerId);
+  const current = await find(znodes, brokerPath(brokerId));
+  if (current === null) return;
+  await Promise.all([
+    createIfMissing(znodes, KQ_ROOT),
+    createIfMissing(znodes, REGISTRATIONS),
+    createIfMissing(znodes, path, current.data),
+    znodes.set(path, current.data, -1),
+  ]);
+}
+
+export async function readFencedBrokers(
+  znodes: ZnodeClient,
+  { brokers }: ClusterImage,
+): Promise<FencedBroker[]> {
+  const ids = (await childrenOf(znodes, REGISTRATIONS)).map(Number)
+    .filter((id) => !brokers.has(id));
+  const found = await Promise.all(ids.map(async (id) => {
+    const path = registrationPath(id);
+    const kept = await find(znodes, path);
+    return kept === null ? [] : [{ id, ...parseBroker(path, kept.data) }];
+  }));
+  return found.flat();
+}

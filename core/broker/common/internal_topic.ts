@@ -1,0 +1,158 @@
+// Creates an internal topic when a client looks up a coordinator and the topic does not
+// exist.
+//
+// Its replication factor is the configured one, capped at what the available brokers
+// can host. A single-broker cluster therefore supports groups and transactions at once,
+// and the controller adds replicas when more brokers join.
+
+import { stackOf } from "../../platform/base/trace.ts";
+import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
+import type { ClusterMembership } from "../../replication/controller/cluster.ts";
+import { OFFSETS_TOPIC } from "../../coordinators/groups/group_coordinator.ts";
+import { SHARE_STATE_TOPIC } from "../../coordinators/share/coordinator/share_coordinator.ts";
+import { TRANSACTIONS_TOPIC } from "../../coordinators/transactions/transaction_coordinator.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
+
+/** What making a topic takes of a broker. */
+export interface TopicMaker {
+  /** The configuration now in force. */
+  readonly config: BrokerConfig;
+  readonly cluster: ClusterMembership;
+  readonly trace: (line: string) => void;
+}
+
+/** What a topic is made with, as of now. */
+export interface InternalTopicPlan {
+  readonly name: string;
+  readonly partitionCount: number;
+  readonly replicationFactorMax: number;
+  readonly config: Readonly<Record<string, string>>;
+}
+
+/** Where groups and their offsets are kept. */
+export function offsetsTopicPlan(config: BrokerConfig): InternalTopicPlan {
+  return {
+    name: OFFSETS_TOPIC,
+    partitionCount: config["offsets.topic.num.partitions"],
+    replicationFactorMax: config["offsets.topic.replication.factor"],
+    config: {
+      "cleanup.policy": "compact",
+      "compression.type": "producer",
+      "segment.bytes": String(config["offsets.topic.segment.bytes"]),
+    },
+  };
+}
+
+/** Where the state of transactions is kept. */
+export function transactionsTopicPlan(config: BrokerConfig): InternalTopicPlan {
+  const replicas = config["transaction.state.log.replication.factor"];
+  return {
+    name: TRANSACTIONS_TOPIC,
+    partitionCount: config["transaction.state.log.num.partitions"],
+    replicationFactorMax: replicas,
+    config: {
+      "cleanup.policy": "compact",
+      "compression.type": "uncompressed",
+      "min.insync.replicas": String(config["transaction.state.log.min.isr"]),
+      "segment.bytes": String(config["transaction.state.log.segment.bytes"]),
+      "unclean.leader.election.enable": "false",
+    },
+  };
+}
+
+/** Where the delivery state of share groups is kept. Its coordinator prunes it. */
+export function shareStateTopicPlan(config: BrokerConfig): InternalTopicPlan {
+  return {
+    name: SHARE_STATE_TOPIC,
+    partitionCount: config["share.coordinator.state.topic.num.partitions"],
+    replicationFactorMax:
+      config["share.coordinator.state.topic.replication.factor"],
+    config: {
+      "cleanup.policy": "delete",
+      "compression.type": "producer",
+      "min.insync.replicas": String(
+        config["share.coordinator.state.topic.min.isr"],
+      ),
+      "retention.bytes": "-1",
+      "retention.ms": "-1",
+      "segment.bytes": String(
+        config["share.coordinator.state.topic.segment.bytes"],
+      ),
+    },
+  };
+}
+
+/** The topics of the schema registry and of SQL servers and their queries. */
+const SERVICE_TOPICS = /^(_schemas$|_confluent-ksql-|_kq-sql-)/;
+
+/**
+ * The replication factor that each internal topic grows to, by name.
+ *
+ * @param topics The names of all topics.
+ */
+export function wantedReplicas(
+  config: BrokerConfig,
+  topics: Iterable<string>,
+): ReadonlyMap<string, number> {
+  const wanted = new Map(
+    [
+      offsetsTopicPlan(config),
+      transactionsTopicPlan(config),
+      shareStateTopicPlan(config),
+    ].map((
+      { name, replicationFactorMax },
+    ) => [name, replicationFactorMax]),
+  );
+  for (const name of topics) {
+    if (!SERVICE_TOPICS.test(name)) continue;
+    wanted.set(name, config["offsets.topic.replication.factor"]);
+  }
+  return wanted;
+}
+
+export class InternalTopic {
+  readonly #broker: TopicMaker;
+  readonly #plan: (config: BrokerConfig) => InternalTopicPlan;
+  #creating: Promise<void> | null = null;
+
+  constructor(
+    broker: TopicMaker,
+    plan: (config: BrokerConfig) => InternalTopicPlan,
+  ) {
+    this.#broker = broker;
+    this.#plan = plan;
+  }
+
+  /**
+   * Makes the topic where it is missing; resolves when that was tried.
+   *
+   * @returns `null` if the topic is there.
+   */
+  ensure(): Promise<void> | null {
+    const plan = this.#plan(this.#broker.config);
+    if (this.#broker.cluster.image.topics.has(plan.name)) return null;
+    return this.#creating ??= this.#create(plan).finally(() => {
+      this.#creating = null;
+    });
+  }
+
+  async #create(plan: InternalTopicPlan): Promise<void> {
+    const { cluster, trace } = this.#broker;
+    try {
+      await cluster.createTopic({
+        name: plan.name,
+        partitionCount: plan.partitionCount,
+        replicationFactor: Math.min(
+          plan.replicationFactorMax,
+          cluster.image.brokers.size,
+        ),
+        config: new Map(Object.entries(plan.config)),
+      });
+    } catch (error) {
+      const isKnown = error instanceof KafkaError;
+      if (isKnown && error.errorName === "TOPIC_ALREADY_EXISTS") return;
+      const reason = isKnown ? error.message : stackOf(error);
+      trace(`Cannot create the topic "${plan.name}": ${reason}`);
+    }
+  }
+}

@@ -1,0 +1,467 @@
+// Decides what becomes of the logs that a broker has set aside. With a tombstone for its
+// topic id a log moves to the trash, and is deleted when `log.trash.retention.ms` has
+// passed, when the topic is purged, or when the disk gets tight. Without one it stays.
+
+import { Serial } from "../../platform/base/serial.ts";
+import { ERROR, INFO, stackOf, type Trace } from "../../platform/base/trace.ts";
+import { DAY_MS, MINUTE_MS } from "../../platform/base/units.ts";
+import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
+import type { ClusterMembership } from "../../replication/controller/cluster.ts";
+import {
+  counterPath,
+  createIfMissing,
+} from "../../replication/controller/metadata_recovery/history.ts";
+import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
+import type { DeletedOffsets } from "../../coordinators/groups/deleted_offsets.ts";
+import type { GroupCoordinator } from "../../coordinators/groups/group_coordinator.ts";
+import type { Host } from "../../platform/host/host.ts";
+import { JobTurn } from "../../platform/host/job_turns.ts";
+import type { LogDirectory } from "../../log/directories/log_directory.ts";
+import type { LogDirs } from "../../log/directories/log_dirs.ts";
+import {
+  isInTrash,
+  type RetiredLog,
+} from "../../log/directories/retired_logs.ts";
+import {
+  type ClusterImage,
+  type TopicImage,
+  topicsDelta,
+} from "../../replication/metadata/cluster_image.ts";
+import { savedTopic } from "../../replication/metadata/saved_topic.ts";
+import {
+  encodeTombstone,
+  KQ_ROOT,
+  lineageOf,
+  newTombstone,
+  parseTombstone,
+  predecessorId,
+  successorId,
+  type Tombstone,
+  tombstonePath,
+  TOMBSTONES,
+  withoutContent,
+} from "../../replication/metadata/tombstones.ts";
+import { ZERO_UUID } from "../../replication/metadata/uuid.ts";
+import { deleteTopicPath } from "../../replication/metadata/znode_layout.ts";
+import type { CachedZnode } from "../../replication/metadata/znode_cache.ts";
+import { isZkError } from "../../platform/wire/zookeeper/errors.ts";
+import { DeletedNames } from "./deleted_names.ts";
+import type { MetadataKeeper } from "../metadata_copy/metadata_keeper.ts";
+import { OffsetRestorer } from "./offset_restorer.ts";
+import { encodePart, partsOf } from "./saved_offsets.ts";
+import { RetiredIndex } from "./retired_index.ts";
+
+const SWEEP_MS = 1000;
+const REACT_MS = 10;
+/** A broker that is offline for longer sets the logs of a deleted topic aside. */
+const TOMBSTONE_LIFE_MS = 30 * DAY_MS;
+/** Keeps the list of tombstones within one response of the coordinator. */
+const TOMBSTONES_MAX = 10_000;
+const TOMBSTONE_LIFE_MIN_MS = MINUTE_MS;
+/** An undeleted topic that lacks its partitions for this long counts as interrupted. */
+const INTERRUPTED_MS = 3000;
+/** Parts of saved offsets that are written to the coordinator at the same time. */
+const PARTS_IN_FLIGHT_MAX = 4;
+
+export interface DeletedTopicsOptions {
+  readonly host: Host;
+  readonly znodes: ZnodeClient;
+  readonly cluster: ClusterMembership;
+  readonly logDirs: LogDirs;
+  readonly keeper: MetadataKeeper;
+  readonly groups: GroupCoordinator;
+  readonly config: () => BrokerConfig;
+  readonly trace: Trace;
+}
+
+/** Owns a broker's view of deleted topics: their tombstones, retired logs and saved offsets. */
+export class DeletedTopics {
+  readonly restorer: OffsetRestorer;
+  readonly deletedNames = new DeletedNames(TOMBSTONES_MAX);
+  /** Called on the controller to complete an undelete. */
+  onInterrupted: (tombstone: Tombstone, topic: TopicImage) => Promise<void> =
+    () => Promise.resolve();
+  readonly #options: DeletedTopicsOptions;
+  /** When this broker first saw an undeleted topic without its partitions, by topic id. */
+  readonly #incompleteSinceMs = new Map<string, number>();
+  readonly #parsed = new WeakMap<CachedZnode, Tombstone | null>();
+  /** Logs that were found to have no tombstone. */
+  readonly #setAside = new WeakSet<RetiredLog>();
+  /** Topics that have left the image, with the controller at that time. */
+  readonly #removed: { topic: TopicImage; controllerId: number }[] = [];
+  /** The topics of one image by `lineageOf` their id. */
+  #lineages: { image: ClusterImage; topics: Map<string, TopicImage> } | null =
+    null;
+  readonly #retired: RetiredIndex;
+  readonly #saves = new Serial();
+  #cancelTimer = () => {};
+  #state: "idle" | "due" | "sweeping" | "dueAgain" | "closed" = "idle";
+
+  constructor(options: DeletedTopicsOptions) {
+    this.#options = options;
+    this.#retired = new RetiredIndex(options.logDirs);
+    this.restorer = new OffsetRestorer(options);
+  }
+
+  /** @returns How to stop. */
+  start(): () => void {
+    const { cluster, keeper } = this.#options;
+    keeper.onChange = () => this.#sweepSoon();
+    const stop = cluster.onChange((image, before) => {
+      const { deleted, created } = topicsDelta(before, image);
+      const { controllerId } = before;
+      for (const topic of deleted) {
+        this.#removed.push({ topic, controllerId });
+        this.restorer.remove(topic.topicId);
+        this.#incompleteSinceMs.delete(topic.topicId);
+        this.deletedNames.deleted(topic.name);
+      }
+      for (const { name } of created) this.deletedNames.created(name);
+      this.#restoreUndeleted(created);
+      if (deleted.length + created.length > 0) this.#sweepSoon();
+    });
+    for (const tombstone of this.tombstones().reverse()) {
+      const { name } = tombstone.topic;
+      if (!cluster.hasTopic(name)) this.deletedNames.deleted(name);
+      this.#followRestore(tombstone);
+    }
+    this.#sweepSoon();
+    return () => {
+      this.restorer.close();
+      this.#state = "closed";
+      this.#cancelTimer();
+      stop();
+    };
+  }
+
+  /** Logs with records that are not served, although their topic was not deleted. */
+  get setAsideLogs(): { readonly path: string; readonly sizeBytes: number }[] {
+    const { logDirs, cluster } = this.#options;
+    return [
+      ...logDirs.retired().filter((log) =>
+        this.#setAside.has(log) && !isInTrash(log)
+      ),
+      ...[...logDirs.logs()].filter(({ topic }) =>
+        !cluster.image.topics.has(topic)
+      ),
+    ].filter(({ sizeBytes }) => sizeBytes > 0)
+      .map(({ place: { path }, sizeBytes }) => ({ path, sizeBytes }));
+  }
+
+  /** Whether a topic is known to be deleted. */
+  hasTombstone(topicId: string): boolean {
+    return this.#options.keeper.mirror.nodes.has(tombstonePath(topicId));
+  }
+
+  /** The newest retired log of a partition of this topic, or of the topic that it was undeleted from. */
+  findRetired(topicId: string, partition: number): RetiredLog | undefined {
+    return this.#retired.find(topicId, partition);
+  }
+
+  /** All known tombstones, the newest first. */
+  tombstones(): Tombstone[] {
+    const { nodes } = this.#options.keeper.mirror;
+    return (nodes.get(TOMBSTONES)?.children ?? [])
+      .flatMap((path) => this.#tombstoneAt(path) ?? [])
+      .sort((a, b) => b.deletedMs - a.deletedMs);
+  }
+
+  /** The name that an undeleted topic had when it was deleted, if its tombstone is still there. */
+  async formerNameOf(topicId: string): Promise<string | undefined> {
+    const path = tombstonePath(predecessorId(topicId));
+    if (this.#tombstoneAt(path) === null) await this.save();
+    return this.#tombstoneAt(path)?.topic.name;
+  }
+
+  /** When the logs of a deleted topic leave the trash, at the latest. */
+  expiryOf({ deletedMs }: Pick<Tombstone, "deletedMs">): number {
+    return deletedMs + Number(this.#options.config()["log.trash.retention.ms"]);
+  }
+
+  /** Stores a shard's offsets of deleted topics below their tombstones; see `SaveOffsets`. */
+  async saveOffsets(
+    shard: number,
+    deleted: readonly DeletedOffsets[],
+  ): Promise<void> {
+    const { znodes, host } = this.#options;
+    await this.save();
+    const writes: Promise<void>[] = [];
+    let turn = new JobTurn(host.clock);
+    for (const offsets of deleted) {
+      const tombstone = this.#tombstoneFor(offsets);
+      if (tombstone === null || !this.#needsOffsets(tombstone)) continue;
+      const parent = tombstonePath(tombstone.topic.topicId);
+      let index = 0;
+      for (const part of partsOf(shard, offsets)) {
+        const { name, data } = encodePart(part, index++);
+        const write = createIfMissing(znodes, `${parent}/${name}`, data);
+        // It may fail before `Promise.all` is there to handle that.
+        write.catch(() => {});
+        if (writes.push(write) === PARTS_IN_FLIGHT_MAX) {
+          await Promise.all(writes.splice(0));
+          turn = new JobTurn(host.clock);
+        } else if (turn.isOver()) await turn.next();
+      }
+    }
+    await Promise.all(writes);
+  }
+
+  /** Whether a topic that was just deleted may still lack its tombstone. */
+  get hasUnsaved(): boolean {
+    return this.#removed.length > 0;
+  }
+
+  /** Reads the tombstones, and stores those that are missing. */
+  save(): Promise<void> {
+    return this.#saves.run(() => this.#save());
+  }
+
+  /** What fails stays for the next call. */
+  async #save(): Promise<void> {
+    const { mirror } = this.#options.keeper;
+    const removed = [...this.#removed];
+    await mirror.refresh();
+    await Promise.all(removed.map((each) => this.#addTombstone(each)));
+    await mirror.refresh();
+    this.#removed.splice(0, removed.length);
+  }
+
+  /** Without a topic id, that of the last deleted topic with the name. */
+  #tombstoneFor({ topic, topicId }: DeletedOffsets): Tombstone | null {
+    if (topicId !== ZERO_UUID) return this.#tombstoneAt(tombstonePath(topicId));
+    return this.tombstones().find((each) => each.topic.name === topic) ?? null;
+  }
+
+  /** Whether a topic can be undeleted, or was and may still lack offsets. */
+  #needsOffsets(tombstone: Tombstone): boolean {
+    const { host } = this.#options;
+    return this.#undeletedFrom(tombstone) !== undefined ||
+      (!tombstone.isPurged && host.clock.wallMs() < this.expiryOf(tombstone));
+  }
+
+  #undeletedFrom({ topic }: Tombstone): TopicImage | undefined {
+    const { topicsById } = this.#options.cluster.image;
+    return topicsById.get(successorId(topic.topicId));
+  }
+
+  /** Starts the restore in the step in which a topic appears, before any OffsetFetch. */
+  #restoreUndeleted(created: readonly TopicImage[]): void {
+    if (created.length === 0) return;
+    // Their tombstones may not be read yet.
+    const removedIds = new Set(this.#removed.map(({ topic }) => topic.topicId));
+    for (const topic of created) {
+      const id = predecessorId(topic.topicId);
+      if (removedIds.has(id) || this.#tombstoneAt(tombstonePath(id)) !== null) {
+        this.restorer.add(topic);
+      }
+    }
+  }
+
+  /** Every new leader of a shard has to check for saved offsets of an undeleted topic. */
+  #followRestore(tombstone: Tombstone): void {
+    const topic = this.#undeletedFrom(tombstone);
+    if (topic !== undefined) this.restorer.add(topic);
+  }
+
+  #tombstoneAt(path: string): Tombstone | null {
+    const node = this.#options.keeper.mirror.nodes.get(path);
+    if (node === undefined) return null;
+    if (!this.#parsed.has(node)) {
+      this.#parsed.set(node, parseTombstone(node.text));
+    }
+    return this.#parsed.get(node)!;
+  }
+
+  /** The tombstone of a topic id that is not in the image. */
+  #proofOf(topicId: string | null): Tombstone | null {
+    const { topicsById } = this.#options.cluster.image;
+    if (topicId === null || topicsById.has(topicId)) return null;
+    return this.#tombstoneAt(tombstonePath(topicId));
+  }
+
+  /** Follows a topic that was undeleted and deleted again before a log was restored. */
+  #lastDeletionOf(topicId: string | null): Tombstone | null {
+    const tombstone = this.#proofOf(topicId);
+    if (tombstone?.isUndeleted !== true) return tombstone;
+    return this.#lastDeletionOf(successorId(topicId!)) ?? tombstone;
+  }
+
+  #sweepSoon(): void {
+    if (this.#state === "sweeping") this.#state = "dueAgain";
+    if (this.#state !== "idle") return;
+    this.#state = "due";
+    this.#sweepAfter(REACT_MS);
+  }
+
+  #sweepAfter(delayMs: number): void {
+    const { host, trace } = this.#options;
+    this.#cancelTimer();
+    this.#cancelTimer = host.clock.after(delayMs, async () => {
+      this.#state = "sweeping";
+      const failure = await this.#sweep().catch((error: unknown) => error);
+      const state = this.#state as string;
+      if (state === "closed") return;
+      if (failure) trace(`Cannot maintain the trash: ${stackOf(failure)}`);
+      const isDue = state === "dueAgain" && !failure;
+      this.#state = isDue ? "due" : "idle";
+      this.#sweepAfter(isDue ? REACT_MS : SWEEP_MS);
+    });
+  }
+
+  async #sweep(): Promise<void> {
+    const { host, logDirs, cluster } = this.#options;
+    const online = logDirs.directories.filter(({ state }) => state.isOnline);
+    // This part does not need the coordinator.
+    for (const directory of online) await this.#expire(directory);
+    if (cluster.isCutOff) return;
+    // A log that is retired from here on may have a tombstone that is not read yet.
+    const retired = logDirs.retired().filter((log) => !isInTrash(log));
+    await this.save();
+    this.restorer.wake();
+    const turn = new JobTurn(host.clock);
+    for (const log of retired) {
+      await this.#classify(log);
+      if (turn.isOver()) await turn.next();
+    }
+    for (const { topic, topicId, partition } of logDirs.logs()) {
+      if (this.#state === "closed") return;
+      if (this.#proofOf(topicId) === null) continue;
+      logDirs.retire(topic, partition);
+      this.#sweepSoon();
+      if (turn.isOver()) await turn.next();
+    }
+    for (const [rank, tombstone] of this.tombstones().entries()) {
+      if (tombstone.isUndeleted) {
+        this.#followRestore(tombstone);
+        await this.#resumeIfInterrupted(tombstone);
+      }
+      if (cluster.isController) await this.#prune(tombstone, rank);
+      if (turn.isOver()) await turn.next();
+    }
+  }
+
+  async #resumeIfInterrupted(tombstone: Tombstone): Promise<void> {
+    const { cluster, host, trace } = this.#options;
+    const topic = this.#undeletedFrom(tombstone);
+    if (topic === undefined) return;
+    if (
+      topic.partitions.length > 0 || tombstone.topic.partitions.length === 0
+    ) {
+      return void this.#incompleteSinceMs.delete(topic.topicId);
+    }
+    const nowMs = host.clock.monotonicMs();
+    const sinceMs = this.#incompleteSinceMs.get(topic.topicId) ?? nowMs;
+    this.#incompleteSinceMs.set(topic.topicId, sinceMs);
+    if (!cluster.isController || nowMs - sinceMs < INTERRUPTED_MS) return;
+    trace(`Completing the interrupted undelete of ${topic.name}`, INFO);
+    await this.onInterrupted(tombstone, topic);
+  }
+
+  /** Whether a log belongs to an undeleted topic, and this broker has yet to restore it. */
+  #isAwaited({ topicId, partition }: RetiredLog): boolean {
+    const { cluster: { image, brokerId }, logDirs } = this.#options;
+    if (topicId === null) return false;
+    if (this.#lineages?.image !== image) {
+      const topics = new Map(
+        image.topicsById.entries().map(([id, topic]) => [lineageOf(id), topic]),
+      );
+      this.#lineages = { image, topics };
+    }
+    const topic = this.#lineages.topics.get(lineageOf(topicId));
+    if (topic === undefined) return false;
+    if (topic.partitions.length === 0) return true;
+    return topic.partitions[partition]?.replicas.includes(brokerId) === true &&
+      logDirs.log(topic.name, partition)?.topicId !== topic.topicId;
+  }
+
+  /** Apache Kafka and earlier releases of kq delete topics without a tombstone. */
+  async #addTombstone(
+    { topic, controllerId }: { topic: TopicImage; controllerId: number },
+  ): Promise<void> {
+    const { znodes, host } = this.#options;
+    const path = tombstonePath(topic.topicId);
+    if (topic.topicId === ZERO_UUID || this.#tombstoneAt(path) !== null) return;
+    const isDeleted =
+      await znodes.exists(deleteTopicPath(topic.name)) !== null ||
+      (controllerId >= 0 &&
+        await znodes.exists(counterPath(controllerId)) === null);
+    if (!isDeleted) return;
+    const tombstone = newTombstone(savedTopic(topic), host.clock.wallMs());
+    await createIfMissing(znodes, KQ_ROOT);
+    await createIfMissing(znodes, TOMBSTONES);
+    await createIfMissing(znodes, path, encodeTombstone(tombstone));
+  }
+
+  async #classify(log: RetiredLog): Promise<void> {
+    const { logDirs, host, trace } = this.#options;
+    const directory = logDirs.directories.find(({ retired }) =>
+      retired.has(log)
+    );
+    if (directory === undefined) return;
+    // An operator may have removed it.
+    if (host.disk.stat(log.place.path) === null) directory.retired.delete(log);
+    else if (this.#proofOf(log.topicId) !== null) {
+      await directory.moveToTrash(log);
+      this.#sweepSoon();
+    } else if (!this.#setAside.has(log)) {
+      this.#setAside.add(log);
+      trace(
+        `The log of ${log.topic}-${log.partition} (topic id ${log.topicId}) is set aside in "${log.place.path}": ` +
+          "the metadata has no such replica, and no proof that it was deleted. If the coordinator has lost metadata, run kq cluster recover",
+        ERROR,
+      );
+    }
+  }
+
+  async #expire(directory: LogDirectory): Promise<void> {
+    const { host, trace } = this.#options;
+    const logs = [...directory.retired].filter(isInTrash)
+      .sort((a, b) => a.retiredMs - b.retiredMs);
+    const turn = new JobTurn(host.clock);
+    for (const log of logs) {
+      const tombstone = this.#lastDeletionOf(log.topicId);
+      const isOver = tombstone?.isPurged === true || host.clock.wallMs() >=
+          this.expiryOf(tombstone ?? { deletedMs: log.retiredMs });
+      const { isTight } = directory.room;
+      if (!isOver && !isTight) continue;
+      // It may have been restored since the list was made.
+      if (!directory.retired.has(log) || this.#isAwaited(log)) continue;
+      const name = `${log.topic}-${log.partition}`;
+      if (isOver) trace(`Deleting ${name} from the trash`, INFO);
+      else {trace(
+          `Deleting ${name} from the trash early: "${directory.path}" is nearly full`,
+        );}
+      await directory.discard(log, isTight);
+      if (isTight) directory.room.look();
+      if (turn.isOver()) await turn.next();
+    }
+  }
+
+  /** Empties the tombstone of a topic that cannot be undeleted, and later removes it. */
+  async #prune(tombstone: Tombstone, rank: number): Promise<void> {
+    const { host, keeper, znodes } = this.#options;
+    const nowMs = host.clock.wallMs();
+    const path = tombstonePath(tombstone.topic.topicId);
+    const isSurplus = rank >= TOMBSTONES_MAX &&
+      nowMs > tombstone.deletedMs + TOMBSTONE_LIFE_MIN_MS;
+    const expiryMs = this.expiryOf(tombstone);
+    if (!isSurplus && !tombstone.isPurged && nowMs < expiryMs) return;
+    const { children = [], version = -1 } = keeper.mirror.nodes.get(path) ?? {};
+    const undeleted = this.#undeletedFrom(tombstone);
+    const isRestoring = undeleted !== undefined &&
+      (children.length > 0 || undeleted.partitions.length === 0);
+    if (isRestoring) return;
+    try {
+      for (const child of children) await znodes.delete(child, -1);
+      if (isSurplus || nowMs > expiryMs + TOMBSTONE_LIFE_MS) {
+        await znodes.delete(path, version);
+      } else if (tombstone.topic.partitions.length > 0) {
+        const data = encodeTombstone(withoutContent(tombstone));
+        await znodes.set(path, data, version);
+      }
+    } catch (error) {
+      // The next sweep sees what has changed.
+      if (!isZkError(error, "NO_NODE", "BAD_VERSION", "NOT_EMPTY")) throw error;
+    }
+  }
+}

@@ -1,0 +1,101 @@
+// An in-memory network on which the broker's own process is a super user, for `--apply`.
+// No socket leads to it, and every address leads to this broker.
+
+import type { ClientNet, Connection } from "../../platform/host/host.ts";
+import { memoryConnection } from "../../platform/rpc/memory_connection.ts";
+import { codecFor } from "../../platform/wire/kafka/codec.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
+import { encodeResponseFrame } from "../../platform/wire/kafka/frames.ts";
+import { decodeRequestHeader } from "../../platform/wire/kafka/headers.ts";
+import { Reader } from "../../platform/wire/reader.ts";
+import { Authorizer } from "../auth/authorizer.ts";
+import type { Broker } from "../api/broker.ts";
+import type { ClientConnection, ServedApi } from "../api/context.ts";
+import { failureOf } from "../common/error_response.ts";
+import { topicIdMapping } from "./topic_ids.ts";
+
+/** @param listenerName Metadata responses carry the addresses of this listener. */
+export function localNet(
+  broker: Broker,
+  listenerName: string,
+  apis: readonly ServedApi[],
+): ClientNet {
+  return {
+    connect: () => Promise.resolve(localConnection(broker, listenerName, apis)),
+  };
+}
+
+function localConnection(
+  broker: Broker,
+  listenerName: string,
+  apis: readonly ServedApi[],
+): Connection {
+  const connection: ClientConnection = {
+    id: -1,
+    peer: "127.0.0.1:0",
+    peerHost: "127.0.0.1",
+    listenerName,
+    principal: "User:kq-apply",
+    login: null,
+    clientSoftwareName: "",
+    clientSoftwareVersion: "",
+    isOpen: true,
+    isReading: true,
+    closed: new Promise(() => {}),
+    quiet: () => {},
+    holdUntil: () => {},
+  };
+  return memoryConnection((frame) => respond(broker, apis, connection, frame));
+}
+
+async function respond(
+  broker: Broker,
+  apis: readonly ServedApi[],
+  connection: ClientConnection,
+  frame: Uint8Array,
+): Promise<Uint8Array> {
+  const reader = new Reader(frame);
+  const { clientId } = decodeRequestHeader(reader);
+  const view = new DataView(frame.buffer, frame.byteOffset);
+  const [apiKey, apiVersion, correlationId] = [
+    view.getInt16(0),
+    view.getInt16(2),
+    view.getInt32(4),
+  ];
+  const api = apis.find(({ key }) => key === apiKey)!;
+  const authorizer = new Authorizer(
+    { access: null, trace: broker.trace },
+    connection,
+  );
+  const context = {
+    broker,
+    connection,
+    authorizer,
+    apiKey,
+    apiVersion,
+    correlationId,
+    clientId,
+  };
+  const request = codecFor(api.request, apiVersion).decode(reader);
+  const { image } = broker.cluster;
+  const topicIds = topicIdMapping(apiKey, apiVersion);
+  topicIds?.addNames(request as never, image);
+  let body: unknown;
+  let version = apiVersion;
+  try {
+    if (apiVersion > api.maxVersion) {
+      // Only ApiVersions arrives in a version that is too new; its error has version 0.
+      version = 0;
+      throw new KafkaError("UNSUPPORTED_VERSION");
+    }
+    body = await api.handle(request, context);
+  } catch (error) {
+    body = api.failure(failureOf(error), request, context);
+  }
+  topicIds?.addIds(body as never, image);
+  return encodeResponseFrame({ ...api.response, key: apiKey }, {
+    version,
+    correlationId,
+    body: body as never,
+  });
+}

@@ -1,0 +1,56 @@
+// MirrorPartitions (key 15004, kq's own): a mirror's operations on mirror topics that
+// preserve their source offsets. The implementation is in `mirrored_partition.ts`,
+// which a broker without such topics never loads.
+
+import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
+import {
+  mirrorPartitionsRequest,
+  mirrorPartitionsResponse,
+} from "../../../platform/wire/kafka/messages/mirror_partitions.ts";
+import { serve } from "../../api/context.ts";
+import { refusalOf } from "../../common/error_response.ts";
+
+let loaded: typeof import("./mirrored_partition.ts") | undefined;
+
+export const mirrorPartitions = serve(
+  mirrorPartitionsRequest,
+  mirrorPartitionsResponse,
+  {
+    versions: [0, 0],
+    requires: "each",
+    handle: async (request, context) => {
+      const { serveMirror } = loaded ??= await import(
+        "./mirrored_partition.ts"
+      );
+      const topics = request.topics.map(async (topic) => ({
+        name: topic.name,
+        partitions: await Promise.all(topic.partitions.map(async (asked) => {
+          const { partitionIndex } = asked;
+          try {
+            const ends = await serveMirror(request, topic, asked, context);
+            return { partitionIndex, errorCode: ErrorCode.NONE, ...ends };
+          } catch (error) {
+            const action = `mirror ${topic.name}-${partitionIndex}`;
+            return {
+              partitionIndex,
+              ...refusalOf(error, context.broker, action),
+            };
+          }
+        })),
+      }));
+      return { throttleTimeMs: 0, topics: await Promise.all(topics) };
+    },
+    failure: ({ errorCode, errorMessage }, request) =>
+      request === null ? null : {
+        throttleTimeMs: 0,
+        topics: request.topics.map(({ name, partitions }) => ({
+          name,
+          partitions: partitions.map(({ partitionIndex }) => ({
+            partitionIndex,
+            errorCode,
+            errorMessage,
+          })),
+        })),
+      },
+  },
+);

@@ -1,0 +1,32 @@
+// The table of built-in features. `api/feature.ts` describes what one can declare.
+
+import type { ServedApi } from "../api/context.ts";
+import type { BrokerFeature } from "../api/feature.ts";
+import { apiTable } from "../handlers/apis.ts";
+import {
+  consoleFeature,
+  type ConsoleFeatureOptions,
+} from "./console/feature.ts";
+import { faultsFeature, type FaultsOptions } from "./faults/feature.ts";
+import { mirrorTopicsFeature } from "./mirror_topics/feature.ts";
+import { tieredFeature, type TieredOptions } from "./tiered/feature.ts";
+import { trashFeature } from "./trash/feature.ts";
+import { validationFeature } from "./validation/feature.ts";
+
+export interface FeatureOptions
+  extends ConsoleFeatureOptions, FaultsOptions, TieredOptions {}
+
+/** They start in this order, which is also the order of their append checks. */
+export function builtInFeatures(options: FeatureOptions = {}): BrokerFeature[] {
+  return [
+    trashFeature,
+    mirrorTopicsFeature,
+    validationFeature,
+    tieredFeature(options),
+    consoleFeature(options),
+    faultsFeature(options),
+  ];
+}
+
+/** Every API of a broker with the built-in features. */
+export const servedApis: readonly ServedApi[] = apiTable(builtInFeatures());

@@ -1,0 +1,62 @@
+// Tiered storage: copies closed segments to an object store, and reads them from there.
+
+import { ConfigError } from "../../../platform/config/config_error.ts";
+import {
+  type ObjectStore,
+  ObjectStoreError,
+} from "../../../platform/objects/object_store.ts";
+import { openObjectStore } from "../../../platform/objects/open_store.ts";
+import type { BrokerFeature, FeatureSetup } from "../../api/feature.ts";
+import { describeTieredLog } from "./describe_tiered_log.ts";
+import { RemoteLogManager } from "./remote_log_manager.ts";
+import { tieredRows } from "./tiered_mbeans.ts";
+
+export interface TieredOptions {
+  /** Opens `remote.log.storage.url`; if omitted, without environment variables. */
+  readonly openStore?: (url: string) => Promise<ObjectStore>;
+}
+
+export function tieredFeature(
+  options: TieredOptions,
+): BrokerFeature<ObjectStore | null> {
+  return {
+    apis: [describeTieredLog],
+    open: (setup) => openStore(setup, options),
+    start: ({ broker, deleted, traceOf }, store) => {
+      const manager = new RemoteLogManager({
+        host: broker.host,
+        cluster: broker.cluster,
+        config: () => broker.config,
+        store,
+        metrics: broker.metrics.tiered,
+        partitions: broker.partitions,
+        trash: deleted,
+        trace: traceOf("logs"),
+      });
+      manager.start();
+      return {
+        service: manager,
+        remoteLogs: manager,
+        mbeans: () => tieredRows(broker, manager),
+        stop: () => manager.close(),
+      };
+    },
+  };
+}
+
+/** Sends no request: a broker also starts while the store is down. */
+async function openStore(
+  { host, config }: FeatureSetup,
+  options: TieredOptions,
+): Promise<ObjectStore | null> {
+  const key = "remote.log.storage.url";
+  const url = config[key];
+  if (!url) return null;
+  try {
+    return await (options.openStore?.(url) ??
+      openObjectStore(url, { host, env: () => undefined }));
+  } catch (error) {
+    if (!(error instanceof ObjectStoreError)) throw error;
+    throw new ConfigError(`${key}: ${error.message}`, { key });
+  }
+}

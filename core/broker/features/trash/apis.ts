@@ -1,0 +1,126 @@
+// ListDeletedTopics, UndeleteTopic and PurgeDeletedTopics (keys 15010 to 15012, specific
+// to kq): the trash of deleted topics.
+
+import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
+import {
+  listDeletedTopicsRequest,
+  listDeletedTopicsResponse,
+  purgeDeletedTopicsRequest,
+  purgeDeletedTopicsResponse,
+  undeleteTopicRequest,
+  undeleteTopicResponse,
+} from "../../../platform/wire/kafka/messages/trash.ts";
+import { ZERO_UUID } from "../../../platform/wire/kafka/schema.ts";
+import { CLUSTER_NAME } from "../../../platform/security/acl/rule.ts";
+import { serve } from "../../api/context.ts";
+import { TrashAdmin } from "./trash_admin.ts";
+
+const OK = { throttleTimeMs: 0, errorCode: 0 };
+
+export const listDeletedTopics = serve(
+  listDeletedTopicsRequest,
+  listDeletedTopicsResponse,
+  {
+    versions: [0, 0],
+    requires: "each",
+    handle: async (
+      { isLocal },
+      { broker, authorizer },
+    ) => {
+      const trashAdmin = broker.features.get(TrashAdmin);
+      if (isLocal) {
+        authorizer.needCluster("ClusterAction");
+        return {
+          ...OK,
+          topics: [],
+          logs: trashAdmin.localLogs(),
+          restoredTopicIds: trashAdmin.restoredTopicIds(),
+        };
+      }
+      const topics = (await trashAdmin.list())
+        .filter(({ topic }) => authorizer.sees("Describe", "Topic", topic.name))
+        .map((
+          { topic, deletedMs, expiresMs, sizeBytes, missingPartitions },
+        ) => ({
+          name: topic.name,
+          topicId: topic.topicId,
+          deletedMs: Math.floor(deletedMs),
+          expiresMs: Math.min(Math.floor(expiresMs), Number.MAX_SAFE_INTEGER),
+          partitionCount: topic.partitions.length,
+          replicationFactor: topic.partitions[0].replicas.length,
+          sizeBytes,
+          missingPartitions,
+        }));
+      return { ...OK, topics, logs: [] };
+    },
+    failure: (failure) => ({ ...OK, ...failure, topics: [], logs: [] }),
+  },
+);
+
+export const undeleteTopic = serve(
+  undeleteTopicRequest,
+  undeleteTopicResponse,
+  {
+    versions: [0, 0],
+    requires: "each",
+    handle: async (request, { broker, authorizer }) => {
+      const trashAdmin = broker.features.get(TrashAdmin);
+      const { name, newName, allowPartial } = request;
+      authorizer.need("Delete", "Topic", name);
+      // Under another name, other ACLs decide who reads the records.
+      if (newName !== name) authorizer.need("Read", "Topic", name);
+      if (!authorizer.sees("Create", "Cluster", CLUSTER_NAME)) {
+        authorizer.need("Create", "Topic", newName);
+      }
+      const deleted = (await trashAdmin.list()).find(({ topic }) =>
+        topic.name === name &&
+        [ZERO_UUID, topic.topicId].includes(request.topicId)
+      );
+      if (deleted === undefined) {
+        throw new KafkaError(
+          "UNKNOWN_TOPIC_OR_PARTITION",
+          `Topic '${name}' is not in the trash; see kq topic list --deleted.`,
+        );
+      }
+      const { missingPartitions, topic: { partitions } } = deleted;
+      if (missingPartitions.length > 0 && !allowPartial) {
+        throw new KafkaError(
+          "INVALID_REQUEST",
+          `No online broker has an in-sync replica of ${missingPartitions.length} of the ${partitions.length} partitions of '${name}'. ` +
+            "Start the brokers that are offline, or restore what is left with --allow-partial.",
+        );
+      }
+      const topicId = await trashAdmin.undelete(deleted, newName);
+      return {
+        ...OK,
+        topicId,
+        partitionCount: partitions.length,
+        missingPartitions,
+      };
+    },
+    failure: (failure) => ({
+      ...OK,
+      ...failure,
+      topicId: ZERO_UUID,
+      partitionCount: 0,
+      missingPartitions: [],
+    }),
+  },
+);
+
+export const purgeDeletedTopics = serve(
+  purgeDeletedTopicsRequest,
+  purgeDeletedTopicsResponse,
+  {
+    versions: [0, 0],
+    requires: "each",
+    handle: async ({ names }, { broker, authorizer }) => {
+      for (const name of names) authorizer.need("Delete", "Topic", name);
+      return {
+        ...OK,
+        purged: await broker.features.get(TrashAdmin).purge(new Set(names)),
+      };
+    },
+    failure: (failure) => ({ ...OK, ...failure, purged: [] }),
+  },
+);

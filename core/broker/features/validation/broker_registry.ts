@@ -1,0 +1,213 @@
+// The schema registry inside a broker: its REST API with the broker's users and ACLs, and the
+// registry that record validation asks.
+
+import type { HttpListener } from "../../../platform/config/broker/http_listeners.ts";
+import { HttpUsers } from "../../auth/http_users.ts";
+import { wayInOf } from "../console/way_in.ts";
+import { parseTopicPattern } from "../../../coordinators/groups/consumer/topic_pattern.ts";
+import { HostError } from "../../../platform/host/host.ts";
+import type {
+  AskHttp,
+  HttpExchange,
+  HttpServer,
+} from "../../../platform/host/http.ts";
+import { joinHostPort } from "../../../platform/host/node/connection.ts";
+import type { TlsServer } from "../../../platform/host/tls/tls.ts";
+import { NO_BYTES } from "../../../platform/base/bytes.ts";
+import { HttpRefusal } from "../../../platform/http/http_answer.ts";
+import { httpClient } from "../../../platform/http/http_client.ts";
+import { SchemaError, shortened } from "../../../processing/schemas/errors.ts";
+import { HttpRegistry } from "../../../processing/schemas/registry/http_registry.ts";
+import { LogRegistry } from "../../../processing/schemas/registry/log_registry.ts";
+import {
+  type Registry,
+  SCHEMAS_TOPIC,
+} from "../../../processing/schemas/registry/registry.ts";
+import { RegistryError } from "../../../processing/schemas/registry/registry_rules.ts";
+import {
+  type RegistryUser,
+  serveRegistry,
+} from "../../../processing/schemas/registry/registry_server.ts";
+import { SubjectValidators } from "../../../processing/schemas/registry/subject_validators.ts";
+import type { LinearPattern } from "../../../processing/schemas/schema.ts";
+import { tlsClientOf } from "../../../platform/security/tls/client_tls.ts";
+import { Authorizer } from "../../auth/authorizer.ts";
+import { advertised, loginWays } from "../../monitor/guarded_routes.ts";
+import { SchemasTopic } from "./schemas_topic.ts";
+import { validateRecords } from "./validate_records.ts";
+import type { Served } from "../../api/feature.ts";
+import type { RecordsToReview } from "../../append/admission.ts";
+import { waysIn } from "../console/broker_listeners.ts";
+
+/** What belongs to one incarnation of `_schemas`. */
+interface Stored {
+  topicId: string | undefined;
+  readonly topic: SchemasTopic;
+  readonly registry: LogRegistry;
+  readonly validators: SubjectValidators;
+}
+
+export class BrokerRegistry {
+  readonly #users: HttpUsers;
+  #stored: Stored | null = null;
+
+  constructor(
+    private readonly served: Served,
+  ) {
+    const { broker } = served;
+    this.#users = new HttpUsers({
+      host: broker.host,
+      ways: loginWays(served),
+      failureDelayMs: () =>
+        broker.config["connection.failed.authentication.delay.ms"],
+      trace: broker.trace,
+    });
+  }
+
+  get registry(): LogRegistry {
+    return this.#current().registry;
+  }
+
+  /** @returns The error to reject the records with, or `null` if they are valid. */
+  validate(records: RecordsToReview): Promise<unknown> {
+    const { clock } = this.served.broker.host;
+    return validateRecords(records, this.#current().validators, clock);
+  }
+
+  /** @throws {RegistryError} If the request has no valid credentials, and needs them. */
+  async authenticate(exchange: HttpExchange): Promise<RegistryUser> {
+    const { peer = "" } = exchange;
+    const header = exchange.header("authorization");
+    const user = await this.#users.of({
+      ...exchange,
+      peer,
+      query: new URLSearchParams(),
+      headers: new Map(header === null ? [] : [["authorization", header]]),
+      body: NO_BYTES,
+    }).catch((error) => {
+      throw error instanceof HttpRefusal
+        ? new RegistryError(error.status * 100, error.message)
+        : error;
+    });
+    if (user === null && this.#users.logins.length > 0) {
+      throw new RegistryError(
+        40100,
+        "authenticate as a user of the cluster, with HTTP Basic or a bearer token",
+      );
+    }
+    if (user === null && wayInOf(waysIn(this.served), null) === undefined) {
+      throw new RegistryError(
+        40300,
+        "the broker requires mTLS or unsecured tokens, which its registry does not support; add a listener with SCRAM, PLAIN or signed tokens",
+      );
+    }
+    const principal = `User:${user?.name ?? "ANONYMOUS"}`;
+    const authorizer = new Authorizer(this.served.broker, {
+      principal,
+      peerHost: peer.replaceAll(/^\[|\]?:\d+$/g, ""),
+    });
+    return {
+      require(_, topic) {
+        if (authorizer.may("Write", "Topic", topic)) return;
+        throw new RegistryError(
+          40301,
+          `${principal} is not authorized to write to the topic ${topic}; grant it with kq acl add`,
+        );
+      },
+    };
+  }
+
+  close(): void {
+    this.#stored?.topic.close();
+  }
+
+  /** Starts from an empty state if `_schemas` was deleted, because its ids are assigned again. */
+  #current(): Stored {
+    const { broker } = this.served;
+    const id = broker.cluster.image.topics.get(SCHEMAS_TOPIC)?.topicId;
+    const topicId = id === undefined ? id : String(id);
+    const known = this.#stored;
+    if (known !== null && (known.topicId ??= topicId) === topicId) return known;
+    known?.topic.close();
+    const topic = new SchemasTopic(this.served);
+    const registry = new LogRegistry(topic, broker.host.clock, "BACKWARD");
+    const validators = new SubjectValidators(
+      this.#external() ?? registry,
+      broker.host.clock,
+      { compilePattern },
+    );
+    return this.#stored = { topicId, topic, registry, validators };
+  }
+
+  #external(): Registry | null {
+    const { host, config } = this.served.broker;
+    if (!config["confluent.schema.registry.url"]) return null;
+    const url = new URL(config["confluent.schema.registry.url"]);
+    const [user, ...password] =
+      config["confluent.basic.auth.user.info"]?.reveal().split(":") ?? [""];
+    url.username = encodeURIComponent(user);
+    url.password = encodeURIComponent(password.join(":"));
+    const ask: AskHttp = async (request) =>
+      await httpClient(host.net, await tlsClientOf(config, host))(request);
+    return new HttpRegistry(url, ask, host.clock);
+  }
+}
+
+/** JavaScript's own engine backtracks, so one record could block the broker for hours. */
+function compilePattern(text: string): LinearPattern {
+  // RE2 spells JavaScript's \u0041 as \x{0041}.
+  const re2 = text.replace(
+    /\\(?:u([\da-fA-F]{4})|.)/g,
+    (escape, hex) => hex ? `\\x{${hex}}` : escape,
+  );
+  const parsed = parseTopicPattern(`(?s:.*)(?:${re2})(?s:.*)`);
+  if (parsed.kind === "pattern") return parsed.pattern;
+  throw new SchemaError(
+    `the pattern ${shortened(text)} is not in RE2 syntax: ${parsed.reason}`,
+  );
+}
+
+/** @throws {HostError} If the address cannot be bound. */
+export async function listenAsRegistry(
+  { host, port }: HttpListener,
+  keys: (() => TlsServer) | null,
+  broker: {
+    readonly served: () => Served | null;
+    readonly registry: () => Promise<BrokerRegistry>;
+  },
+): Promise<{ server: HttpServer; url: string }> {
+  const server = await serveRegistry({
+    address: { host, port },
+    tls: keys && {
+      get identity() {
+        return keys().identity;
+      },
+      get versions() {
+        return keys().versions;
+      },
+    },
+    hostNames: () => {
+      const served = broker.served();
+      return served === null ? [] : [
+        ...advertised(served).map(({ host }) => host),
+        ...served.broker.config["http.host.names"],
+      ];
+    },
+    registry: async () => (await broker.registry()).registry,
+    authenticate: async (exchange, serve) => {
+      if (broker.served() === null) {
+        throw new RegistryError(50300, "the broker is starting; retry later");
+      }
+      await serve(await (await broker.registry()).authenticate(exchange));
+    },
+  }).catch((cause) => {
+    if (!(cause instanceof HostError)) throw cause;
+    throw new HostError(
+      "other",
+      `${cause.message}: change schema.registry.listeners or --registry-port`,
+      { cause },
+    );
+  });
+  const address = joinHostPort(host, server.address.port);
+  return { server, url: `${keys ? "https" : "http"}://${address}` };
+}

@@ -1,9 +1,0 @@
-// Identifies the client of a group request, in the form that Kafka prints.
-
-import type { Caller } from "../../coordinators/groups/caller.ts";
-import type { RequestContext } from "../context.ts";
-
-export function callerOf(context: RequestContext): Caller {
-  const { clientId, connection, apiVersion } = context;
-  return { clientId, clientHost: `/${connection.peerHost}`, apiVersion };
-}

@@ -1,0 +1,72 @@
+// Shared code of OffsetCommit and TxnOffsetCommit: offsets are stored only for existing
+// partitions, and the response has an error code for each requested partition.
+
+import type { RequestContext } from "../../api/context.ts";
+import type { Authorizer } from "../../auth/authorizer.ts";
+import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
+
+/** Partitions of a topic in a request. */
+interface CommittedTopic<P> {
+  readonly name: string;
+  readonly partitions: readonly P[];
+}
+
+interface CommittedPartition {
+  readonly partitionIndex: number;
+}
+
+/** Those partitions that there are and that the client may read, by topic; the very list where there are all. */
+export function knownPartitions<P extends CommittedPartition>(
+  { broker: { cluster }, authorizer: rights }: RequestContext,
+  topics: readonly CommittedTopic<P>[],
+): readonly (readonly P[])[] {
+  return topics.map(({ name, partitions }) => {
+    if (!rights.may("Read", "Topic", name)) return [];
+    const existing = cluster.image.topics.get(name)?.partitions ?? [];
+    const isKnown = ({ partitionIndex }: P) =>
+      existing[partitionIndex] !== undefined;
+    return partitions.every(isKnown) ? partitions : partitions.filter(isKnown);
+  });
+}
+
+/**
+ * The response to all partitions of a request.
+ *
+ * @param rights The client's authorizer: a topic that it may not read is denied,
+ *   whether or not it exists.
+ * @param known As `knownPartitions` gives it.
+ * @param codes One for each that is known, by topic.
+ */
+export function answerKnown<P extends CommittedPartition>(
+  rights: Authorizer,
+  topics: readonly CommittedTopic<P>[],
+  known: readonly (readonly P[])[],
+  codes: readonly (readonly number[])[],
+) {
+  return answerEach(topics, (topic, index) => {
+    const { partitions } = topics[topic];
+    if (known[topic] === partitions) return codes[topic][index];
+    const at = known[topic].indexOf(partitions[index]);
+    if (at >= 0) return codes[topic][at];
+    return rights.may("Read", "Topic", topics[topic].name)
+      ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+      : ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+  });
+}
+
+/** The response by a code for each partition, by the places of topic and partition. */
+export function answerEach(
+  topics: readonly CommittedTopic<CommittedPartition>[],
+  codeOf: (topicIndex: number, partitionIndex: number) => number,
+) {
+  return {
+    throttleTimeMs: 0,
+    topics: topics.map(({ name, partitions }, i) => ({
+      name,
+      partitions: partitions.map(({ partitionIndex }, index) => ({
+        partitionIndex,
+        errorCode: codeOf(i, index),
+      })),
+    })),
+  };
+}

@@ -1,0 +1,330 @@
+// The controller role of a node: a member of the coordinator ensemble, behind the node's
+// controller listeners. It only stores the metadata. One of the brokers elects partition
+// leaders, as in every kq cluster.
+//
+// Startup order: bind the listeners, find the voters, join the ensemble, wait for a
+// leader, initialize a new quorum, load the ACLs. Brokers are admitted after that.
+
+import { stackOf, WARN } from "../../platform/base/trace.ts";
+import { VERSION } from "../../platform/base/version.ts";
+import type { Access } from "../auth/authorizer.ts";
+import { ScramCredentials } from "../auth/scram_credentials.ts";
+import { lastingZnodes } from "../../client/zookeeper/lasting_znodes.ts";
+import { connectZnodes } from "../../client/zookeeper/networked_znodes.ts";
+import type { ZooKeeperOptions } from "../../client/zookeeper/zookeeper_client.ts";
+import { superUsersOf } from "../../platform/config/broker/broker_checks.ts";
+import {
+  isSingleNode,
+  type Voter,
+} from "../../platform/config/broker/kraft_settings.ts";
+import { ConfigError } from "../../platform/config/config_error.ts";
+import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
+import {
+  type RunningCoordinator,
+  startCoordinator,
+} from "../../ensemble/coordinator_server.ts";
+import type { QuorumConfig } from "../../ensemble/quorum/quorum_config.ts";
+import { roleOf, type ServerView } from "../../ensemble/server/server_view.ts";
+import { sleep } from "../../platform/host/host.ts";
+import { readMetaProperties } from "../../log/directories/meta_properties.ts";
+import type { ConfigOverrides } from "../../replication/metadata/cluster_image.ts";
+import { CLUSTER_ID } from "../../replication/metadata/znode_layout.ts";
+import type { Program } from "../../platform/monitor/process_mbeans.ts";
+import { AclStore } from "../../platform/security/acl/acl_store.ts";
+import { isZkError } from "../../platform/wire/zookeeper/errors.ts";
+import {
+  bootstrapQuorum,
+  clusterIdIn,
+  isBootstrapped,
+  userConfigIn,
+} from "./bootstrap.ts";
+import { Channel, ensembleOf, memberOf, votersOf } from "./channels.ts";
+import type { ControllerState } from "./controller_api.ts";
+import { ControllerListeners } from "./controller_listeners.ts";
+import { ensembleConfig } from "./ensemble_config.ts";
+import type { FormattedStorage } from "./format.ts";
+import type { NodeContext } from "./node_context.ts";
+import type { QuorumNet } from "./quorum_net.ts";
+import {
+  hasEpoch,
+  hasQuorumData,
+  metadataDirectory,
+  quorumDirectory,
+  readVoters,
+  writeInitialVoters,
+  writeNodeIdentity,
+} from "./storage.ts";
+import { discoverVoters } from "./voter_discovery.ts";
+import { WaitLog } from "./wait_log.ts";
+
+const POLL_MS = 25;
+const SESSION_TIMEOUT_MS = 30_000;
+
+export class KraftController implements ControllerState {
+  readonly context: NodeContext;
+  readonly net: QuorumNet;
+  readonly listeners: ControllerListeners;
+  /** Resolves, never rejects, when the controller cannot go on; call `close` then. */
+  readonly failed: Promise<Error>;
+  /** During voter discovery: the controllers with which this one would form a quorum. */
+  candidateIds: number[] | null = null;
+  /** `null` if authorization is off, and until the ACLs are loaded. */
+  access: Access | null = null;
+  /** Whether it has completed its start. The quorum may have lost its leader since. */
+  isReady = false;
+  readonly #formatted: FormattedStorage | null;
+  readonly #directory: string;
+  /** Whether the ensemble's directory was unused at the start. */
+  readonly #isNew: boolean;
+  #fail: (error: unknown) => void = () => {};
+  #failure: Error | null = null;
+  #initialVoters: QuorumConfig | null = null;
+  #ensemble: RunningCoordinator | null = null;
+  #znodes: ZnodeClient | null = null;
+
+  /** @throws {ConfigError} If a listener's SASL settings are invalid. */
+  constructor(
+    context: NodeContext,
+    net: QuorumNet,
+    formatted: FormattedStorage | null,
+  ) {
+    this.context = context;
+    this.net = net;
+    this.#formatted = formatted;
+    this.#directory = quorumDirectory(context.host.disk, context.config);
+    this.#isNew = !hasQuorumData(context.host.disk, this.#directory);
+    this.failed = new Promise((resolve) =>
+      this.#fail = (error) =>
+        resolve(
+          this.#failure ??= error instanceof Error
+            ? error
+            : new Error(String(error)),
+        )
+    );
+    const credentials = new ScramCredentials({
+      clientEntity: ({ user }) => Promise.resolve(this.#userConfig(user!)),
+    });
+    this.listeners = new ControllerListeners(this, {
+      findAccount: (user, mechanism) => credentials.find(user, mechanism),
+      onFatal: this.#fail,
+    });
+  }
+
+  /** The ensemble member; `null` until the voters are known. */
+  get view(): ServerView | null {
+    return this.#ensemble?.view ?? null;
+  }
+
+  /** `null` until they are known. */
+  get voters(): Voter[] | null {
+    const members = this.view?.members() ?? this.#initialVoters;
+    return members && votersOf(members);
+  }
+
+  /** The controller's own session. Only for a controller that is ready. */
+  get znodes(): ZnodeClient {
+    return this.#znodes!;
+  }
+
+  /** Options for a session with the local ensemble member. */
+  get localSession(): ZooKeeperOptions {
+    const connect = () => Promise.resolve(this.net.connectLocally());
+    return {
+      host: { ...this.context.host, net: { connect } },
+      connect: `localhost:${Channel.session}`,
+      timeoutMs: SESSION_TIMEOUT_MS,
+    };
+  }
+
+  /**
+   * Resolves when the quorum has a leader and this controller admits brokers.
+   *
+   * @throws {HostError} If a listener cannot be bound, or the disk fails.
+   * @throws {ConfigError} If the quorum holds another cluster than the storage names.
+   */
+  async start(program?: Program): Promise<void> {
+    const { host, config, settings, trace, adoption } = this.context;
+    await this.listeners.bind();
+    await adoption?.begin();
+    const members = this.#initialVoters = await this.#findVoters();
+    const isDynamic = settings.staticVoters === null;
+    this.#ensemble = await startCoordinator({
+      host: { ...host, net: this.net },
+      config: ensembleConfig(config, { directory: this.#directory, isDynamic }),
+      membership: {
+        selfId: settings.nodeId,
+        members,
+        joiner: isDynamic ? memberOf(await this.listeners.self()) : undefined,
+      },
+      release: VERSION,
+      program,
+      trace,
+    });
+    this.#ensemble.failed.then(this.#fail);
+    const znodes = this.#znodes = await this.#openSession();
+    if (adoption) await this.#unlessStopped(adoption.join(znodes));
+    const users = this.#formatted?.users ?? new Map();
+    await this.#unlessStopped(
+      bootstrapQuorum(znodes, this.net.clusterId, users),
+    );
+    await this.#unlessStopped(this.#followClusterId());
+    this.access = await this.#unlessStopped(this.#loadAcls());
+    this.isReady = true;
+  }
+
+  async close(): Promise<void> {
+    this.isReady = false;
+    this.access?.store.close();
+    await this.#znodes?.close();
+    await this.listeners.close();
+    await this.#ensemble?.shutdown();
+  }
+
+  /** The voters are stored before the ensemble's data, also those of a static quorum. */
+  async #findVoters(): Promise<QuorumConfig> {
+    const { host: { disk }, settings: { staticVoters } } = this.context;
+    const stored = readVoters(disk, this.#directory);
+    if (stored !== null && staticVoters === null) return stored;
+    const voters = staticVoters ?? this.#formatted?.voters ??
+      await this.#discoverVoters();
+    const members = ensembleOf(voters);
+    // Before the first election nothing can be lost, so a typing error may be corrected.
+    if (stored !== null && hasEpoch(disk, this.#directory)) {
+      checkSameVoters(stored, members, this.#directory);
+    }
+    if (!stored?.hasSameMembers(members)) {
+      await writeInitialVoters(disk, this.#directory, voters);
+    }
+    return members;
+  }
+
+  async #discoverVoters(): Promise<readonly Voter[]> {
+    const { config, settings: { nodeId, servers } } = this.context;
+    // The data of an embedded coordinator, whose node never connected to this address.
+    if (!this.#isNew && isSingleNode(config)) {
+      return [{ ...servers[0], id: nodeId }];
+    }
+    return await discoverVoters(this.context, {
+      net: this.net,
+      mayFormQuorum: this.#formatted === null,
+      onCandidates: (ids) => this.candidateIds = ids,
+    });
+  }
+
+  async #openSession(): Promise<ZnodeClient> {
+    const { host, signal } = this.context;
+    const log = new WaitLog(this.context, "Waiting for the quorum's leader");
+    const ids = this.voters!.map(({ id }) => id).join(", ");
+    for (;;) {
+      while (roleOf(this.view!) === null) {
+        signal.throwIfAborted();
+        if (this.#failure !== null) throw this.#failure;
+        log.stillWaiting(() =>
+          `a majority of the controllers ${ids} must run and reach each other` +
+          (this.net.problems.size > 0 ? ` (${this.net.problemText()})` : "")
+        );
+        await sleep(host.clock, POLL_MS);
+      }
+      const session = await lastingZnodes({
+        clock: host.clock,
+        open: () => connectZnodes(this.localSession),
+        // The ensemble member logs the loss of its leader.
+        trace: () => {},
+      }).catch(() => null);
+      if (session !== null) return session;
+    }
+  }
+
+  /** Work on a session waits for as long as the quorum has no leader. */
+  #unlessStopped<T>(work: Promise<T>): Promise<T> {
+    const { signal } = this.context;
+    return new Promise((resolve, reject) => {
+      const abort = () => reject(signal.reason);
+      if (signal.aborted) abort();
+      signal.addEventListener("abort", abort);
+      this.failed.then(reject);
+      work.then(resolve, reject)
+        .finally(() => signal.removeEventListener("abort", abort));
+    });
+  }
+
+  /** Checks the quorum's cluster id and records it, now or when a broker creates it. */
+  async #followClusterId(): Promise<void> {
+    const { host, config, settings } = this.context;
+    const again = () =>
+      this.#followClusterId().catch((error) => {
+        if (!isZkError(error, "SESSION_EXPIRED")) this.#fail(error);
+      });
+    await this.znodes.exists(CLUSTER_ID, again);
+    const clusterId = clusterIdIn(this.view!.store.tree);
+    if (clusterId === null) return;
+    if ((this.net.clusterId ??= clusterId) !== clusterId) {
+      throw new ConfigError(
+        `The quorum holds cluster ${clusterId}, but this node belongs to cluster ` +
+          `${this.net.clusterId}; correct cluster.id, log.dirs or the controllers' addresses`,
+        { key: "cluster.id" },
+      );
+    }
+    // A broker writes the file in its own directories.
+    if (settings.isBroker && !config["metadata.log.dir"]) return;
+    const directory = metadataDirectory(config);
+    if (readMetaProperties(host.disk, directory) !== null) return;
+    const { nodeId } = settings;
+    await writeNodeIdentity(host, directory, { nodeId, clusterId });
+  }
+
+  async #loadAcls(): Promise<Access | null> {
+    const { host, config, trace } = this.context;
+    if (config["authorizer.class.name"].trim() === "") return null;
+    return {
+      store: await AclStore.open({
+        znodes: this.znodes,
+        clock: host.clock,
+        trace,
+        onFailure: (error) => {
+          trace(`Cannot follow the ACLs: ${stackOf(error)}`, WARN);
+          this.#fail(error);
+        },
+      }),
+      settings: {
+        superUsers: superUsersOf(config["super.users"]),
+        allowsWhereNoRule: config["allow.everyone.if.no.acl.found"],
+      },
+    };
+  }
+
+  /** The formatted users count only until the quorum has its own. */
+  #userConfig(name: string): ConfigOverrides {
+    const tree = this.view?.store.tree;
+    if (tree !== undefined && isBootstrapped(tree)) {
+      return userConfigIn(tree, name);
+    }
+    if (tree === undefined && !this.#isNew) {
+      throw new Error("the controller is still loading its metadata");
+    }
+    return this.#formatted?.users.get(name) ?? new Map();
+  }
+}
+
+/**
+ * New voters with empty storage could outvote those that hold the metadata.
+ *
+ * @throws {ConfigError} If the ids differ. The addresses may.
+ */
+function checkSameVoters(
+  stored: QuorumConfig,
+  configured: QuorumConfig,
+  directory: string,
+): void {
+  const [before, now] = [stored, configured].map(({ members }) =>
+    [...members.keys()].join(", ")
+  );
+  if (before === now) return;
+  const key = "controller.quorum.voters";
+  throw new ConfigError(
+    `${key}: expected the voters of the quorum in "${directory}" (${before}), got ${now}; ` +
+      "to change the voters, use controller.quorum.bootstrap.servers and " +
+      "kafka-metadata-quorum add-controller or remove-controller",
+    { key },
+  );
+}

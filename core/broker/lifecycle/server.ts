@@ -1,0 +1,71 @@
+// Runs a complete broker, and restarts it in the same process for a metadata recovery.
+// The steps of one run are in startup.ts and shutdown.ts.
+
+import { dataDirectories } from "../../platform/config/broker/broker_checks.ts";
+import { withDiskWriters } from "../../log/writer/queued_disk.ts";
+import { asError, BrokerInstance } from "./broker_instance.ts";
+import type { BrokerOptions, RunningBroker } from "./broker_options.ts";
+import { undoStartup } from "./shutdown.ts";
+import { startUp } from "./startup.ts";
+import { RestartForRecovery } from "./join_coordinator.ts";
+
+/**
+ * Starts a broker; resolves when it serves.
+ *
+ * @throws {HostError} If a listener cannot be bound or the disk fails.
+ * @throws {ConfigError} If a data directory belongs to another broker or cluster.
+ * @throws {KafkaError} INCONSISTENT_CLUSTER_ID, DUPLICATE_BROKER_REGISTRATION.
+ */
+export async function startBroker(
+  given: BrokerOptions,
+): Promise<RunningBroker> {
+  const host = withDiskWriters(given.host, dataDirectories(given.config));
+  const options = { ...given, host };
+  let instance = new BrokerInstance(options);
+  let isStopping = false;
+  const run = async (): Promise<RunningBroker> => {
+    try {
+      return await startUp(instance);
+    } catch (error) {
+      await undoStartup(instance);
+      const restarts = error instanceof RestartForRecovery ||
+        instance.isRestarting;
+      if (!restarts || isStopping) throw error;
+      instance = new BrokerInstance(options);
+      return await run();
+    }
+  };
+  let running = await run();
+  let restarted: Promise<unknown> = Promise.resolve();
+  // A metadata recovery invalidates all state in memory, so the broker starts again.
+  const supervise = async (): Promise<Error> => {
+    const error = await running.failed;
+    if (!(error instanceof RestartForRecovery)) return error;
+    const restart = running.shutdown().then(async () => {
+      if (isStopping) return;
+      instance = new BrokerInstance(options);
+      running = await run();
+    }).then(() => null, asError);
+    restarted = restart;
+    const failure = await restart;
+    return isStopping ? new Promise(() => {}) : failure ?? supervise();
+  };
+  return {
+    get broker() {
+      return running.broker;
+    },
+    get addresses() {
+      return running.addresses;
+    },
+    get httpAddresses() {
+      return running.httpAddresses;
+    },
+    failed: supervise(),
+    shutdown: async () => {
+      isStopping = true;
+      instance.abort();
+      await restarted;
+      return await running.shutdown();
+    },
+  };
+}

@@ -1,0 +1,123 @@
+// Makes a group, transaction or share coordinator follow the leadership of its internal
+// topic: it owns the keys of a partition while this broker leads it.
+
+import type { ClusterMembership } from "../../replication/controller/cluster.ts";
+import type { PartitionLog } from "../../log/partition_log.ts";
+import type { ShardLog } from "../../coordinators/shards/shard_log.ts";
+import type {
+  Appended,
+  Partition,
+} from "../../replication/replicas/partition.ts";
+import type { Partitions } from "../../replication/replicas/partitions.ts";
+import type { Purgatory } from "../../replication/replicas/purgatory.ts";
+import {
+  isOnAllReplicas,
+  reachAllReplicas,
+} from "../../replication/replicas/leader/await_replication.ts";
+
+/** The part of a coordinator that is notified of the partitions it leads. */
+export interface ShardLeader {
+  lead(log: ShardLog): Promise<void>;
+  resign(partition: number): void;
+  close(): void;
+}
+
+export interface TopicShardsOptions {
+  readonly topic: string;
+  readonly coordinator: ShardLeader;
+  readonly cluster: ClusterMembership;
+  readonly partitions: Partitions;
+  readonly purgatory: Purgatory;
+  /** How long an append may wait for the in-sync replicas. */
+  readonly timeoutMs: () => number;
+}
+
+/** What a partition was led with. */
+interface Term {
+  readonly tenure: number;
+  readonly log: PartitionLog;
+}
+
+export class TopicShards {
+  readonly #options: TopicShardsOptions;
+  readonly #terms = new Map<number, Term>();
+
+  constructor(options: TopicShardsOptions) {
+    this.#options = options;
+  }
+
+  /** Looks now and after each change of the cluster, once the partitions have followed it. */
+  start(): () => void {
+    this.refresh();
+    const stop = this.#options.cluster.onChange((image, before) => {
+      if (image.topics !== before.topics) this.refresh();
+    });
+    return () => {
+      stop();
+      this.#options.coordinator.close();
+    };
+  }
+
+  /** Takes over partitions that this broker leads now, and gives up others. */
+  refresh(): void {
+    const { topic, cluster, coordinator, partitions } = this.#options;
+    const count = cluster.image.topics.get(topic)?.partitions.length ?? 0;
+    for (const index of [...this.#terms.keys()]) {
+      const { log, isLeader } = partitions.find(topic, index) ?? {};
+      if (index < count && isLeader === true && log != null) continue;
+      this.#terms.delete(index);
+      coordinator.resign(index);
+    }
+    for (let index = 0; index < count; index++) {
+      const partition = partitions.find(topic, index);
+      if (partition === undefined || !partition.isLeader) continue;
+      const { log, leadershipId: tenure } = partition;
+      const term = this.#terms.get(index);
+      if (log === null) continue;
+      if (term?.log === log && term.tenure === tenure) continue;
+      this.#terms.set(index, { log, tenure });
+      // Not awaited: meanwhile, requests get the error that it is loading.
+      void coordinator.lead(this.#shardLog(partition, log));
+    }
+  }
+
+  #shardLog(partition: Partition, log: PartitionLog): ShardLog {
+    return {
+      partition: partition.partition,
+      name: log.name,
+      // It rises while this broker leads on, as when a follower dies.
+      get leaderEpoch() {
+        return partition.leadership.leaderEpoch;
+      },
+      log,
+      append: (batch, nowMs, transaction) =>
+        this.#committed(
+          partition,
+          partition.append(batch, {
+            nowMs,
+            needsAll: true,
+            origin: "coordinator",
+            isOwnWork: true,
+            verification: transaction?.verification,
+          }),
+        ),
+      committed: () =>
+        this.#committed(partition, {
+          endOffset: log.logEndOffset,
+          durable: log.written,
+        }),
+    };
+  }
+
+  #committed(
+    partition: Partition,
+    appended: Pick<Appended, "endOffset" | "durable">,
+  ): Promise<void> | null {
+    if (isOnAllReplicas(partition, appended)) return null;
+    const { purgatory, timeoutMs } = this.#options;
+    return reachAllReplicas(partition, appended, {
+      purgatory,
+      timeoutMs: timeoutMs(),
+    });
+  }
+}

@@ -1,0 +1,208 @@
+// Brokers with a coordinator that comes back restored or empty.
+
+import { deepStrictEqual, ok, rejects, strictEqual } from "node:assert/strict";
+import { encodeUtf8 } from "../../platform/base/bytes.ts";
+import { beginRecovery } from "../../replication/controller/metadata_recovery/metadata_recovery.ts";
+import { brokerZnodes } from "../../client/zookeeper/broker_znodes.ts";
+import { backUp, restore } from "../../ensemble/storage/backup_files.ts";
+import { sleep } from "../../platform/host/host.ts";
+import { startZnodeServer } from "../../testing/fakes/znode_server.ts";
+import {
+  batchOf,
+  beginTerm,
+  produceOne,
+  TestBroker,
+  until,
+} from "../../testing/fixtures/broker_fixture.ts";
+import { BrokerWorld } from "../../testing/fixtures/broker_world.ts";
+import { simHost } from "../../testing/sim/host.ts";
+
+const SERVER = { name: "zk", port: 2181, directory: "/zk", tickMs: 500 };
+const USER = { user: "alice" };
+
+for (const fault of ["restored", "empty"] as const) {
+  Deno.test(`Running brokers rebuild the metadata of a coordinator that is ${fault}`, async () => {
+    const zk = simHost(1, { name: "zk" });
+    const { host, loop, net } = zk;
+    const machines = [1, 2, 3].map((id) =>
+      simHost(id, { name: `b${id}`, loop, net })
+    );
+    await zk.run(async () => {
+      let server = await startZnodeServer(host, SERVER);
+      const world = new BrokerWorld(zk, machines, () => ({}));
+      await Promise.all([1, 2, 3].map((id) => world.start(id)));
+      const cluster = () => world.broker(1).broker.cluster;
+      await world.broker(1).createTopic("gone");
+      await world.broker(1).createTopic("old", { replicationFactor: 3 });
+      await backUp(host, "/zk/version-2", "/backup");
+
+      await cluster().deleteTopic({ name: "gone" });
+      await cluster().createPartitions({ name: "old", totalCount: 2 });
+      await cluster().createTopic({
+        name: "young",
+        assignments: new Map([[0, [1, 2, 3]]]),
+        config: new Map([["retention.ms", "-1"]]),
+      });
+      const quota = new Map([["producer_byte_rate", "1000000"]]);
+      await cluster().changeClientEntity(USER, () => quota);
+      await produceOne(
+        await world.broker(1).connect(),
+        "young",
+        batchOf(["a", "b"]),
+      );
+      const { firstId } = await cluster().allocateProducerIds();
+      await sleep(host.clock, 2000);
+
+      await server.stop();
+      host.disk.removeTree("/zk");
+      if (fault === "restored") {
+        await restore(host.disk, "/backup", {
+          directory: "/zk",
+          replacedName: null,
+        });
+      }
+      server = await startZnodeServer(host, SERVER);
+      if (fault === "empty") {
+        await world.untilAll(({ lines }) =>
+          lines.some((line) => line.includes("kq cluster recover"))
+        );
+        const znodes = await brokerZnodes(
+          host,
+          world.broker(1).broker.config,
+          () => {},
+        );
+        await beginRecovery(
+          { host, znodes, trace: () => {} },
+          cluster().clusterId,
+        );
+        await znodes.close();
+      }
+      await world.untilAll(({ broker }) => {
+        const partition = broker.cluster.image.topics.get("young")
+          ?.partitions[0];
+        return partition !== undefined && partition.leader > 0 &&
+          partition.leaderEpoch > 1000 && partition.isr.length === 3;
+      });
+      const { topics } = cluster().image;
+      deepStrictEqual([...topics.keys()].sort(), ["old", "young"]);
+      strictEqual(topics.get("old")!.partitions.length, 2);
+      strictEqual(topics.get("young")!.config.get("retention.ms"), "-1");
+      deepStrictEqual(await cluster().clientEntity(USER), quota);
+      ok((await cluster().allocateProducerIds()).firstId > firstId + 1000);
+      for (const each of world.brokers) {
+        strictEqual(each.broker.logDirs.log("young", 0)!.logEndOffset, 2);
+        await each.stop();
+      }
+      await server.stop();
+    });
+  });
+}
+
+Deno.test("A single broker moves its metadata to an ensemble, and does not fall back to the old one", async () => {
+  const sim = simHost(1, { name: "zk" });
+  const { host } = sim;
+  await sim.run(async () => {
+    const alone = await TestBroker.start(host);
+    await alone.createTopic("t", { config: { "retention.ms": "-1" } });
+    await produceOne(await alone.connect(), "t", batchOf(["a"]));
+    await alone.stop();
+    const server = await startZnodeServer(host, SERVER);
+    const joined = await TestBroker.start(host, {
+      "zookeeper.connect": "zk:2181",
+    });
+    await until(host, () => joined.broker.partitions.get("t", 0).isLeader);
+    const log = joined.broker.logDirs.log("t", 0)!;
+    deepStrictEqual([log.logEndOffset, log.config["retention.ms"]], [1, -1]);
+    await joined.stop();
+    await rejects(TestBroker.start(host), /set zookeeper.connect again/);
+    await server.stop();
+  });
+});
+
+Deno.test("A lost embedded coordinator is rebuilt with its ACLs", async () => {
+  const sim = simHost(1);
+  const { host } = sim;
+  const settings = {
+    "authorizer.class.name": "kafka.security.authorizer.AclAuthorizer",
+  };
+  const pattern = {
+    resourceType: "Topic",
+    name: "t",
+    patternType: "Prefixed",
+  } as const;
+  const rules = [{
+    principal: "User:bob",
+    host: "*",
+    address: "*",
+    operation: "Read",
+    permission: "Deny",
+  }] as const;
+  await sim.run(async () => {
+    const first = await TestBroker.start(host, settings);
+    await first.broker.access!.store.change(pattern, () => rules);
+    await first.stop();
+    host.disk.removeTree("/data/coordinator");
+    const second = await TestBroker.start(host, settings);
+    deepStrictEqual(second.broker.access!.store.book.rulesOf(pattern), rules);
+    await second.stop();
+  });
+});
+
+Deno.test("Without a copy, the logs show that a backup is old and which topics it lacks", async () => {
+  const sim = simHost(1);
+  const { host } = sim;
+  await sim.run(async () => {
+    const first = await TestBroker.start(host);
+    await first.createTopic("old");
+    await backUp(host, "/data/coordinator/version-2", "/backup");
+    await first.createTopic("young");
+    beginTerm(first, "old");
+    const client = await first.connect();
+    for (const topic of ["old", "young"]) {
+      await produceOne(client, topic, batchOf(["a"]));
+    }
+    await first.stop();
+    host.disk.remove("/data/logs/.kq-metadata");
+    await restore(host.disk, "/backup", {
+      directory: "/data/coordinator",
+      replacedName: "before",
+    });
+    const second = await TestBroker.start(host);
+    const log = second.broker.logDirs.log("young", 0)!;
+    deepStrictEqual([log.logEndOffset, log.config["retention.ms"]], [1, -1]);
+    ok(second.broker.partitions.get("old", 0).leadership.leaderEpoch > 1000);
+    await second.stop();
+  });
+});
+
+for (const change of ["deleted", "edited"] as const) {
+  Deno.test(`A broker whose meta.properties was ${change} does not overwrite its copy of the metadata`, async () => {
+    const sim = simHost(1);
+    const { host } = sim;
+    const path = "/data/logs/meta.properties";
+    const write = (text: string) => sim.disk.writeFile(path, encodeUtf8(text));
+    await sim.run(async () => {
+      const first = await TestBroker.start(host);
+      await first.createTopic("t", { config: { "cleanup.policy": "compact" } });
+      await first.stop();
+
+      // The file is not needed while the coordinator has the cluster.
+      host.disk.remove(path);
+      await (await TestBroker.start(host)).stop();
+
+      host.disk.removeTree("/data/coordinator");
+      if (change === "deleted") host.disk.remove(path);
+      else write("cluster.id=xmb-LnloSdqnwnMsDnTSkA\n");
+      await rejects(TestBroker.start(host), ({ message }: Error) => {
+        write(
+          /cluster\.id=\S+ and \S+/.exec(message)![0].replace(" and ", "\n"),
+        );
+        return true;
+      });
+      const second = await TestBroker.start(host);
+      const { config } = second.broker.cluster.image.topics.get("t")!;
+      strictEqual(config.get("cleanup.policy"), "compact");
+      await second.stop();
+    });
+  });
+}

@@ -1,0 +1,183 @@
+// Writes a share group's rejected and exhausted records to its dead-letter topic.
+//
+// The broker writes with its own permissions. A topic therefore has to opt in, and to
+// have the configured prefix, before a group's settings can direct records into it.
+//
+// Source: KIP-1191.
+
+import { type Trace, WARN } from "../../platform/base/trace.ts";
+import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
+import type { GroupConfig } from "../../platform/config/group/group_config.ts";
+import type { ClusterMembership } from "../../replication/controller/cluster.ts";
+import type { Clock } from "../../platform/host/host.ts";
+import type { TopicImage } from "../../replication/metadata/cluster_image.ts";
+import type { ShareMetrics } from "../../platform/metrics/share_metrics.ts";
+import {
+  encodeBatch,
+  type RecordInput,
+} from "../../platform/record/record_batch.ts";
+import type { Partition } from "../../replication/replicas/partition.ts";
+import { deadLettersOf } from "../../coordinators/share/dead_letter_records.ts";
+import type { InFlightRange } from "../../coordinators/share/in_flight_ranges.ts";
+import type { RemoteLogs } from "../common/remote_logs.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
+import type { BrokerProducer } from "../append/broker_producer.ts";
+
+const OPT_IN = "errors.deadletterqueue.group.enable";
+const BATCH_BYTES = 512 * 1024;
+
+export interface DeadLetterQueueOptions {
+  readonly clock: Clock;
+  readonly cluster: ClusterMembership;
+  readonly config: () => BrokerConfig;
+  readonly groupConfig: (groupId: string) => GroupConfig;
+  readonly tiered: () => RemoteLogs;
+  readonly producer: BrokerProducer;
+  readonly metrics: ShareMetrics;
+  readonly trace: Trace;
+}
+
+/** A partition of a dead-letter topic. */
+interface Target {
+  readonly groupId: string;
+  readonly topic: TopicImage;
+  readonly index: number;
+}
+
+export class DeadLetterQueue {
+  readonly #options: DeadLetterQueueOptions;
+
+  constructor(options: DeadLetterQueueOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Writes dead letters for a prefix of the ranges, with acks=all, and returns that prefix.
+   *
+   * @throws {KafkaError} If the topic is missing, not allowed or not writable.
+   * @throws {HostError} If its leader is unreachable.
+   */
+  async write(
+    groupId: string,
+    source: Partition,
+    ranges: readonly InFlightRange[],
+  ): Promise<readonly InFlightRange[]> {
+    const { clock, groupConfig } = this.#options;
+    const config = groupConfig(groupId);
+    const name = config["errors.deadletterqueue.topic.name"];
+    if (!name) return ranges;
+    const topic = await this.#topic(name);
+    const letters = deadLettersOf(ranges, {
+      groupId,
+      topic: source.topic,
+      partition: source.partition,
+      log: this.#options.tiered().leaderLog(source),
+      copiesRecord: config["errors.deadletterqueue.copy.record.enable"],
+      copiesHeaders: config["errors.deadletterqueue.copy.headers.enable"],
+      maxBytes: BATCH_BYTES,
+      wallMs: clock.wallMs(),
+    });
+    await this.#produceFitting({
+      groupId,
+      topic,
+      index: source.partition % topic.partitions.length,
+    }, letters.records);
+    return letters.ranges;
+  }
+
+  async #topic(name: string): Promise<TopicImage> {
+    const { cluster } = this.#options;
+    const config = this.#options.config();
+    const prefix = config["errors.deadletterqueue.topic.name.prefix"];
+    if (name.startsWith("__") || !name.startsWith(prefix)) {
+      throw new KafkaError(
+        "INVALID_CONFIG",
+        `The name of topic ${name} must start with "${prefix}" (errors.deadletterqueue.topic.name.prefix), and not with "__".`,
+      );
+    }
+    if (
+      !cluster.image.topics.has(name) &&
+      config["errors.deadletterqueue.auto.create.topics.enable"]
+    ) {
+      await cluster.createTopic({
+        name,
+        partitionCount: config["num.partitions"],
+        replicationFactor: config["default.replication.factor"],
+        config: new Map([[OPT_IN, "true"]]),
+      });
+    }
+    const topic = cluster.image.topics.get(name);
+    if (topic === undefined) {
+      throw new KafkaError(
+        "UNKNOWN_TOPIC_OR_PARTITION",
+        `Topic ${name} does not exist; create it with ${OPT_IN}=true.`,
+      );
+    }
+    if (topic.config.get(OPT_IN)?.trim().toLowerCase() === "true") return topic;
+    throw new KafkaError(
+      "INVALID_CONFIG",
+      `Topic ${name} does not accept dead letters; set ${OPT_IN}=true on it.`,
+    );
+  }
+
+  /** Splits a batch that is too large for the topic. */
+  async #produceFitting(
+    target: Target,
+    records: readonly RecordInput[],
+  ): Promise<void> {
+    try {
+      await this.#produce(target, records);
+    } catch (error) {
+      const isTooLarge = error instanceof KafkaError &&
+        ["MESSAGE_TOO_LARGE", "RECORD_LIST_TOO_LARGE"].includes(
+          error.errorName,
+        );
+      if (!isTooLarge) throw error;
+      if (records.length === 1) {
+        return await this.#produceWithoutContent(target, records[0]);
+      }
+      const half = records.length >> 1;
+      await this.#produceFitting(target, records.slice(0, half));
+      await this.#produceFitting(target, records.slice(half));
+    }
+  }
+
+  /** The remaining headers still say where the record is. */
+  async #produceWithoutContent(
+    target: Target,
+    record: RecordInput,
+  ): Promise<void> {
+    const headers = record.headers?.filter(({ key }) =>
+      key.startsWith("__dlq.")
+    );
+    await this.#produce(target, [{
+      ...record,
+      key: null,
+      value: null,
+      headers,
+    }]);
+    this.#options.trace(
+      `A dead letter of share group "${target.groupId}" is too large for topic ${target.topic.name} and was written without its content; raise the topic's max.message.bytes`,
+      WARN,
+    );
+  }
+
+  async #produce(
+    target: Target,
+    records: readonly RecordInput[],
+  ): Promise<void> {
+    const meters = this.#options.metrics.deadLettersOf(target.groupId);
+    meters.produces.count++;
+    try {
+      await this.#options.producer.produce(
+        target.topic,
+        target.index,
+        encodeBatch({ records }),
+      );
+      meters.records.count += records.length;
+    } catch (error) {
+      meters.failedProduces.count++;
+      throw error;
+    }
+  }
+}
