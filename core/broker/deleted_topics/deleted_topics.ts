@@ -150,7 +150,7 @@ export class DeletedTopics {
 
   /** Whether a topic is known to be deleted. */
   hasTombstone(topicId: string): boolean {
-    return this.#options.keeper.mirror.nodes.has(tombstonePath(topicId));
+    return this.#options.keeper.cache.nodes.has(tombstonePath(topicId));
   }
 
   /** The newest retired log of a partition of this topic, or of the topic that it was undeleted from. */
@@ -160,7 +160,7 @@ export class DeletedTopics {
 
   /** All known tombstones, the newest first. */
   tombstones(): Tombstone[] {
-    const { nodes } = this.#options.keeper.mirror;
+    const { nodes } = this.#options.keeper.cache;
     return (nodes.get(TOMBSTONES)?.children ?? [])
       .flatMap((path) => this.#tombstoneAt(path) ?? [])
       .sort((a, b) => b.deletedMs - a.deletedMs);
@@ -218,11 +218,11 @@ export class DeletedTopics {
 
   /** What fails stays for the next call. */
   async #save(): Promise<void> {
-    const { mirror } = this.#options.keeper;
+    const { cache } = this.#options.keeper;
     const removed = [...this.#removed];
-    await mirror.refresh();
+    await cache.refresh();
     await Promise.all(removed.map((each) => this.#addTombstone(each)));
-    await mirror.refresh();
+    await cache.refresh();
     this.#removed.splice(0, removed.length);
   }
 
@@ -264,7 +264,7 @@ export class DeletedTopics {
   }
 
   #tombstoneAt(path: string): Tombstone | null {
-    const node = this.#options.keeper.mirror.nodes.get(path);
+    const node = this.#options.keeper.cache.nodes.get(path);
     if (node === undefined) return null;
     if (!this.#parsed.has(node)) {
       this.#parsed.set(node, parseTombstone(node.text));
@@ -446,7 +446,7 @@ export class DeletedTopics {
       nowMs > tombstone.deletedMs + TOMBSTONE_LIFE_MIN_MS;
     const expiryMs = this.expiryOf(tombstone);
     if (!isSurplus && !tombstone.isPurged && nowMs < expiryMs) return;
-    const { children = [], version = -1 } = keeper.mirror.nodes.get(path) ?? {};
+    const { children = [], version = -1 } = keeper.cache.nodes.get(path) ?? {};
     const undeleted = this.#undeletedFrom(tombstone);
     const isRestoring = undeleted !== undefined &&
       (children.length > 0 || undeleted.partitions.length === 0);

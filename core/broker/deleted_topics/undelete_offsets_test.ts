@@ -249,7 +249,7 @@ function failCalls(
   const prototype = Object.getPrototypeOf(znodes);
   const original = prototype[method];
   prototype[method] = function (path: string, ...rest: unknown[]) {
-    // The mirror of the tombstones reads with a watch.
+    // The cache of the tombstones reads with a watch.
     const isWatched = method === "get" && rest[0] !== undefined;
     return !isWatched && fails(path)
       ? Promise.reject(new Error("injected failure"))

@@ -60,8 +60,8 @@ export interface MetadataKeeperOptions {
 
 export class MetadataKeeper {
   /** Settings, users, ACLs and tombstones; call `refresh` before relying on it. */
-  readonly mirror: ZnodeCache;
-  /** Called when a mirrored znode has changed. */
+  readonly cache: ZnodeCache;
+  /** Called when a cached znode has changed. */
   onChange: () => void = () => {};
   readonly #options: MetadataKeeperOptions;
   readonly #serial = new Serial();
@@ -80,7 +80,7 @@ export class MetadataKeeper {
 
   constructor(options: MetadataKeeperOptions) {
     this.#options = options;
-    this.mirror = new ZnodeCache(options.znodes, SNAPSHOT_TREES, () => {
+    this.cache = new ZnodeCache(options.znodes, SNAPSHOT_TREES, () => {
       this.#saveLater();
       this.onChange();
     });
@@ -96,7 +96,7 @@ export class MetadataKeeper {
     const { znodes, cluster, joined: { copy }, isEmbedded } = this.#options;
     const [{ origin, generation, count }] = await Promise.all([
       readCoordinatorState(znodes, cluster.brokerId),
-      this.mirror.refresh(),
+      this.cache.refresh(),
       this.#watchRecovery(),
     ]);
     this.#mark = { origin, generation, count, zxid: copy?.mark.zxid ?? 0 };
@@ -228,13 +228,13 @@ export class MetadataKeeper {
   async #save(): Promise<void> {
     const { host, cluster, logDirs, isEmbedded } = this.#options;
     if (this.#isClosed || this.#mark === null) return;
-    await this.#briefly(this.mirror.refresh());
+    await this.#briefly(this.cache.refresh());
     const { topics, controllerEpoch } = cluster.image;
     const snapshot = encodeSnapshot(
       snapshotOf(
         [...topics.values()].map(savedTopic),
         controllerEpoch,
-        this.mirror,
+        this.cache,
       ),
     );
     if (snapshot !== this.#marked && !this.#isMarking) {

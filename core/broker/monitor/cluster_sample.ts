@@ -21,7 +21,7 @@ export interface Position {
   readonly end: { offset: number | null };
 }
 
-export interface ClusterShare {
+export interface ClusterSample {
   readonly partitions: readonly Partition[];
   /** Those whose first partition with a leader it leads; the controller has those without any. */
   readonly topics: readonly TopicImage[];
@@ -39,11 +39,11 @@ export interface Detail {
   readonly subjectCount: number;
 }
 
-export async function clusterShare(
+export async function clusterSample(
   broker: Broker,
   ends: EndOffsets,
   pace: Pace,
-): Promise<ClusterShare> {
+): Promise<ClusterSample> {
   const groups = [];
   const positions: Position[][] = [];
   const wanted = new Map<string, Map<number, Position["end"]>>();

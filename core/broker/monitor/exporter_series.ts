@@ -7,7 +7,7 @@ import { type Series, seriesOf } from "../../platform/monitor/prometheus.ts";
 import type { Broker } from "../api/broker.ts";
 import type { Partition } from "../../replication/replicas/partition.ts";
 import {
-  type ClusterShare,
+  type ClusterSample,
   type Detail,
   lagOf,
   type Position,
@@ -19,7 +19,7 @@ import { isUnderReplicated, PARTITION_TAGS } from "./replica_mbeans.ts";
 /** @param samplesMax Of single partitions; lags are the last to be left out. */
 export function exporterSeries(
   { cluster, brokerId }: Broker,
-  share: ClusterShare,
+  sample: ClusterSample,
   samplesMax: number,
 ): Series[] {
   const { brokers } = cluster.image;
@@ -30,11 +30,11 @@ export function exporterSeries(
       address: ({ host, port }) => `${host}:${port}`,
     },
   );
-  const topics = subjects(() => share.topics, { topic: ({ name }) => name });
-  const groups = subjects(() => share.groups, {
+  const topics = subjects(() => sample.topics, { topic: ({ name }) => name });
+  const groups = subjects(() => sample.groups, {
     consumergroup: ({ group }) => group.groupId,
   });
-  const readings = subjects(() => share.positions, {
+  const readings = subjects(() => sample.positions, {
     consumergroup: ([first]) => first.groupId,
     topic: ([first]) => first.topic,
   });
@@ -61,11 +61,14 @@ export function exporterSeries(
       current_offset_sum: POSITION_SUMS.offset,
       lag_sum: POSITION_SUMS.lag,
     }),
-    ...withinLimit([positionDetail(share), partitionDetail(share)], samplesMax),
+    ...withinLimit(
+      [positionDetail(sample), partitionDetail(sample)],
+      samplesMax,
+    ),
   ];
 }
 
-function positionDetail({ positions }: ClusterShare): Detail {
+function positionDetail({ positions }: ClusterSample): Detail {
   const each = subjects<Position>(
     () => positions.values().flatMap((all) => all),
     {
@@ -85,7 +88,7 @@ function positionDetail({ positions }: ClusterShare): Detail {
   };
 }
 
-function partitionDetail({ partitions }: ClusterShare): Detail {
+function partitionDetail({ partitions }: ClusterSample): Detail {
   const each = subjects<Partition>(() => partitions, PARTITION_TAGS);
   return {
     subjectCount: partitions.length,

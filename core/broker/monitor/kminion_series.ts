@@ -11,7 +11,7 @@ import { type Series, seriesOf } from "../../platform/monitor/prometheus.ts";
 import type { Broker } from "../api/broker.ts";
 import type { Partition } from "../../replication/replicas/partition.ts";
 import {
-  type ClusterShare,
+  type ClusterSample,
   type Detail,
   lagOf,
   type Position,
@@ -30,22 +30,22 @@ const TAGS = {
 /** @param samplesMax Of single partitions. */
 export function kminionSeries(
   broker: Broker,
-  share: ClusterShare,
+  sample: ClusterSample,
   samplesMax: number,
 ): Series[] {
   return [
-    ...clusterSeries(broker, share),
+    ...clusterSeries(broker, sample),
     ...brokerSeries(broker),
-    ...topicSeries(broker, share),
-    ...groupSeries(broker, share),
-    ...assignedSeries(broker, share),
-    ...withinLimit(details(share), samplesMax),
+    ...topicSeries(broker, sample),
+    ...groupSeries(broker, sample),
+    ...assignedSeries(broker, sample),
+    ...withinLimit(details(sample), samplesMax),
   ];
 }
 
 function clusterSeries(
   { cluster, monitoring }: Broker,
-  { groups }: ClusterShare,
+  { groups }: ClusterSample,
 ): Series[] {
   const version = () => `kq ${monitoring.parts.program?.version ?? ""}`;
   const whole = subjects(() => cluster.isController ? [cluster.image] : [], {
@@ -107,9 +107,9 @@ function topicSubjects<T extends { readonly topic: string }>(
 
 function topicSeries(
   { config, logDirs }: Broker,
-  share: ClusterShare,
+  sample: ClusterSample,
 ): Series[] {
-  const topics = subjects(() => share.topics, {
+  const topics = subjects(() => sample.topics, {
     cleanup_policy: (topic) =>
       topic.config.get("cleanup.policy") ?? config["log.cleanup.policy"].join(),
     partition_count: ({ partitions }) => partitions.length,
@@ -126,7 +126,7 @@ function topicSeries(
         (logs) => sumOf(logs, (log) => log.sizeBytes),
       ],
     }),
-    ...seriesOf(KAFKA, topicSubjects(() => share.partitions), {
+    ...seriesOf(KAFKA, topicSubjects(() => sample.partitions), {
       topic_low_water_mark_sum: [
         "Sum of the log start offsets of the partitions that this broker " +
         "leads.",
@@ -140,11 +140,11 @@ function topicSeries(
   ];
 }
 
-function groupSeries(broker: Broker, share: ClusterShare): Series[] {
-  const groups = subjects(() => share.groups, {
+function groupSeries(broker: Broker, sample: ClusterSample): Series[] {
+  const groups = subjects(() => sample.groups, {
     group_id: ({ group }) => group.groupId,
   });
-  const described = subjects(() => share.groups.map(({ group }) => group), {
+  const described = subjects(() => sample.groups.map(({ group }) => group), {
     coordinator_id: () => broker.brokerId,
     group_id: ({ groupId }) => groupId,
     protocol: (group) =>
@@ -152,7 +152,7 @@ function groupSeries(broker: Broker, share: ClusterShare): Series[] {
     protocol_type: ({ protocolType }) => protocolType,
     state: ({ stateName }) => stateName,
   });
-  const readings = subjects(() => share.positions, {
+  const readings = subjects(() => sample.positions, {
     group_id: ([first]) => first.groupId,
     topic_name: ([first]) => first.topic,
   });
@@ -185,7 +185,7 @@ function groupSeries(broker: Broker, share: ClusterShare): Series[] {
   ];
 }
 
-function assignedSeries(broker: Broker, { groups }: ClusterShare): Series[] {
+function assignedSeries(broker: Broker, { groups }: ClusterSample): Series[] {
   const all = () =>
     groups.values().flatMap(({ group }) =>
       Map.groupBy(assignments(broker, group).flat(), ({ topic }) => topic)
@@ -235,7 +235,7 @@ function assignments(
   }
 }
 
-function details({ positions, partitions }: ClusterShare): Detail[] {
+function details({ positions, partitions }: ClusterSample): Detail[] {
   const each = subjects<Position>(
     () => positions.values().flatMap((all) => all),
     {

@@ -27,7 +27,7 @@ import {
 import type { Broker } from "../api/broker.ts";
 import type { PeerBrokers } from "../../replication/replicas/peer_brokers.ts";
 import { brokerMbeans } from "./broker_mbeans.ts";
-import { clusterShare } from "./cluster_sample.ts";
+import { clusterSample } from "./cluster_sample.ts";
 import { EndOffsets } from "./end_offsets.ts";
 import { exporterSeries } from "./exporter_series.ts";
 import { kminionSeries } from "./kminion_series.ts";
@@ -69,17 +69,17 @@ function metricsRoute({ broker, peers }: Monitored): HttpRoute {
       all: Infinity,
     });
     const pace = new Pace(broker.host.clock);
-    const share = await clusterShare(broker, ends, pace);
+    const sample = await clusterSample(broker, ends, pace);
     if (dialect === null) {
       return metricsAnswer(
-        metricsText(kminionSeries(broker, share, samplesMax)),
+        metricsText(kminionSeries(broker, sample, samplesMax)),
         pace,
       );
     }
     if (!named.has(dialect)) named.set(dialect, ownSeries(broker, dialect));
     const series = [
       ...named.get(dialect)!,
-      ...exporterSeries(broker, share, samplesMax),
+      ...exporterSeries(broker, sample, samplesMax),
     ];
     return metricsAnswer(metricsText(series, dialect.labelOf), pace);
   };

@@ -174,7 +174,7 @@ export class TrashAdmin {
         kind: "set",
         path,
         data: encodeTombstone({ ...deleted, isUndeleted: true }),
-        version: keeper.mirror.nodes.get(path)?.version ?? -1,
+        version: keeper.cache.nodes.get(path)?.version ?? -1,
       });
     } catch (error) {
       if (!isZkError(error, "NODE_EXISTS", "BAD_VERSION", "NO_NODE")) {
@@ -227,7 +227,7 @@ export class TrashAdmin {
 
   async #tombstones(): Promise<Tombstone[]> {
     const { keeper, trash, cluster } = this.#options;
-    await keeper.mirror.refresh();
+    await keeper.cache.refresh();
     return trash.tombstones().filter(({ topic, isPurged }) =>
       !isPurged && !cluster.image.topicsById.has(topic.topicId)
     );

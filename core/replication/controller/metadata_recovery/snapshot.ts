@@ -65,7 +65,7 @@ export const SNAPSHOT_TREES: readonly CachedTree[] = [
   { path: BROKER_SEQUENCE, depth: 0 },
 ];
 
-/** @param mirror Of `SNAPSHOT_TREES`. */
+/** @param cache Of `SNAPSHOT_TREES`. */
 export function snapshotOf(
   topics: Iterable<SavedTopic>,
   controllerEpoch: number,
@@ -88,17 +88,17 @@ export function snapshotOf(
 export async function readSnapshot(
   znodes: ZnodeClient,
 ): Promise<StoredSnapshot> {
-  const mirror = new ZnodeCache(znodes, SNAPSHOT_TREES, null);
+  const cache = new ZnodeCache(znodes, SNAPSHOT_TREES, null);
   const [names, epoch] = await Promise.all([
     childrenOf(znodes, TOPICS),
     find(znodes, CONTROLLER_EPOCH),
-    mirror.refresh(),
+    cache.refresh(),
   ]);
   const read = (await Promise.all(names.map((name) => readTopic(znodes, name))))
     .filter((each) => each !== null);
   const controllerEpoch = epoch === null ? 0 : parseEpoch(epoch.data);
   return {
-    ...snapshotOf(read.map(({ topic }) => topic), controllerEpoch, mirror),
+    ...snapshotOf(read.map(({ topic }) => topic), controllerEpoch, cache),
     topicVersions: new Map(
       read.map(({ topic, version }) => [topic.name, version]),
     ),
