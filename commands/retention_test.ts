@@ -154,12 +154,12 @@ Deno.test("while old segments go, a slow reader skips ahead, and everything else
       });
       strict.assign([T0]);
       strict.seek(T0, 0);
-      let refusal = "";
+      let rejection = "";
       await until("a reader without a policy is told", async () => {
-        await strict.poll(500).catch((error) => refusal = error.message);
-        return refusal !== "";
+        await strict.poll(500).catch((error) => rejection = error.message);
+        return rejection !== "";
       });
-      match(refusal, /out of range|OFFSET_OUT_OF_RANGE/i);
+      match(rejection, /out of range|OFFSET_OUT_OF_RANGE/i);
       strict.close();
 
       await producer.send({ ...T0, value: "after all of it" });

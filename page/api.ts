@@ -25,8 +25,8 @@ export async function logIn(
   const proof = user === null
     ? `Bearer ${secret.trim()}`
     : `Basic ${btoa(String.fromCharCode(...pair))}`;
-  const answer = await ask("session", { method: "POST" }, proof);
-  keepSession((await answer.json()).authorization);
+  const response = await ask("session", { method: "POST" }, proof);
+  keepSession((await response.json()).authorization);
 }
 
 export async function logOut(): Promise<void> {
@@ -40,17 +40,18 @@ export async function* run(
   call: Call,
   signal: AbortSignal,
 ): AsyncGenerator<CallEvent> {
-  const answer = await ask("run", {
+  const response = await ask("run", {
     method: "POST",
     body: JSON.stringify(call),
     signal,
   });
-  const reader = answer.body!.pipeThrough(new TextDecoderStream()).getReader();
+  const reader = response.body!.pipeThrough(new TextDecoderStream())
+    .getReader();
   const [eventLines, outputLines] = [lineSplitter(), lineSplitter()];
   try {
     for (;;) {
-      const { value } = await reader.read().catch(unanswered);
-      for (const line of eventLines(value ?? unanswered())) {
+      const { value } = await reader.read().catch(noResponse);
+      for (const line of eventLines(value ?? noResponse())) {
         const event: CallEvent = JSON.parse(line);
         if ("out" in event) {
           yield* outputLines(event.out).map((out) => ({ out }));
@@ -70,12 +71,12 @@ async function ask(
 ): Promise<Response> {
   const authorization = proof ?? sessionStorage.getItem(SESSION_KEY);
   const headers = { "x-kq": "1", ...authorization && { authorization } };
-  const answer = await fetch(`api/${path}`, { ...init, headers }).catch(
-    unanswered,
+  const response = await fetch(`api/${path}`, { ...init, headers }).catch(
+    noResponse,
   );
-  if (answer.ok) return answer;
-  if (answer.status === 401 && authorization && !proof) keepSession(null);
-  throw new Error((await answer.text()).trim());
+  if (response.ok) return response;
+  if (response.status === 401 && authorization && !proof) keepSession(null);
+  throw new Error((await response.text()).trim());
 }
 
 function keepSession(authorization: string | null): void {
@@ -84,7 +85,7 @@ function keepSession(authorization: string | null): void {
   dispatchEvent(new Event(SESSION_CHANGED));
 }
 
-function unanswered(): never {
+function noResponse(): never {
   throw new Error("The broker that serves this page is not responding.");
 }
 

@@ -47,8 +47,8 @@ Deno.test("runScenario() gives a failure and the end of its trace", async () => 
   const failing: Scenario = {
     name: "failing",
     shows: "nothing",
-    run({ trace, random }) {
-      for (let i = 0; i < 1000; i++) trace(`line ${i} ${random.below(9)}`);
+    run({ logger, random }) {
+      for (let i = 0; i < 1000; i++) logger(`line ${i} ${random.below(9)}`);
       check(false, "never holds");
       return Promise.resolve();
     },

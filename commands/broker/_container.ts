@@ -1,6 +1,6 @@
 // What a start with --from-env does besides settings: users, topics and Kafka's log lines.
 
-import { WARN } from "../../core/platform/base/trace.ts";
+import { WARN } from "../../core/platform/base/logger.ts";
 import { type Admin, createAdmin } from "../../core/client/admin.ts";
 import { mechanismOf, saltedPassword } from "../../core/client/admin/users.ts";
 import type { BrokerConfig } from "../../core/platform/config/broker/broker_config.ts";

@@ -2,7 +2,7 @@
 
 import type { NamedBrokerConfig } from "../../core/tools/admin/broker_config.ts";
 import { openNode } from "../../core/broker/adoption/open_node.ts";
-import { WARN } from "../../core/platform/base/trace.ts";
+import { WARN } from "../../core/platform/base/logger.ts";
 import { buildInfo } from "../../core/tools/cli/build_info.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { javaLogins } from "../../core/tools/cli/jaas_file.ts";
@@ -36,7 +36,7 @@ export async function runController(
     texts,
     settings,
     jaas,
-    trace: note,
+    logger: note,
     signal,
   });
   const controller = node.controller!;

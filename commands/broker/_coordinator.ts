@@ -1,7 +1,7 @@
 // Where a starting broker gets its metadata: from its embedded coordinator, from the
 // ensemble at zookeeper.connect, or from the controller quorum of a KRaft-style node.
 
-import type { Trace } from "../../core/platform/base/trace.ts";
+import type { Logger } from "../../core/platform/base/logger.ts";
 import type { MetadataQuorum } from "../../core/broker/common/metadata_quorum.ts";
 import type { CommandContext } from "../../core/tools/cli/command.ts";
 import { coordinatorLogin } from "../../core/tools/cli/jaas_file.ts";
@@ -25,7 +25,7 @@ export interface BrokerCoordinator {
   /** Resolves if a controller in this process cannot go on. */
   readonly failed?: Promise<Error>;
   /** Opens a session. No file is written before the first call. */
-  connect(trace: Trace): Promise<ZnodeClient>;
+  connect(logger: Logger): Promise<ZnodeClient>;
   /** Call it after the broker has stopped. */
   close(): Promise<void>;
 }
@@ -47,18 +47,18 @@ export async function brokerCoordinator(
       texts,
       settings,
       jaas,
-      trace: note,
+      logger: note,
       signal: interrupted,
     });
   }
   if (!config["zookeeper.connect"]) return embedded(host, config);
   return {
-    connect: async (trace) => {
+    connect: async (logger) => {
       const { brokerZnodes } = await import(
         "../../core/client/zookeeper/broker_znodes.ts"
       );
       const login = coordinatorLogin(jaas) ?? container?.zookeeperLogin;
-      return await brokerZnodes(host, config, trace, login);
+      return await brokerZnodes(host, config, logger, login);
     },
     close: () => Promise.resolve(),
   };

@@ -14,7 +14,7 @@ import { dryRunFlag, printPlan, runPlan } from "./_plan.ts";
 import { parseThrottle } from "../../core/tools/reassignment/throttle.ts";
 import { moveFlags } from "../../core/tools/reassignment/execute.ts";
 import { openBrokers } from "../../core/tools/reassignment/cordoned_brokers.ts";
-import { refusingPlans } from "../../core/tools/reassignment/plan_errors.ts";
+import { withPlanErrors } from "../../core/tools/reassignment/plan_errors.ts";
 import { readPlacement } from "../../core/tools/reassignment/placement.ts";
 
 export default command({
@@ -50,7 +50,7 @@ export default command({
             `start, broker.id=${unknown} and the same zookeeper.connect`,
         );
       }
-      const plan = refusingPlans(() =>
+      const plan = withPlanErrors(() =>
         planReassignment(
           partitions,
           brokers.map((broker) => ({

@@ -85,9 +85,9 @@ Deno.test({
         equal((await produce(index)).errorCode, NONE);
       }
       await Deno.writeTextFile(control, `${folder}/one/t-1/`);
-      const refused = await produce(1);
-      equal(refused.errorCode, KAFKA_STORAGE_ERROR);
-      match(refused.errorMessage!, /one\/t-1\/0+\.log/);
+      const rejected = await produce(1);
+      equal(rejected.errorCode, KAFKA_STORAGE_ERROR);
+      match(rejected.errorMessage!, /one\/t-1\/0+\.log/);
       // It does not come back while the process lives, whatever fsync says.
       await Deno.remove(control);
       equal((await produce(1)).errorCode, KAFKA_STORAGE_ERROR);
@@ -182,15 +182,15 @@ for (const minFreeMib of [8, 0]) {
           equal((await produceOne(client, "old", records)).errorCode, NONE);
         }
         let acknowledgedCount = 0;
-        let answer = await produceOne(client, "t", records);
-        while (answer.errorCode === NONE) {
+        let response = await produceOne(client, "t", records);
+        while (response.errorCode === NONE) {
           acknowledgedCount++;
           ok(acknowledgedCount < 300, "the disk is full some time");
-          answer = await produceOne(client, "t", records);
+          response = await produceOne(client, "t", records);
         }
-        equal(answer.errorCode, KAFKA_STORAGE_ERROR);
+        equal(response.errorCode, KAFKA_STORAGE_ERROR);
         match(
-          answer.errorMessage!,
+          response.errorMessage!,
           minFreeMib > 0 ? /is nearly full/ : /[Nn]o space/,
         );
         equal(await endOffset(client), acknowledgedCount);
@@ -204,9 +204,9 @@ for (const minFreeMib of [8, 0]) {
         do {
           ok(performance.now() < deadlineMs, broker.stderr());
           await new Promise((done) => setTimeout(done, 100));
-          answer = await produceOne(client, "t", records);
-        } while (answer.errorCode !== NONE);
-        equal(answer.baseOffset, acknowledgedCount, "no hole, nothing twice");
+          response = await produceOne(client, "t", records);
+        } while (response.errorCode !== NONE);
+        equal(response.baseOffset, acknowledgedCount, "no hole, nothing twice");
         equal(await broker.stop(), 0);
         broker = await startBrokerProcess(properties);
         client = await connect(broker);

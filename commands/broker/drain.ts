@@ -22,7 +22,7 @@ import { targetOf } from "../../core/tools/reassignment/checks.ts";
 import { parseThrottle } from "../../core/tools/reassignment/throttle.ts";
 import { moveFlags } from "../../core/tools/reassignment/execute.ts";
 import { openBrokers } from "../../core/tools/reassignment/cordoned_brokers.ts";
-import { refusingPlans } from "../../core/tools/reassignment/plan_errors.ts";
+import { withPlanErrors } from "../../core/tools/reassignment/plan_errors.ts";
 import {
   type Placement,
   readPlacement,
@@ -64,7 +64,7 @@ export default command({
       if (flags["dry-run"]) {
         return await printPlan(context, plan, { rate, output: flags.output });
       }
-      const isTold = await openBrokers(admin, ids, false);
+      const isExcluded = await openBrokers(admin, ids, false);
       for (let round = 0; round < ROUNDS_MAX; round++) {
         const begun = leavingOf(placement, ids);
         if (plan.moves.length + begun.length === 0) break;
@@ -78,7 +78,7 @@ export default command({
         placement = await readPlacement(admin);
         plan = planDrain(placement, ids);
       }
-      return sayWhatIsLeft(context, placement, { ids, isTold });
+      return sayWhatIsLeft(context, placement, { ids, isExcluded });
     });
   },
 });
@@ -114,12 +114,12 @@ function planDrain(
   { brokers, partitions }: Placement,
   ids: readonly number[],
 ): MovePlan {
-  const away = partitions.flatMap(({ replicas }) =>
+  const offline = partitions.flatMap(({ replicas }) =>
     replicas.filter((id) => !brokers.some((broker) => broker.id === id))
   );
-  const holders = [...new Set([...brokers.map(({ id }) => id), ...away])]
+  const holders = [...new Set([...brokers.map(({ id }) => id), ...offline])]
     .filter((id) => !ids.includes(id));
-  return refusingPlans(
+  return withPlanErrors(
     () =>
       planReassignment(partitions, brokers, {
         holders,
@@ -161,9 +161,9 @@ async function handOver(
 function sayWhatIsLeft(
   context: CommandContext,
   { partitions, moving }: Placement,
-  { ids, isTold }: {
+  { ids, isExcluded }: {
     readonly ids: readonly number[];
-    readonly isTold: boolean;
+    readonly isExcluded: boolean;
   },
 ): number {
   const left = [
@@ -181,7 +181,7 @@ function sayWhatIsLeft(
   }
   context.note(
     `${names}: no replicas left, ready to be decommissioned` +
-      (isTold
+      (isExcluded
         ? ""
         : "; this cluster may still place new topics there until then"),
   );

@@ -71,7 +71,7 @@ async function brokerRows(admin: Admin, nowMs: number): Promise<BrokerRow[]> {
   ) => a - b);
   return await Promise.all(ids.map(async (id): Promise<BrokerRow> => {
     const node = nodes.find((each) => each.id === id);
-    const told = node && await mbeansOf(admin, id, STATE_MBEANS);
+    const reported = node && await mbeansOf(admin, id, STATE_MBEANS);
     return {
       id,
       address: node ? joinHostPort(node.host, node.port) : null,
@@ -79,9 +79,9 @@ async function brokerRows(admin: Admin, nowMs: number): Promise<BrokerRow[]> {
       state: !node ? "away" : id === controllerId ? "controller" : "up",
       leaderCount: partitions.filter(({ leader }) => leader === id).length,
       replicaCount: replicas.filter((each) => each === id).length,
-      ...brokerState(told?.mbeans ?? [], nowMs),
-      ...told?.error &&
-        { problems: [`not responding: ${told.error.message}`] },
+      ...brokerState(reported?.mbeans ?? [], nowMs),
+      ...reported?.error &&
+        { problems: [`not responding: ${reported.error.message}`] },
     };
   }));
 }

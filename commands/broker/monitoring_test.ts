@@ -28,8 +28,8 @@ const DASHBOARDS: Record<string, string[]> = JSON.parse(
 );
 
 async function get(port: number, path: string, headers = {}) {
-  const answer = await fetch(`http://127.0.0.1:${port}${path}`, { headers });
-  return { status: answer.status, text: await answer.text() };
+  const response = await fetch(`http://127.0.0.1:${port}${path}`, { headers });
+  return { status: response.status, text: await response.text() };
 }
 
 const scrape = async (port: number, query = "") =>

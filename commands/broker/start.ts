@@ -2,7 +2,7 @@
 // an ensemble in its settings, an embedded coordinator runs in the same process.
 
 import { withDiskWriters } from "../../core/log/writer/queued_disk.ts";
-import { WARN } from "../../core/platform/base/trace.ts";
+import { WARN } from "../../core/platform/base/logger.ts";
 import { buildInfo } from "../../core/tools/cli/build_info.ts";
 import { command } from "../../core/tools/cli/command.ts";
 import { javaLogins } from "../../core/tools/cli/jaas_file.ts";
@@ -217,9 +217,9 @@ async function start(
           (await import("../../core/platform/host/deno/page.ts")).builtPage(),
       },
       // Only once the listeners are bound, so that a port in use leaves no trace.
-      connectZnodes: (trace) => coordinator.connect(trace),
+      connectZnodes: (logger) => coordinator.connect(logger),
       quorum: coordinator.quorum,
-      trace: note,
+      logger: note,
       program: thisProgram(context),
       jmxPort: inheritedJmxPort(context, "JMX_PORT"),
       sendSpan: await spanSender(context),
@@ -245,12 +245,14 @@ function httpLines({ broker, httpAddresses }: RunningBroker): string[] {
 }
 
 function readyLine(broker: RunningBroker, config: BrokerConfig): string {
-  const addresses = broker.addresses.map(({ listener, address, ...told }) => {
-    const bound = hostAndPort(address);
-    const known = hostAndPort(told);
-    const forClients = known === bound ? "" : ` (clients are told ${known})`;
-    return `${listener}://${bound}${forClients}`;
-  });
+  const addresses = broker.addresses.map(
+    ({ listener, address, ...advertisedAs }) => {
+      const bound = hostAndPort(address);
+      const known = hostAndPort(advertisedAs);
+      const forClients = known === bound ? "" : ` (clients are told ${known})`;
+      return `${listener}://${bound}${forClients}`;
+    },
+  );
   const { version } = buildInfo();
   return `kq ${version}: broker ${broker.broker.brokerId} of cluster ` +
     `${broker.broker.clusterId} ready on ${addresses.join(", ")}, data in ` +

@@ -17,7 +17,7 @@ async function withFolder(use: (folder: string) => Promise<void>) {
   }
 }
 
-async function refused(argv: string[], stderr: RegExp): Promise<void> {
+async function rejected(argv: string[], stderr: RegExp): Promise<void> {
   const result = await runCommand(["broker", "start", ...argv]);
   equal(result.exitCode, 2, result.stderr);
   match(result.stderr, stderr);
@@ -56,37 +56,37 @@ Deno.test("a broker names keys without effect, and refuses unknown ones", () =>
       /^min\.insync\.replicas \(2\) is more than .*\nno effect in kq: background\.threads\nkq /,
     );
     await broker.stop();
-    await refused(
+    await rejected(
       [path, "--strict"],
       /^.*server\.properties:2 background\.threads: .*--strict rejects it\)/,
     );
     await Deno.writeTextFile(path, "broker.id=3\nlog.dirss=/tmp/x\n");
-    await refused(
+    await rejected(
       [path],
       /server\.properties:2 log\.dirss: .*did you mean "log\.dirs"/,
     );
     await Deno.writeTextFile(path, "broker.id=3\nnode.id=3\nbroker.id=4\n");
-    await refused(
+    await rejected(
       [path],
       /server\.properties:2 node\.id: expected the same as broker\.id \(4\)/,
     );
     await Deno.writeTextFile(path, "log.segment.bytes=10MB\n");
-    await refused(
+    await rejected(
       [path],
       /server\.properties:1 log\.segment\.bytes: expected a whole number from 14/,
     );
-    await refused([`${folder}/none.properties`], /none\.properties/);
-    await refused([path, "--config", path], /given twice/);
+    await rejected([`${folder}/none.properties`], /none\.properties/);
+    await rejected([path, "--config", path], /given twice/);
   }));
 
 Deno.test("a data directory that cannot be used is named, with what to do", () =>
   withFolder(async (folder) => {
     const at = (path: string) => [...FREE, "--override", `log.dirs=${path}`];
     await Deno.writeTextFile(`${folder}/file`, "");
-    await refused(at(`${folder}/file`), /file/);
-    await refused(at("/proc/kq-data"), /\/proc\/kq-data/);
+    await rejected(at(`${folder}/file`), /file/);
+    await rejected(at("/proc/kq-data"), /\/proc\/kq-data/);
     const broker = await startTestBroker(`${folder}/data`);
-    await refused(
+    await rejected(
       at(`${folder}/data`),
       /\.lock": process \d+ holds it.*: another broker is using this directory: stop it, or set log\.dirs/,
     );
@@ -97,9 +97,9 @@ Deno.test("a data directory that cannot be used is named, with what to do", () =
       meta,
       text.replace(/cluster\.id=.*/, "cluster.id=AAAAAAAAAAAAAAAAAAAAAQ"),
     );
-    await refused(at(`${folder}/data`), /AAAAAAAAAAAAAAAAAAAAAQ/);
+    await rejected(at(`${folder}/data`), /AAAAAAAAAAAAAAAAAAAAAQ/);
     await Deno.writeTextFile(meta, text.replace(/^version=.*/m, "version=7"));
-    await refused(at(`${folder}/data`), /meta\.properties.*version/);
+    await rejected(at(`${folder}/data`), /meta\.properties.*version/);
   }));
 
 Deno.test("a listener that cannot be bound is named, with what to do", () =>
@@ -112,20 +112,20 @@ Deno.test("a listener that cannot be bound is named, with what to do", () =>
     ];
     const broker = await startTestBroker(`${folder}/other`);
     const taken = `PLAINTEXT://${broker.address}`;
-    await refused(
+    await rejected(
       on(taken),
       /Listener PLAINTEXT: .*: stop the program that listens there.*kq does not retry/,
     );
     await broker.stop();
-    await refused(
+    await rejected(
       on("PLAINTEXT://no-such-host.invalid:9092"),
       /Listener PLAINTEXT: .*no-such-host\.invalid/,
     );
-    await refused(
+    await rejected(
       on("PLAINTEXT://[fe80::1%nosuch0]:9092"),
       /Listener PLAINTEXT/,
     );
-    await refused(
+    await rejected(
       on("PLAINTEXT://127.0.0.1:0,SSL://127.0.0.1:0"),
       /ssl\.keystore\.location: expected a file .* of listener SSL/,
     );
@@ -163,7 +163,7 @@ Deno.test("brokers on an ensemble are one cluster, and what cannot join it is to
       ),
       false,
     );
-    await refused(
+    await rejected(
       [...on(connect, 1), ...FREE, "--override", `log.dirs=${folder}/1`],
       /Cannot lock "\S+\/1\/\.lock": process \d+ holds it/,
     );
@@ -196,17 +196,17 @@ Deno.test("what a cluster cannot do is refused in one line", () =>
       [`zookeeper.connect=${server.connect}${path}`, "broker.id=1"]
         .flatMap((override) => ["--override", override]);
     const broker = await startTestBroker(`${folder}/1`, on("/kafka"));
-    const refusedTopic = async (argv: string[], stderr: RegExp) => {
+    const rejectedTopic = async (argv: string[], stderr: RegExp) => {
       const result = await broker.kq(["topic", "create", "t", ...argv]);
       equal(result.exitCode, 1, result.stderr);
       match(result.stderr, stderr);
       equal(result.stderr.trimEnd().split("\n").length, 1, result.stderr);
     };
-    await refusedTopic(
+    await rejectedTopic(
       ["--replication-factor", "2"],
       /Replication factor: 2 larger than available brokers: 1/,
     );
-    await refusedTopic(
+    await rejectedTopic(
       ["--replica-assignment", "1:7"],
       /Unknown broker\(s\) in replica assignment: 7/,
     );
@@ -216,7 +216,7 @@ Deno.test("what a cluster cannot do is refused in one line", () =>
     const elsewhere = await startTestBroker(`${folder}/2`, on("/other"));
     await elsewhere.stop();
     const data = ["--override", `log.dirs=${folder}/1`];
-    await refused(
+    await rejected(
       [...FREE, ...data, ...on("/other")],
       /The Cluster ID \S+ doesn't match stored clusterId \S+ in meta\.properties/,
     );
@@ -229,7 +229,7 @@ Deno.test("what a cluster cannot do is refused in one line", () =>
       ...["-z", server.connect],
     ]);
     equal(made.exitCode, 0, made.stderr);
-    await refused(
+    await rejected(
       [...FREE, ...data, ...on("/kafka")],
       /A KRaft controller leads this cluster \(\/controller has kraftControllerEpoch 7\)/,
     );
@@ -247,9 +247,9 @@ Deno.test("an ensemble that cannot be reached is named, with what to do", () =>
       "--override",
       `zookeeper.connect=${connect}`,
     ];
-    await refused(
+    await rejected(
       at("127.0.0.1:1,127.0.0.1:2"),
       /Cannot reach ZooKeeper at 127\.0\.0\.1:1, 127\.0\.0\.1:2 within 200 ms.*start the servers, or correct zookeeper\.connect/,
     );
-    await refused(at("a:b"), /zookeeper\.connect: expected HOST:PORT/);
+    await rejected(at("a:b"), /zookeeper\.connect: expected HOST:PORT/);
   }));

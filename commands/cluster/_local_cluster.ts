@@ -157,9 +157,9 @@ async function configure(
 
 /** From `PLAINTEXT://127.0.0.1:9092 (clients are told …), data in …`. */
 function clientsAddress(ready: string): string {
-  const [, bound, told] =
+  const [, bound, advertisedAs] =
     /^\w+:\/\/([^\s,]+)(?: \(clients are told ([^)]+)\))?/.exec(ready) ?? [];
-  return told ?? bound ?? ready;
+  return advertisedAs ?? bound ?? ready;
 }
 
 /** Waits until each broker knows all of them, so that it can place replicas on them. */

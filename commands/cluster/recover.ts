@@ -97,7 +97,7 @@ export default command({
       if (!await isConfirmed(context, flags.yes, question)) return;
       const named = ids?.split(",").map(Number);
       await beginRecovery(
-        { host, znodes, trace: note },
+        { host, znodes, logger: note },
         broker.clusterId,
         named,
       );

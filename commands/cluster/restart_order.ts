@@ -74,20 +74,23 @@ function hurtsOf(
   { partitions, facts, troubled }: ClusterHealth,
 ): string | null {
   const leaderless: DescribedPartition[] = [];
-  const refusing: DescribedPartition[] = [];
-  const refusesAlready = new Set(troubled.underMinIsr);
+  const rejecting: DescribedPartition[] = [];
+  const alreadyRejecting = new Set(troubled.underMinIsr);
   for (const partition of partitions) {
     const { topic, leader, isr } = partition;
     if (leader < 0 || !isr.includes(id)) continue;
     const left = isr.length - 1;
     if (left === 0) leaderless.push(partition);
     else if (
-      left < (facts.minInSync.get(topic) ?? 0) && !refusesAlready.has(partition)
-    ) refusing.push(partition);
+      left < (facts.minInSync.get(topic) ?? 0) &&
+      !alreadyRejecting.has(partition)
+    ) rejecting.push(partition);
   }
   const texts = [
     leaderless.length === 0 ? [] : `no leader for ${someNames(leaderless)}`,
-    refusing.length === 0 ? [] : `acks=all rejected by ${someNames(refusing)}`,
+    rejecting.length === 0
+      ? []
+      : `acks=all rejected by ${someNames(rejecting)}`,
   ].flat();
   return texts.length === 0 ? null : texts.join("; ");
 }

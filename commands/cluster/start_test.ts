@@ -112,7 +112,7 @@ Deno.test("a cluster starts with one command, and again on its data however it e
 
 Deno.test("a cluster that cannot start says why in one line, and leaves nothing running", () =>
   withFolder(async (folder) => {
-    const refused = async (argv: string[], stderr: RegExp) => {
+    const rejected = async (argv: string[], stderr: RegExp) => {
       const kq = new RunningKq([
         ...["cluster", "start", "--brokers", "1", "--data", `${folder}/c`],
         ...argv,
@@ -121,17 +121,17 @@ Deno.test("a cluster that cannot start says why in one line, and leaves nothing 
       match(kq.output, stderr);
       equal(kq.output.trimEnd().split("\n").length, 1, kq.output);
     };
-    await refused(
+    await rejected(
       ["--override", "broker.id=4"],
       /this setting differs per broker/,
     );
-    await refused(["--override", "log.retention.ms=x"], /log\.retention\.ms/);
+    await rejected(["--override", "log.retention.ms=x"], /log\.retention\.ms/);
     deepEqual([...Deno.readDirSync(`${folder}/c`)].map(({ name }) => name), [
       ".lock",
     ]);
     const port = freePorts();
     const other = Deno.listen({ hostname: "127.0.0.1", port });
-    await refused(
+    await rejected(
       ["--port", String(port)],
       /127\.0\.0\.1:\d+ is in use: stop the program that listens there, or use another --port/,
     );

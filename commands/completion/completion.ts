@@ -17,7 +17,7 @@ import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin } from "../../core/client/admin.ts";
 
 /** Nobody wants to wait longer after a key. */
-const ANSWER_MS = 300;
+const RESPONSE_TIMEOUT_MS = 300;
 
 const LISTS: Record<NameKind, (admin: Admin) => Promise<string[]>> = {
   topic: async (admin) => (await admin.listTopics()).map(({ name }) => name),
@@ -32,7 +32,7 @@ export default command({
     "groups, users and\n" +
     "transactional ids. Names come from the cluster on the command line, " +
     "which must\n" +
-    `respond within ${ANSWER_MS} ms unless the line has --timeout.`,
+    `respond within ${RESPONSE_TIMEOUT_MS} ms unless the line has --timeout.`,
   args: [{ name: "SHELL", doc: SHELLS.join(", ") }],
   flags: {
     line: {
@@ -85,6 +85,6 @@ async function namesOf(
     "command-config": all("command-config")[0],
     profile: all("profile")[0],
     X: all("X"),
-    timeout: parseDuration(all("timeout")[0] ?? "") ?? ANSWER_MS,
+    timeout: parseDuration(all("timeout")[0] ?? "") ?? RESPONSE_TIMEOUT_MS,
   }, LISTS[kind]);
 }

@@ -178,7 +178,7 @@ async function settle(
       keys.every((key) =>
         isSame(key, resource, {
           foreseen: foreseen.keys.get(key),
-          told: after.keys.get(key),
+          reported: after.keys.get(key),
         })
       );
     if (isSettled || clock.monotonicMs() >= deadlineMs) {
@@ -192,9 +192,9 @@ async function settle(
 function isSame(
   key: string,
   resource: ConfigResource,
-  { foreseen, told }: {
+  { foreseen, reported }: {
     readonly foreseen: KeyState | undefined;
-    readonly told: KeyState | undefined;
+    readonly reported: KeyState | undefined;
   },
 ): boolean {
   const own = ownSource(resource);
@@ -202,12 +202,12 @@ function isSame(
     plain(state?.synonyms.find(({ source }) => source === own)?.value);
   const isOwn = (state: KeyState | undefined) =>
     state?.synonyms.some(({ source }) => source === own) ?? false;
-  if (isOwn(foreseen) !== isOwn(told)) return false;
-  if (ownText(foreseen) !== ownText(told)) return false;
+  if (isOwn(foreseen) !== isOwn(reported)) return false;
+  if (ownText(foreseen) !== ownText(reported)) return false;
   // A broker may tell what is stored a moment before it acts on it.
-  const [first] = told?.synonyms ?? [];
+  const [first] = reported?.synonyms ?? [];
   return first === undefined || first.name !== key ||
-    plain(first.value) === plain(told?.value);
+    plain(first.value) === plain(reported?.value);
 }
 
 /** Numbers and lists without what a broker may spell otherwise. */

@@ -1,7 +1,7 @@
 // kq console: the web console as a process of its own, for any Kafka cluster.
 
 import { withAdmin } from "../../core/tools/admin/connect.ts";
-import { stackOf } from "../../core/platform/base/trace.ts";
+import { stackOf } from "../../core/platform/base/logger.ts";
 import { connectionFlags } from "../../core/tools/cli/args/flags.ts";
 import { registryFlags } from "../../core/tools/cli/args/registry_flags.ts";
 import { isClientKey } from "../../core/platform/config/client/client_keys.ts";
@@ -59,7 +59,7 @@ export default command({
         host,
         ways: [],
         failureDelayMs: () => 0,
-        trace: note,
+        logger: note,
       }),
       waysIn: () => [],
       connection: {
@@ -76,7 +76,7 @@ export default command({
       },
       startAnother: process.startAnother.bind(process),
       page: builtPage,
-      trace: note,
+      logger: note,
     });
     const address = { host: "127.0.0.1", port: flags.port };
     const isStrict = isStrictEnvironment((name) => process.env(name));
@@ -84,7 +84,7 @@ export default command({
     const server = await startHttpServer(
       host,
       address,
-      (request) => routes.answer(request, false),
+      (request) => routes.respond(request, false),
       {
         onFault: (error) => note(stackOf(error)),
       },

@@ -98,9 +98,9 @@ Deno.test("consume with an end gives up after ten seconds, one without goes on",
     match(bounded.process.stderr, /gave up .*t:0: Topic t does not exist\n$/);
     await sleep(sim.host.clock, 60_000);
     equal(open.process.stderr, "waiting: t:0: Topic t does not exist\n");
-    const anew = fake.state.createTopic("t", 2).partitions;
-    fill(anew[0], "b", "c");
-    fill(anew[1], "d");
+    const recreated = fake.state.createTopic("t", 2).partitions;
+    fill(recreated[0], "b", "c");
+    fill(recreated[1], "d");
     await sleep(sim.host.clock, 10_000);
     const lines = open.process.stdout.trim().split("\n");
     deepEqual([lines[0], lines.slice(1).sort()], ["a", ["b", "c", "d"]]);

@@ -9,7 +9,10 @@ import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import { serverText } from "../../core/client/zookeeper/connect_string.ts";
 import type { ZooKeeperClient } from "../../core/client/zookeeper/zookeeper_client.ts";
 import type { Member } from "../../core/ensemble/quorum/quorum_config.ts";
-import { PlanRefusal, type PlanStep } from "../../core/ensemble/change_plan.ts";
+import {
+  PlanRejectedError,
+  type PlanStep,
+} from "../../core/ensemble/change_plan.ts";
 import {
   type EnsembleStatus,
   ensembleStatus,
@@ -64,7 +67,7 @@ export function planned<T>(make: () => T): T {
   try {
     return make();
   } catch (error) {
-    if (!(error instanceof PlanRefusal)) throw error;
+    if (!(error instanceof PlanRejectedError)) throw error;
     throw new ExitError(ExitCode.REFUSED, error.message);
   }
 }

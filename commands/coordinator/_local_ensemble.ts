@@ -4,8 +4,8 @@ import type { CommandContext } from "../../core/tools/cli/command.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import {
-  answerFields,
   askWord,
+  responseFields,
 } from "../../core/ensemble/four_letter_client.ts";
 import {
   type ChildProcess,
@@ -110,8 +110,8 @@ async function waitForLeader(
 
 async function modeAt(host: Host, port: number): Promise<string | undefined> {
   try {
-    const answer = await askWord(host, { host: LOOPBACK, port }, "srvr", 1000);
-    return answerFields(answer).get("Mode");
+    const reply = await askWord(host, { host: LOOPBACK, port }, "srvr", 1000);
+    return responseFields(reply).get("Mode");
   } catch (error) {
     if (error instanceof HostError) return undefined;
     throw error;

@@ -1,7 +1,7 @@
 // The log of a coordinator. ZooKeeper's protocol has no way to change its levels, so they
 // follow `log.level` in the configuration file while the server runs.
 
-import { WARN } from "../../core/platform/base/trace.ts";
+import { WARN } from "../../core/platform/base/logger.ts";
 import {
   CoordinatorLogger,
   logLevels,
@@ -36,7 +36,7 @@ export function coordinatorLog(
   };
   let stop = readAgain === null ? () => {} : clock.after(LOOK_MS, look);
   return {
-    trace: log.trace(CoordinatorLogger.server, "info"),
+    logger: log.loggerFor(CoordinatorLogger.server, "info"),
     close: () => stop(),
   };
 }

@@ -95,10 +95,10 @@ Deno.test("brokers that log in at the coordinator keep others out of what they k
   equal((await zk(root, "get", "/config/users/alice")).exitCode, 0);
 
   const wrong = await client("kafka", "wrong-word");
-  const refused = await zk(wrong, "ls", "/");
-  equal(refused.exitCode, 1, refused.stderr);
-  match(refused.stderr, /login of "kafka" at 127\.0\.0\.1:\d+/);
-  equal(refused.stderr.includes("wrong-word"), false);
+  const rejected = await zk(wrong, "ls", "/");
+  equal(rejected.exitCode, 1, rejected.stderr);
+  match(rejected.stderr, /login of "kafka" at 127\.0\.0\.1:\d+/);
+  equal(rejected.stderr.includes("wrong-word"), false);
   equal(await broker.stop(), 0);
   await coordinator.stop();
   await Deno.remove(folder, { recursive: true });

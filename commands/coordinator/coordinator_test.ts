@@ -50,7 +50,7 @@ async function start(argv: readonly string[]): Promise<Started> {
 
 const FREE = ["-p", "0", "admin.serverPort=0"];
 
-async function refused(argv: string[], stderr: RegExp): Promise<void> {
+async function rejected(argv: string[], stderr: RegExp): Promise<void> {
   const result = await runCommand(["coordinator", "start", ...argv]);
   equal(result.exitCode, 2, result.stderr);
   match(result.stderr, stderr);
@@ -104,36 +104,39 @@ Deno.test("a coordinator that cannot start says why in one line, with exit code 
     const three = [1, 2, 3].flatMap((id) => [
       ...["--server", `${id}=127.0.0.1:${23450 + id}:${23460 + id}`],
     ]);
-    await refused(["--data", data, "-p", "abc"], /-p: expected a whole number/);
-    await refused(["--data", data, "tickTime=2s"], /^KEY=VALUE tickTime: /);
-    await refused(["--tickTime", "0"], /^--tickTime tickTime: expected/);
-    await refused([`${folder}/none.cfg`], /none\.cfg/);
-    await refused(
+    await rejected(
+      ["--data", data, "-p", "abc"],
+      /-p: expected a whole number/,
+    );
+    await rejected(["--data", data, "tickTime=2s"], /^KEY=VALUE tickTime: /);
+    await rejected(["--tickTime", "0"], /^--tickTime tickTime: expected/);
+    await rejected([`${folder}/none.cfg`], /none\.cfg/);
+    await rejected(
       ["--data", data, "secureClientPort=2281"],
       /ssl\.keyStore\.location: expected a file with the private key/,
     );
     const path = `${folder}/zoo.cfg`;
     await Deno.writeTextFile(path, "clientPort=0\n");
-    await refused([path], /: dataDir: expected a folder, got none/);
+    await rejected([path], /: dataDir: expected a folder, got none/);
     await Deno.writeTextFile(path, `dataDir=${folder}/zk2\n`);
-    await refused([path], /: clientPort: expected a port, got none/);
-    await refused(["--data", data, ...three], /there is no ".*myid": .* --id/);
-    await refused(["--data", data, ...three, "--id", "4"], /says 4, but the/);
+    await rejected([path], /: clientPort: expected a port, got none/);
+    await rejected(["--data", data, ...three], /there is no ".*myid": .* --id/);
+    await rejected(["--data", data, ...three, "--id", "4"], /says 4, but the/);
     await Deno.mkdir(data);
     await Deno.writeTextFile(`${data}/myid`, "2\n");
-    await refused(
+    await rejected(
       ["--data", data, ...three, "--id", "1"],
       /myid" says 2, the command line says 1/,
     );
     await Deno.writeTextFile(`${folder}/file`, "");
-    await refused(["--data", `${folder}/file/zk`, ...FREE], /file/);
+    await rejected(["--data", `${folder}/file/zk`, ...FREE], /file/);
     const server = await start(["--data", `${folder}/other`, ...FREE]);
-    await refused(
+    await rejected(
       ["--data", `${folder}/other`, ...FREE],
       /another coordinator is using this directory/,
     );
     const port = server.address.split(":")[1];
-    await refused(
+    await rejected(
       ["--data", `${folder}/third`, "-p", port],
       /127\.0\.0\.1, port \d+: .*: stop the program that listens there, or set another clientPort/,
     );

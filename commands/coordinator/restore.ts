@@ -57,12 +57,12 @@ export default command({
       );
     } catch (error) {
       if (!(error instanceof HostError)) throw error;
-      throw refusal(error);
+      throw rejection(error);
     }
   },
 });
 
-function refusal(error: HostError): Error {
+function rejection(error: HostError): Error {
   switch (error.kind) {
     case "locked":
       return new ExitError(

@@ -1,7 +1,7 @@
 // kq coordinator start: runs one coordinator server, standalone or in an ensemble. With
 // --ensemble it runs a whole ensemble on this machine.
 
-import { WARN } from "../../core/platform/base/trace.ts";
+import { WARN } from "../../core/platform/base/logger.ts";
 import { buildInfo } from "../../core/tools/cli/build_info.ts";
 import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
@@ -178,7 +178,7 @@ async function runServer(
   );
   try {
     const server = await start(
-      { ...context, note: log.trace },
+      { ...context, note: log.logger },
       loaded,
       membership,
     );
@@ -332,7 +332,7 @@ async function start(
       quorumLogins: quorumLogins(context, config),
       release: buildInfo().version,
       residentBytes: () => context.process.residentBytes(),
-      trace: context.note,
+      logger: context.note,
       program: thisProgram(context),
       jmxPort: inheritedJmxPort(context, "JMXPORT", "JMX_PORT"),
     });

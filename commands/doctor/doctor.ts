@@ -86,7 +86,7 @@ export default command({
         both(context, checks, files, admin))
       : examine(checks, files));
     if (read instanceof ConfigError) {
-      outcomes.unshift(...refusalOf(read));
+      outcomes.unshift(...rejectionOf(read));
     }
     if (outcomes.length === 0) {
       throw new UsageError(
@@ -124,7 +124,7 @@ function readFile(
   }
 }
 
-function refusalOf({ message }: ConfigError): Outcome[] {
+function rejectionOf({ message }: ConfigError): Outcome[] {
   return outcomesOf("keys", [{
     what: message,
     why: "kq cannot start with it",

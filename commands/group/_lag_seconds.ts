@@ -67,9 +67,9 @@ export async function unreadAges(
     }
   } catch (error) {
     // Who may only describe a topic still gets the lag in records.
-    const isRefused = error instanceof KafkaError &&
+    const isRejected = error instanceof KafkaError &&
       error.errorName === "TOPIC_AUTHORIZATION_FAILED";
-    if (!isRefused) throw error;
+    if (!isRejected) throw error;
   } finally {
     consumer.close();
   }

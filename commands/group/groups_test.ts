@@ -223,9 +223,9 @@ Deno.test("an active group is refused by name of its members, and moved with --l
       deepEqual(group.members[0].partitions, ["t:0"]);
       match(group.partitions[0].member, /^holder\/127\.0\.0\.1/);
       const argv = "offset reset g --topic t --to-earliest --execute";
-      const refused = await broker.kq(argv.split(" "));
-      equal(refused.exitCode, 3, refused.stderr);
-      match(refused.stderr, /active \(Stable\), held by holder\/\S+ \(t:0\)/);
+      const rejected = await broker.kq(argv.split(" "));
+      equal(rejected.exitCode, 3, rejected.stderr);
+      match(rejected.stderr, /active \(Stable\), held by holder\/\S+ \(t:0\)/);
       equal((await broker.kq(["group", "delete", "g", "--yes"])).exitCode, 3);
       // What cannot be done at all fences nobody.
       const [{ memberId }] = group.members;

@@ -96,7 +96,7 @@ export default command({
         timeoutMs,
         release: flags["release-version"],
         snapshot: readSnapshot(host.disk, flags.snapshot),
-        trace: note,
+        logger: note,
         openEnsemble: () =>
           openEnsemble({
             host,
@@ -104,7 +104,7 @@ export default command({
             texts,
             settings: node.settings,
             jaas: javaLogins(context),
-            trace: note,
+            logger: note,
             signal: AbortSignal.any([interrupted, timeout.signal]),
           }).finally(cancelTimers),
       });

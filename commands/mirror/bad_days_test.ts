@@ -195,7 +195,7 @@ testBothWays("half a cluster holds up neither other topics nor a fail-over", {
   deepEqual(await b.read(neighbour), ["0", "1"]);
   await b.start([1]);
   await world.caughtUp();
-  world.user.net.refuse("m0", "a1");
+  world.user.net.refuseConnections("m0", "a1");
   world.user.net.resetConnections("m0");
   await mirror.says(/broker 2 of a: .*a1:9092/);
   await a.brokers[1].stop();

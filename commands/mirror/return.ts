@@ -108,11 +108,11 @@ async function comeBack(
   flow: Flow,
   flags: FlagValues<typeof returnFlags>,
 ): Promise<void> {
-  const [home, away] = await Promise.all([
+  const [home, standby] = await Promise.all([
     plan.offsets("source"),
     plan.offsets("target"),
   ]);
-  const readAgain = await plan.readAgain(away);
+  const readAgain = await plan.readAgain(standby);
   await printRows(context.out, flags.output, {
     columns: [
       { field: "topic" },
@@ -124,14 +124,14 @@ async function comeBack(
     ],
     nameField: "topic",
     rows: plan.ways.map((way, index) => ({
-      ...rowOf(way, away),
+      ...rowOf(way, standby),
       readAgainAtMost: readAgain[index],
     })),
   });
   await context.out.flush();
   noteTails(context, plan.ways, flow);
-  await plan.checkIdle("source", [...home, ...away]);
-  if (!flags["copy-only"]) await plan.checkIdle("target", away);
+  await plan.checkIdle("source", [...home, ...standby]);
+  if (!flags["copy-only"]) await plan.checkIdle("target", standby);
   if (
     flags["dry-run"] ||
     !await isConfirmed(

@@ -25,7 +25,7 @@ import {
   parseThrottle,
   throttleFlag,
 } from "../../core/tools/reassignment/throttle.ts";
-import { refusingPlans } from "../../core/tools/reassignment/plan_errors.ts";
+import { withPlanErrors } from "../../core/tools/reassignment/plan_errors.ts";
 import {
   type Placement,
   readPlacement,
@@ -118,7 +118,7 @@ export default command({
       }
       noteLeftOut(context, placement, isChosen);
       const factor = flags["replication-factor"] ?? null;
-      const plan = refusingPlans(() =>
+      const plan = withPlanErrors(() =>
         planReassignment(
           chosen,
           placement.brokers.map((each) => ({
@@ -220,7 +220,7 @@ async function topicFilter(
 
 function noteLeftOut(
   context: CommandContext,
-  { moving, untold, brokers, partitions }: Placement,
+  { moving, unreported, brokers, partitions }: Placement,
   isChosen: (topic: string) => boolean,
 ): void {
   const count = moving.filter(({ topic }) => isChosen(topic)).length;
@@ -230,19 +230,21 @@ function noteLeftOut(
         "reassigned, and skipped: see kq reassign status",
     );
   }
-  if (untold.length > 0) {
+  if (unreported.length > 0) {
     context.note(
-      `brokers ${untold.join(", ")} do not report their disk usage: sizes ` +
+      `brokers ${
+        unreported.join(", ")
+      } do not report their disk usage: sizes ` +
         "are ignored for them",
     );
   }
   const live = new Set(brokers.map(({ id }) => id));
-  const away = new Set(
+  const offline = new Set(
     partitions.flatMap(({ replicas }) =>
       replicas.filter((id) => !live.has(id))
     ),
   );
-  for (const id of away) {
+  for (const id of offline) {
     context.note(
       `broker ${id} is offline and keeps its replicas: kq broker drain ${id} ` +
         "reassigns them",

@@ -38,10 +38,10 @@ export async function liveOffsets(
       const removed = await admin.removeMembers(group, members, {
         reason: "offsets are being reset",
       });
-      const refusal = removed.find(({ error }) =>
+      const rejection = removed.find(({ error }) =>
         error !== null && error.errorName !== "UNKNOWN_MEMBER_ID"
       );
-      if (refusal !== undefined) throw refusal.error;
+      if (rejection !== undefined) throw rejection.error;
       // A member may go by itself just then, but not time and again.
       const isUnknown = removed.every(({ error }) => error !== null);
       unknownCount = isUnknown ? unknownCount + 1 : 0;

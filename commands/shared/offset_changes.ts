@@ -83,16 +83,16 @@ export async function changeOffsets(
     return reportChanges(context, changes);
   }
   const groups = [...new Set(changes.map(({ group }) => group))];
-  const { refusals, shareGroups } = await inspectGroups(admin, groups, flags);
+  const { rejections, shareGroups } = await inspectGroups(admin, groups, flags);
   const results = flags.execute
     ? await execute(admin, changes, {
-      refusals,
+      rejections,
       shareGroups,
       isLive: flags.live,
     })
     : changes.map((change) => ({
       ...change,
-      error: change.error ?? refusals.get(change.group) ?? null,
+      error: change.error ?? rejections.get(change.group) ?? null,
     }));
   await print(context, results, flags);
   for (const change of changes) {
@@ -117,10 +117,10 @@ function reportChanges(
   context: CommandContext,
   changes: readonly OffsetChange[],
 ): number {
-  const told = new Set<Error>();
+  const reported = new Set<Error>();
   const failed = changes.filter(({ error }) => {
-    if (error === null || told.has(error)) return false;
-    told.add(error);
+    if (error === null || reported.has(error)) return false;
+    reported.add(error);
     return true;
   });
   const done = changes.filter(({ error }) => error === null);
@@ -147,7 +147,7 @@ async function inspectGroups(
   groups: readonly string[],
   flags: ChangeFlags,
 ) {
-  const refusals = new Map<string, Error>();
+  const rejections = new Map<string, Error>();
   const shareGroups = new Set<string>();
   const described = groups.length === 0
     ? []
@@ -161,26 +161,26 @@ async function inspectGroups(
       throw new UsageError(`${group} is not a share group: omit --share`);
     }
     if (value !== null && isActive(value) && (isShare || !flags.live)) {
-      refusals.set(group, activeGroup(value, false));
+      rejections.set(group, activeGroup(value, false));
     }
   }
-  return { refusals, shareGroups };
+  return { rejections, shareGroups };
 }
 
 /** Groups that have members, and who these are. */
-async function refusedGroups(
+async function rejectedGroups(
   admin: Admin,
   groups: readonly string[],
   isLive = false,
 ): Promise<Map<string, Error>> {
-  const refusals = new Map<string, Error>();
-  if (groups.length === 0) return refusals;
+  const rejections = new Map<string, Error>();
+  if (groups.length === 0) return rejections;
   for (const { group, value } of await admin.describeGroups(groups)) {
     if (value !== null && isActive(value)) {
-      refusals.set(group, activeGroup(value, isLive));
+      rejections.set(group, activeGroup(value, isLive));
     }
   }
-  return refusals;
+  return rejections;
 }
 
 /** Why the offsets of a group cannot be set, and who holds it. */
@@ -212,17 +212,17 @@ async function execute(
   admin: Admin,
   changes: readonly OffsetChange[],
   options: {
-    readonly refusals: ReadonlyMap<string, Error>;
+    readonly rejections: ReadonlyMap<string, Error>;
     readonly shareGroups: ReadonlySet<string>;
     readonly isLive: boolean;
   },
 ): Promise<OffsetChange[]> {
-  const { refusals, shareGroups, isLive } = options;
+  const { rejections, shareGroups, isLive } = options;
   const byGroup = Map.groupBy(changes, ({ group }) => group);
   const results = await Promise.all([...byGroup].map(async ([group, list]) => {
-    const refusal = refusals.get(group);
-    if (refusal !== undefined) {
-      return list.map((change) => ({ ...change, error: refusal }));
+    const rejection = rejections.get(group);
+    if (rejection !== undefined) {
+      return list.map((change) => ({ ...change, error: rejection }));
     }
     const offsets = list.filter(({ error }) => error === null)
       .map(({ topic, partition, new: offset }) => ({
@@ -250,7 +250,7 @@ async function execute(
       error?.errorName === "UNKNOWN_MEMBER_ID"
     );
     const taken = isTaken
-      ? (await refusedGroups(admin, [group], isLive)).get(group)
+      ? (await rejectedGroups(admin, [group], isLive)).get(group)
       : undefined;
     return list.map((change) => ({
       ...change,

@@ -9,7 +9,7 @@ import { ReassignmentStart } from "../../core/tools/reassignment/start.ts";
 import { summaryOf } from "../../core/tools/reassignment/summary.ts";
 import { checkedPlan } from "../../core/tools/reassignment/execute.ts";
 import { readPlacement } from "../../core/tools/reassignment/placement.ts";
-import { refusingPlans } from "../../core/tools/reassignment/plan_errors.ts";
+import { withPlanErrors } from "../../core/tools/reassignment/plan_errors.ts";
 
 /**
  * Begins it; the new replicas are copied after that.
@@ -27,7 +27,7 @@ export async function changeFactor(
   },
 ): Promise<Map<string, Error>> {
   const { brokers, partitions } = await readPlacement(admin);
-  const plan = refusingPlans(() =>
+  const plan = withPlanErrors(() =>
     planReassignment(
       partitions.map((each) =>
         names.includes(each.topic) ? each : { ...each, isFixed: true }

@@ -1,6 +1,6 @@
 // The process-level inputs that brokers and coordinators need for monitoring.
 
-import { type Trace, WARN } from "../../core/platform/base/trace.ts";
+import { type Logger, WARN } from "../../core/platform/base/logger.ts";
 import { buildInfo } from "../../core/tools/cli/build_info.ts";
 import type { CommandContext } from "../../core/tools/cli/command.ts";
 import { isJournal } from "../../core/platform/host/deno/journal.ts";
@@ -25,7 +25,7 @@ export function thisProgram({ host, note }: ServerContext): Program {
 
 /** A command that runs a server: what it notes are lines of that server's log. */
 export interface ServerContext extends CommandContext {
-  readonly note: Trace;
+  readonly note: Logger;
 }
 
 /** @param format As `log.format` says. */

@@ -33,7 +33,7 @@ export async function withZnodes<T>(
     connect,
     timeoutMs: 10_000,
     connectTimeoutMs: flags.timeout ?? 10_000,
-    trace: context.note,
+    logger: context.note,
   });
   try {
     return await use(znodes, host);

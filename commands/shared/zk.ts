@@ -66,7 +66,7 @@ export async function withZooKeeper<T>(
       serversOfEnvironment(context.process, "KQ_ZOOKEEPER") ?? DEFAULT_SERVER,
     timeoutMs: SESSION_TIMEOUT_MS,
     connectTimeoutMs: flags.timeout ?? DEFAULT_TIMEOUT_MS,
-    trace: context.note,
+    logger: context.note,
     inFlightMax: IN_FLIGHT_MAX,
     login: coordinatorLogin(javaLogins(context, CLIENT_VARIABLES)),
     credentials: flags.auth === undefined ? [] : [{

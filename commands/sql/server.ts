@@ -159,7 +159,7 @@ export default command({
       );
       const server = await serveHttp(
         address,
-        (exchange) => routes.answer(exchange),
+        (exchange) => routes.respond(exchange),
         tls,
       );
       undo.push(() => server.close());

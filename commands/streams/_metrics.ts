@@ -5,9 +5,9 @@
 
 import type { Address, Host } from "../../core/platform/host/host.ts";
 import {
-  type HttpAnswer,
-  plainAnswer,
-} from "../../core/platform/http/http_answer.ts";
+  type HttpReply,
+  plainReply,
+} from "../../core/platform/http/http_reply.ts";
 import {
   type HttpServer,
   startHttpServer,
@@ -15,7 +15,7 @@ import {
 import { only } from "../../core/platform/monitor/mbean.ts";
 import { Pace } from "../../core/platform/monitor/pace.ts";
 import {
-  metricsAnswer,
+  metricsReply,
   metricsText,
   type Series,
 } from "../../core/platform/monitor/prometheus.ts";
@@ -34,20 +34,19 @@ export function serveMetrics(
   return startHttpServer(
     host,
     address,
-    ({ path }) =>
-      Promise.resolve(answerTo(path, streams, new Pace(host.clock))),
+    ({ path }) => Promise.resolve(replyTo(path, streams, new Pace(host.clock))),
   );
 }
 
-function answerTo(path: string, streams: Streams, pace: Pace): HttpAnswer {
+function replyTo(path: string, streams: Streams, pace: Pace): HttpReply {
   const { state } = streams;
   switch (path) {
     case "/metrics":
-      return metricsAnswer(metricsText(streams.metrics().map(asSeries)), pace);
+      return metricsReply(metricsText(streams.metrics().map(asSeries)), pace);
     case "/readyz":
-      return plainAnswer(state === "RUNNING" ? 200 : 503, state);
+      return plainReply(state === "RUNNING" ? 200 : 503, state);
     default:
-      return plainAnswer(404, "not found; use /metrics or /readyz");
+      return plainReply(404, "not found; use /metrics or /readyz");
   }
 }
 

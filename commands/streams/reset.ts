@@ -93,7 +93,7 @@ export default command({
         application,
         listed(flags["internal-topics"]),
       );
-      if (!flags.live) await refuseRunning(admin, application);
+      if (!flags.live) await rejectRunning(admin, application);
       const plan = (partitions: TopicPartition[], to: OffsetTarget) =>
         partitions.length === 0
           ? []
@@ -135,7 +135,7 @@ function listed(lists: readonly string[]): string[] {
 }
 
 /** One that has committed nothing yet would lose its topics while it runs. */
-async function refuseRunning(admin: Admin, application: string): Promise<void> {
+async function rejectRunning(admin: Admin, application: string): Promise<void> {
   const { members } = await admin.describeMembers(application);
   if (members.length === 0) return;
   throw new ExitError(

@@ -68,7 +68,7 @@ const BROKER_BYTES_PER_REPLICA = 44 * KIB;
 /** The clients' defaults: `batch.size`, `max.partition.fetch.bytes`, `fetch.max.bytes` (of each broker). */
 const BATCH_BYTES = 16 * KIB;
 const FETCH_BYTES = MIB;
-const ANSWER_BYTES = 50 * MIB;
+const RESPONSE_BYTES = 50 * MIB;
 
 /** Plans a topic. */
 export function planPartitions(request: PlanRequest): PartitionPlan {
@@ -99,7 +99,7 @@ export function planPartitions(request: PlanRequest): PartitionPlan {
     producerMemoryBytes: partitionCount * BATCH_BYTES,
     consumerMemoryBytes: Math.min(
       partitionCount * FETCH_BYTES,
-      brokerCount * ANSWER_BYTES,
+      brokerCount * RESPONSE_BYTES,
     ),
   };
 }

@@ -11,7 +11,7 @@ import {
 } from "../../core/tools/admin/broker_metrics.ts";
 import { clusterHealth } from "../../core/tools/admin/cluster_health.ts";
 import { sumOf } from "../../core/tools/admin/groups.ts";
-import { whereTold } from "../../core/tools/admin/replica_status.ts";
+import { ifAvailable } from "../../core/tools/admin/replica_status.ts";
 
 /** Asks once for all topics. */
 export async function topicUsage(
@@ -19,12 +19,12 @@ export async function topicUsage(
 ): Promise<(topic: string) => TopicUsage> {
   const { facts, troubled } = await clusterHealth(admin);
   const patterns = TRAFFIC_MBEANS.map((name) => `${name},*`);
-  const [brokers, ...told] = await Promise.all([
-    whereTold(admin.describeLogDirs(ONE_BROKER)),
+  const [brokers, ...reported] = await Promise.all([
+    ifAvailable(admin.describeLogDirs(ONE_BROKER)),
     ...[...facts.liveBrokers].map((id) => mbeansOf(admin, id, patterns)),
   ]);
   const mbeans = Map.groupBy(
-    told.flatMap((each) => each.mbeans),
+    reported.flatMap((each) => each.mbeans),
     ({ keys }) => keys.topic,
   );
   const replicas = byTopic(

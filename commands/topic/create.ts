@@ -137,11 +137,11 @@ async function withCounts(
   admin: Admin,
   items: readonly CreatedItem[],
 ): Promise<CreatedItem[]> {
-  const untold = items.filter(({ error, exists, partitionCount }) =>
+  const unreported = items.filter(({ error, exists, partitionCount }) =>
     error === null && (exists || partitionCount < 0)
   );
   const described = new Map(
-    (await admin.describeTopics(untold.map(({ name }) => name)))
+    (await admin.describeTopics(unreported.map(({ name }) => name)))
       .filter(({ error }) => error === null)
       .map((topic) => [topic.name, topic]),
   );

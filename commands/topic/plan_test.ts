@@ -71,13 +71,13 @@ Deno.test("one replica fails over to nobody, and kq's open files have a limit", 
 });
 
 /** `topic plan` with the rates of one partition told. */
-function told(target: string, ...argv: string[]): string[] {
+function reported(target: string, ...argv: string[]): string[] {
   const rates = ["--produce-rate", "50MB/s", "--consume-rate", "80MB/s"];
   return ["topic", "plan", "--target-throughput", target, ...rates, ...argv];
 }
 
 Deno.test("topic plan takes what it is told without a cluster", async () => {
-  const argv = told("200MB/s", "--broker-count", "3");
+  const argv = reported("200MB/s", "--broker-count", "3");
   const table = await runCommand(argv);
   equal(table.exitCode, 0, table.stderr);
   match(table.stdout, /^PARTITION COUNT +4\n/);
@@ -88,7 +88,7 @@ Deno.test("topic plan takes what it is told without a cluster", async () => {
     [json.partitionCount, json.limitedBy, json.isMeasured, json.brokerCount],
     [4, "produce", false, 3],
   );
-  const many = await runCommand(told("200GB/s", "--broker-count", "3"));
+  const many = await runCommand(reported("200GB/s", "--broker-count", "3"));
   equal(many.exitCode, 0);
   match(many.stderr, /^warning: 4000 partitions per broker, more than 2000:/);
 });
@@ -102,7 +102,7 @@ Deno.test("topic plan says what is wrong with its flags", async () => {
       /--consume-rate: expected a size/,
     ],
     [
-      told("1MB", "--broker-count", "2", "-r", "3"),
+      reported("1MB", "--broker-count", "2", "-r", "3"),
       /--replication-factor 3 exceeds the broker count of 2/,
     ],
   ];
@@ -125,7 +125,7 @@ Deno.test("topic plan measures a partition, and leaves nothing behind", async ()
     equal(plan.isMeasured, true);
     equal(plan.partitionCount, 1);
     equal(plan.produceRate > 1000 && plan.consumeRate > 1000, true, stdout);
-    const fixed = await broker.kq(told("1GB/s", "-o", "json"));
+    const fixed = await broker.kq(reported("1GB/s", "-o", "json"));
     equal(JSON.parse(fixed.stdout).partitionCount, 20);
     equal((await broker.kq(["topic", "list", "-o", "name"])).stdout, "");
   } finally {

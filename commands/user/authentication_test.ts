@@ -74,7 +74,7 @@ Deno.test("a login that fails is told at once, in one line that says what to do"
   const folder = await Deno.makeTempDir({ prefix: "kq-login-" });
   try {
     const broker = await startSecured(`${folder}/data`);
-    const refused = async (settings: string[], reason: RegExp, code = 1) => {
+    const rejected = async (settings: string[], reason: RegExp, code = 1) => {
       const result = await broker.kq([
         "topic",
         "list",
@@ -87,25 +87,25 @@ Deno.test("a login that fails is told at once, in one line that says what to do"
     };
     const alice = ["sasl.username=alice", "sasl.password=secret-word"];
     const sasl = "security.protocol=SASL_PLAINTEXT";
-    await refused(
+    await rejected(
       [sasl, "sasl.mechanism=PLAIN", ...alice],
       /Cannot authenticate to 127\.0\.0\.1:\d+ as "alice" with PLAIN: Authentication failed/,
     );
-    await refused(
+    await rejected(
       [sasl, "sasl.mechanism=SCRAM-SHA-512", ...alice],
       /does not support the SASL mechanism SCRAM-SHA-512: set sasl\.mechanism to one of PLAIN/,
     );
-    await refused(
+    await rejected(
       [sasl, ...alice],
       /sasl\.mechanism: expected one of PLAIN/,
       2,
     );
-    await refused(
+    await rejected(
       [sasl, "sasl.mechanism=PLAIN"],
       /set sasl\.username and sasl\.password/,
       2,
     );
-    await refused(
+    await rejected(
       [sasl, "sasl.mechanism=PLAIN", "sasl.jaas.config=secret-word"],
       /sasl\.jaas\.config: expected/,
       2,

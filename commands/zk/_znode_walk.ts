@@ -30,11 +30,11 @@ interface Visit {
   readonly depth: number;
   isAsked: boolean;
   /** `null` of one that has gone meanwhile; let go of once it is read. */
-  answer: Promise<Found | null> | null;
+  reply: Promise<Found | null> | null;
 }
 
 function visitOf(path: string, depth: number): Visit {
-  return { path, depth, isAsked: false, answer: null };
+  return { path, depth, isAsked: false, reply: null };
 }
 
 /**
@@ -73,8 +73,8 @@ class Walking {
   }
 
   async read(visit: Visit): Promise<Found | null> {
-    const found = await (visit.answer ?? this.#ask(visit));
-    visit.answer = null;
+    const found = await (visit.reply ?? this.#ask(visit));
+    visit.reply = null;
     this.#aheadCount--;
     this.#askAhead();
     return found;
@@ -92,13 +92,13 @@ class Walking {
     visit.isAsked = true;
     this.#askedCount++;
     this.#aheadCount++;
-    visit.answer = this.#find(visit).finally(() => {
+    visit.reply = this.#find(visit).finally(() => {
       this.#askedCount--;
       this.#askAhead();
     });
     // Whoever reads it meets its failure.
-    visit.answer.catch(() => {});
-    return visit.answer;
+    visit.reply.catch(() => {});
+    return visit.reply;
   }
 
   async #find({ path, depth }: Visit): Promise<Found | null> {

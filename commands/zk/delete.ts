@@ -139,7 +139,7 @@ async function deleteAll(
     try {
       await client.delete(item.name, version);
     } catch (error) {
-      const isRefusal = isZkError(
+      const isRejection = isZkError(
         error,
         "NO_NODE",
         "NO_AUTH",
@@ -147,7 +147,7 @@ async function deleteAll(
         "BAD_VERSION",
         "BAD_ARGUMENTS",
       );
-      if (!isRefusal) throw error;
+      if (!isRejection) throw error;
       item.error = error;
     }
   });

@@ -37,7 +37,7 @@ export class CallLock {
    * `blockMaxMs`; `INVALID_TXN_STATE` where another call's outcome is open.
    */
   async run(name: string, start: () => Promise<void>): Promise<void> {
-    this.refuseDuring(name);
+    this.rejectDuring(name);
     if (this.#call === null) {
       const outcome = start();
       const started: Call = { name, outcome, hasFailed: false };
@@ -62,14 +62,14 @@ export class CallLock {
     if (this.#call !== null) await this.#isOverInTime(this.#call);
   }
 
-  /** @throws {KafkaError} As `refusalDuring`. */
-  refuseDuring(name: string): void {
-    const refusal = this.refusalDuring(name);
-    if (refusal !== null) throw refusal;
+  /** @throws {KafkaError} As `rejectionDuring`. */
+  rejectDuring(name: string): void {
+    const rejection = this.rejectionDuring(name);
+    if (rejection !== null) throw rejection;
   }
 
   /** Why a call cannot be made while another's outcome is open. */
-  refusalDuring(name: string): KafkaError | null {
+  rejectionDuring(name: string): KafkaError | null {
     const call = this.#call;
     if (call === null || call.name === name) return null;
     if (call.hasFailed) {

@@ -46,9 +46,9 @@ import {
   withLeader,
 } from "./metadata.ts";
 import {
-  metadataAnswerOf,
   type MetadataQuery,
   metadataRequestOf,
+  metadataResponseOf,
 } from "./metadata_call.ts";
 import { HostError } from "../platform/host/host.ts";
 
@@ -70,7 +70,7 @@ export interface CallOptions extends SendOptions {
 
 interface AnyCallOptions<R extends MessageSchema> extends CallOptions {
   /** Whether an answer is that of a broker that knows nothing yet: the next one is asked. */
-  readonly isTooEarly?: (answer: Infer<R>) => boolean;
+  readonly isTooEarly?: (response: Infer<R>) => boolean;
 }
 
 export class Cluster {
@@ -210,8 +210,8 @@ export class Cluster {
             options.lane ?? "main",
             options.deadlineMs,
           );
-          const answer = await this.#send(connection, call, options);
-          if (!options.isTooEarly?.(answer)) return answer;
+          const response = await this.#send(connection, call, options);
+          if (!options.isTooEarly?.(response)) return response;
           last = new Error(
             `${formatAddress(address)} has not received metadata from its ` +
               "controller yet",
@@ -243,7 +243,7 @@ export class Cluster {
     api: Exchange<Q, R>,
     request: RequestFor<Q>,
     options: CallOptions & {
-      readonly errorCodes: (answer: Infer<R>) => Iterable<number>;
+      readonly errorCodes: (response: Infer<R>) => Iterable<number>;
       readonly onLost?: () => void;
     },
   ): Promise<Infer<R>> {
@@ -254,11 +254,16 @@ export class Cluster {
           await this.refreshNodes(options.deadlineMs);
         }
         const { controllerId } = this.#metadata;
-        const answer = await this.callNode(controllerId, api, request, options);
-        const misdirected = [...options.errorCodes(answer)].find((code) =>
+        const response = await this.callNode(
+          controllerId,
+          api,
+          request,
+          options,
+        );
+        const misdirected = [...options.errorCodes(response)].find((code) =>
           code === NOT_CONTROLLER_CODE
         );
-        if (misdirected === undefined) return answer;
+        if (misdirected === undefined) return response;
         failure = KafkaError.ofCode(
           NOT_CONTROLLER_CODE,
           `Broker ${controllerId} is not the controller any more`,
@@ -308,7 +313,7 @@ export class Cluster {
       includeAuthorizedOperations: options.includeAuthorizedOperations ?? false,
     };
     let version = -1;
-    const told = await this.callAny(METADATA, (spoken) => {
+    const reply = await this.callAny(METADATA, (spoken) => {
       version = spoken;
       return metadataRequestOf(query, spoken);
     }, {
@@ -316,13 +321,13 @@ export class Cluster {
       // Apache Kafka answers so just after its start, and denies that any topic is there.
       isTooEarly: ({ brokers }) => brokers.length === 0,
     });
-    const answer = metadataAnswerOf(query, version, told);
+    const response = metadataResponseOf(query, version, reply);
     this.#metadata = mergeMetadata(
       this.#metadata,
-      decodeMetadata(answer),
+      decodeMetadata(response),
       options.keep ?? (() => true),
     );
-    return answer;
+    return response;
   }
 
   /** A broker has said where leaders listen, which may have just come back. */

@@ -122,18 +122,21 @@ function metadata(...topics: TopicMetadata[]): ClusterMetadata {
 }
 
 Deno.test("mergeMetadata() does not go back to an older leader epoch, save for a new topic", () => {
-  const cases: [known: TopicMetadata, answer: TopicMetadata, leader: number][] =
-    [
-      [topic("a", 5), topic("a", 4), 5],
-      [topic("a", 5), topic("a", 5), 5],
-      [topic("a", 5), topic("a", 6), 6],
-      [topic("a", 5), topic("b", 0), 0],
-      [topic("a", 5), topic("a", -1), -1],
-    ];
-  for (const [known, answer, leader] of cases) {
+  const cases: [
+    known: TopicMetadata,
+    response: TopicMetadata,
+    leader: number,
+  ][] = [
+    [topic("a", 5), topic("a", 4), 5],
+    [topic("a", 5), topic("a", 5), 5],
+    [topic("a", 5), topic("a", 6), 6],
+    [topic("a", 5), topic("b", 0), 0],
+    [topic("a", 5), topic("a", -1), -1],
+  ];
+  for (const [known, response, leader] of cases) {
     const merged = mergeMetadata(
       metadata(known),
-      metadata(answer),
+      metadata(response),
       () => true,
     );
     strictEqual(merged.topics.get("t")!.partitions[0].leader, leader);
@@ -199,7 +202,7 @@ Deno.test("parseBootstrap() refuses what is not HOST:PORT", () => {
 Deno.test("Cluster does not believe a broker that knows of no broker yet", async () => {
   const sim = simHost(1);
   const fake = new FakeCluster(sim, 1);
-  const early = { answer: () => ({ brokers: [], topics: [] }) };
+  const early = { respond: () => ({ brokers: [], topics: [] }) };
   await sim.run(async () => {
     await fake.start();
     const cluster = clusterOf(sim, fake.bootstrap);

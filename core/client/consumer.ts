@@ -292,9 +292,9 @@ export class Consumer {
   /** What currently prevents partitions from being read; empty if nothing does. */
   obstacles(): Obstacle[] {
     const nowMs = this.cluster.host.clock.monotonicMs();
-    const answeredByMs = nowMs - this.#settings.fetchMaxWaitMs;
+    const respondedByMs = nowMs - this.#settings.fetchMaxWaitMs;
     return [...this.#positions.values()]
-      .map((position) => obstacleOf(position, answeredByMs, nowMs))
+      .map((position) => obstacleOf(position, respondedByMs, nowMs))
       .filter((obstacle) => obstacle !== null);
   }
 
@@ -335,17 +335,17 @@ export class Consumer {
     topic: string,
     options: TimeoutOption = {},
   ): Promise<readonly PartitionMetadata[]> {
-    const answer = await this.cluster.fetchMetadata([topic], {
+    const response = await this.cluster.fetchMetadata([topic], {
       deadlineMs: this.cluster.deadline(options.timeoutMs),
     });
-    const found = answer.topics.find(({ name }) => name === topic);
+    const found = response.topics.find(({ name }) => name === topic);
     const error = errorOfCode(found?.errorCode ?? UNKNOWN_TOPIC_CODE);
     if (error !== null) {
       throw error.errorName === "UNKNOWN_TOPIC_OR_PARTITION"
         ? new KafkaError(error.errorName, `Topic ${topic} does not exist`)
         : error;
     }
-    return decodeMetadata(answer).topics.get(topic)!.partitions;
+    return decodeMetadata(response).topics.get(topic)!.partitions;
   }
 
   /**

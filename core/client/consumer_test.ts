@@ -280,9 +280,9 @@ Deno.test("Consumer.poll() moves on when nothing but positions did", async () =>
   });
 });
 
-function refuse(errorCode: number): ScriptedAction {
+function reject(errorCode: number): ScriptedAction {
   return {
-    answer: ({ body }) => ({
+    respond: ({ body }) => ({
       // deno-lint-ignore no-explicit-any -- a decoded request
       responses: body.topics.map((topic: any) => ({
         topic: topic.topic,
@@ -307,11 +307,11 @@ Deno.test("Consumer gives each record once and in order, whatever happens to its
     "closeAfter",
     "silence",
     { delayMs: 30 },
-    refuse(ErrorCode.NOT_LEADER_OR_FOLLOWER),
-    refuse(ErrorCode.UNKNOWN_TOPIC_ID),
-    refuse(ErrorCode.FENCED_LEADER_EPOCH),
+    reject(ErrorCode.NOT_LEADER_OR_FOLLOWER),
+    reject(ErrorCode.UNKNOWN_TOPIC_ID),
+    reject(ErrorCode.FENCED_LEADER_EPOCH),
     {
-      answer: () => ({
+      respond: () => ({
         errorCode: ErrorCode.FETCH_SESSION_ID_NOT_FOUND,
         responses: [],
       }),
@@ -426,7 +426,7 @@ Deno.test("Consumer gives records once that the former leader tells of as well, 
     const c = consumer({ "metadata.max.age.ms": "50" });
     c.assign([T0]);
     await c.position(T0);
-    fake.broker(1).script(apiKeys.Fetch, { answerAfterMs: 300 });
+    fake.broker(1).script(apiKeys.Fetch, { respondAfterMs: 300 });
     const read = [...await c.poll(100)];
     fake.state.moveLeader("t", 0, 2);
     for (let i = 0; i < 10; i++) read.push(...await c.poll(100));

@@ -45,7 +45,7 @@ export interface GroupResult<T> {
 }
 
 /** What a coordinator said of one group. */
-export interface CoordinatorAnswer<T> {
+export interface CoordinatorResult<T> {
   readonly group: string;
   readonly errorCode: number;
   readonly errorMessage?: string | null;
@@ -70,7 +70,7 @@ export interface CoordinatorCall<T> {
   readonly ask: (
     nodeId: number,
     groups: readonly string[],
-  ) => Promise<readonly CoordinatorAnswer<T>[]>;
+  ) => Promise<readonly CoordinatorResult<T>[]>;
 }
 
 /** What moves or loads for a moment, and is asked for again. */
@@ -109,7 +109,7 @@ export async function findCoordinators(
   const found = new Map<string, number | KafkaError>();
   let asked: readonly string[] = groups;
   for (let start = 0; start < groups.length; start += asked.length) {
-    const answer = await cluster.callAny(
+    const response = await cluster.callAny(
       FIND_COORDINATOR,
       (version, broker) => {
         const { request } = options;
@@ -128,9 +128,9 @@ export async function findCoordinators(
       },
       { deadlineMs: options.deadlineMs },
     );
-    const rows = answer.coordinators.length > 0
-      ? answer.coordinators
-      : [{ ...answer, key: asked[0] }];
+    const rows = response.coordinators.length > 0
+      ? response.coordinators
+      : [{ ...response, key: asked[0] }];
     for (const { key, nodeId, errorCode, errorMessage } of rows) {
       found.set(key, errorOfCode(errorCode, errorMessage) ?? nodeId);
     }
@@ -233,11 +233,11 @@ async function askOnce<T>(
   await Promise.all([...byNode].map(async ([nodeId, asked]) => {
     try {
       const ask = (part: readonly string[]) => call.ask(nodeId, part);
-      const answers = call.isRead
+      const responses = call.isRead
         ? inParts(asked, KEYS_PER_REQUEST, ask)
         : ask(asked);
-      for (const answer of await answers) {
-        const { group, errorCode, errorMessage, value } = answer;
+      for (const result of await responses) {
+        const { group, errorCode, errorMessage, value } = result;
         const error = errorOfCode(errorCode, errorMessage);
         if (error !== null) failures.set(group, error);
         else results.set(group, { group, error: null, value });

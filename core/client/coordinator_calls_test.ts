@@ -53,7 +53,7 @@ Deno.test("offsets of many groups are asked for in one request to each coordinat
 Deno.test("a coordinator that loads is asked again, one that has moved is looked for", () =>
   withAdmin(async (admin, fake) => {
     const failing = (errorCode: number) => ({
-      answer: () => ({ groups: [{ groupId: "a", topics: [], errorCode }] }),
+      respond: () => ({ groups: [{ groupId: "a", topics: [], errorCode }] }),
     });
     fake.broker(2).script(
       apiKeys.OffsetFetch,
@@ -70,7 +70,7 @@ Deno.test("what lasts until the deadline is told by group", () =>
     fake.broker(2).script(
       apiKeys.OffsetFetch,
       ...Array.from({ length: 200 }, () => ({
-        answer: () => ({
+        respond: () => ({
           groups: [{
             groupId: "a",
             topics: [],
@@ -91,13 +91,13 @@ Deno.test("brokers that know one group at a time are asked for each", () =>
       broker.ranges.set(apiKeys.OffsetFetch, [1, 7]);
       broker.script(
         apiKeys.FindCoordinator,
-        ...Array.from({ length: 10 }, () => ({ answer: () => place })),
+        ...Array.from({ length: 10 }, () => ({ respond: () => place })),
       );
     }
     fake.broker(2).script(
       apiKeys.OffsetFetch,
       ...[7, 8].map((committedOffset) => ({
-        answer: () => ({
+        respond: () => ({
           topics: [{
             name: "t",
             partitions: [{

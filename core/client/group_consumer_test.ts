@@ -161,7 +161,7 @@ Deno.test("a join goes on over lost connections and coordinators that load or mo
       apiKeys.JoinGroup,
       "close",
       {
-        answer: () => ({
+        respond: () => ({
           errorCode: ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
           memberId: "",
           protocolName: "",
@@ -173,7 +173,7 @@ Deno.test("a join goes on over lost connections and coordinators that load or mo
       "closeAfter",
     );
     coordinator.script(apiKeys.SyncGroup, {
-      answer: () => ({
+      respond: () => ({
         errorCode: ErrorCode.NOT_COORDINATOR,
         assignment: new Uint8Array(),
       }),
@@ -188,7 +188,7 @@ Deno.test("poll() throws what keeps a member out", () =>
   scene(async ({ fake, running, pass }) => {
     fake.state.createTopic("t", 1);
     fake.broker(2).script(apiKeys.JoinGroup, {
-      answer: () => ({
+      respond: () => ({
         errorCode: ErrorCode.GROUP_AUTHORIZATION_FAILED,
         memberId: "",
         protocolName: "",
@@ -371,9 +371,9 @@ Deno.test("commitAsync() commits once, and says where that failed", () =>
   }));
 
 for (
-  const refusal of ["ILLEGAL_GENERATION", "REBALANCE_IN_PROGRESS"] as const
+  const rejection of ["ILLEGAL_GENERATION", "REBALANCE_IN_PROGRESS"] as const
 ) {
-  Deno.test(`a commit that meets ${refusal} during a join goes through after it`, () =>
+  Deno.test(`a commit that meets ${rejection} during a join goes through after it`, () =>
     scene(async ({ fake, running, group, pass }) => {
       const { partitions } = fake.state.createTopic("t", 2);
       const config = { "partition.assignment.strategy": "cooperative-sticky" };
@@ -386,9 +386,9 @@ for (
       partitions.forEach((partition) => fill(partition, 3));
       await pass(700);
       strictEqual(a.records.length, 6);
-      const errorCode = ErrorCode[refusal];
+      const errorCode = ErrorCode[rejection];
       fake.broker(2).script(apiKeys.OffsetCommit, {
-        answer: ({ body }) => ({
+        respond: ({ body }) => ({
           topics: body.topics.map((topic: OffsetsOfTopic) => ({
             name: topic.name,
             partitions: topic.partitions.map(({ partitionIndex }) => ({

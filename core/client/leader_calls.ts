@@ -16,7 +16,7 @@ import type { ClusterWait } from "./cluster_waits.ts";
 import { partitionKey, type TopicPartition } from "./metadata.ts";
 
 /** What a leader said of one partition. */
-export interface LeaderAnswer<T> extends TopicPartition {
+export interface LeaderResult<T> extends TopicPartition {
   readonly errorCode: number;
   readonly errorMessage?: string | null;
   readonly value: T;
@@ -37,7 +37,7 @@ export interface LeaderCall<P extends TopicPartition, T> {
   readonly ask: (
     nodeId: number,
     partitions: readonly P[],
-  ) => Promise<readonly LeaderAnswer<T>[]>;
+  ) => Promise<readonly LeaderResult<T>[]>;
 }
 
 /** Missing topics may be new ones that this broker has not heard of yet. */
@@ -118,10 +118,10 @@ async function askOnce<P extends TopicPartition, T>(
   }
   await Promise.all([...byLeader].map(async ([nodeId, asked]) => {
     try {
-      for (const answer of await call.ask(nodeId, asked)) {
-        const { topic, partition, errorCode, errorMessage, value } = answer;
+      for (const result of await call.ask(nodeId, asked)) {
+        const { topic, partition, errorCode, errorMessage, value } = result;
         const error = errorOfCode(errorCode, errorMessage);
-        const key = partitionKey(answer);
+        const key = partitionKey(result);
         if (error !== null) failures.set(key, error);
         else results.set(key, { topic, partition, error: null, value });
       }

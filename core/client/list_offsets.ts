@@ -16,8 +16,8 @@ import {
 import type { Cluster } from "./cluster.ts";
 import {
   askLeaders,
-  type LeaderAnswer,
   leaderEpochOf,
+  type LeaderResult,
   type PartitionResult,
 } from "./leader_calls.ts";
 import { partitionKey, type TopicPartition } from "./metadata.ts";
@@ -140,13 +140,13 @@ async function askOne(
     readonly isolationLevel: IsolationLevel;
     readonly deadlineMs: number;
   },
-): Promise<LeaderAnswer<ListedOffset>[]> {
+): Promise<LeaderResult<ListedOffset>[]> {
   const { nodeId, deadlineMs } = call;
   const connection = await cluster.connectionTo(nodeId, { deadlineMs });
   const version = connection.versionOf(listOffsetsRequest);
   const isKnown = (query: OffsetQuery) =>
     version >= needOf(query.timestampMs).versionMin;
-  const answers: LeaderAnswer<ListedOffset>[] = call.asked
+  const results: LeaderResult<ListedOffset>[] = call.asked
     .filter((query) => !isKnown(query))
     .map(({ topic, partition, timestampMs }) => ({
       topic,
@@ -157,7 +157,7 @@ async function askOne(
       value: NOT_FOUND,
     }));
   const asked = call.asked.filter(isKnown);
-  if (asked.length === 0) return answers;
+  if (asked.length === 0) return results;
   const response = await cluster.callNode(nodeId, LIST_OFFSETS, {
     replicaId: -1,
     // A broker that does not know them has no transactions, either.
@@ -178,7 +178,7 @@ async function askOne(
     for (const entry of topic.partitions) {
       // Records from before Kafka 0.10 have no times: none is as late as any.
       const isTimeless = entry.errorCode === UNSUPPORTED_FORMAT_CODE;
-      answers.push({
+      results.push({
         topic: topic.name,
         partition: entry.partitionIndex,
         errorCode: isTimeless ? 0 : entry.errorCode,
@@ -191,7 +191,7 @@ async function askOne(
       });
     }
   }
-  return answers;
+  return results;
 }
 
 const ISOLATION_VERSION_MIN = 2;

@@ -99,17 +99,17 @@ export function decodeMetadata(response: MetadataResponse): ClusterMetadata {
  */
 export function mergeMetadata(
   known: ClusterMetadata,
-  answer: ClusterMetadata,
+  response: ClusterMetadata,
   keep: (topic: string) => boolean,
 ): ClusterMetadata {
   const topics = new Map<string, TopicMetadata>();
   for (const [name, topic] of known.topics) {
     if (keep(name)) topics.set(name, topic);
   }
-  for (const [name, topic] of answer.topics) {
+  for (const [name, topic] of response.topics) {
     topics.set(name, newerTopic(known.topics.get(name), topic));
   }
-  return { ...answer, topics };
+  return { ...response, topics };
 }
 
 /** Applies the leader that a rejection names (KIP-951), if it is newer. */
@@ -132,12 +132,14 @@ export function withLeader(
 
 function newerTopic(
   known: TopicMetadata | undefined,
-  answer: TopicMetadata,
+  response: TopicMetadata,
 ): TopicMetadata {
-  if (known === undefined || known.topicId !== answer.topicId) return answer;
+  if (known === undefined || known.topicId !== response.topicId) {
+    return response;
+  }
   return {
-    ...answer,
-    partitions: answer.partitions.map((partition, index) => {
+    ...response,
+    partitions: response.partitions.map((partition, index) => {
       const before = known.partitions[index];
       const isOlder = before !== undefined && partition.leaderEpoch >= 0 &&
         partition.leaderEpoch < before.leaderEpoch;

@@ -62,17 +62,17 @@ export function metadataRequestOf(
  * A response as the newest version would give it: the topics asked for, and no epoch in
  * doubt.
  */
-export function metadataAnswerOf(
+export function metadataResponseOf(
   query: MetadataQuery,
   version: number,
-  answer: MetadataResponse,
+  response: MetadataResponse,
 ): MetadataResponse {
   const topics = query.topics !== null && isAskedForAll(query, version)
-    ? chosen(query.topics, answer)
-    : answer.topics;
-  if (version >= EPOCH_VERSION_MIN) return answer;
+    ? chosen(query.topics, response)
+    : response.topics;
+  if (version >= EPOCH_VERSION_MIN) return response;
   return {
-    ...answer,
+    ...response,
     topics: topics.map((topic) => ({
       ...topic,
       partitions: topic.partitions.map((partition) => ({

@@ -148,15 +148,15 @@ Deno.test("Kafka before 1.1: brokers cannot change their own configuration", asy
         const message =
           `broker1:9092 (Kafka ${release}) cannot change the configuration ` +
           "of brokers: it requires Kafka 1.1 or later";
-        const told = (asked: Promise<{ readonly error: Error | null }[]>) =>
+        const reported = (asked: Promise<{ readonly error: Error | null }[]>) =>
           asked.then(([{ error }]) => error?.message, (error) => error.message);
         const changes = [{ resource, changes: [change] }];
         strictEqual(
-          await told(admin.incrementalAlterConfigs(changes)),
+          await reported(admin.incrementalAlterConfigs(changes)),
           message,
         );
         const all = [{ resource, configs: { k: "1" } }];
-        strictEqual(await told(admin.alterConfigs(all)), message);
+        strictEqual(await reported(admin.alterConfigs(all)), message);
       }
     });
   }

@@ -374,9 +374,9 @@ export class Producer {
     const headers = toHeaders(record.headers);
     const transactions = this.#transactions;
     if (transactions !== null && !this.#isClosed) {
-      const refusal = transactions.refusalOfSend();
-      if (refusal !== null) {
-        if (callback !== undefined) tell(callback, refusal, null);
+      const rejection = transactions.rejectionOfSend();
+      if (rejection !== null) {
+        if (callback !== undefined) tell(callback, rejection, null);
         return null;
       }
       callback = transactions.noting(callback);

@@ -59,9 +59,9 @@ function numbers(count: number): string[] {
 }
 
 /** A response that refuses all partitions of a produce request. */
-function refuse(errorCode: number, more = {}): ScriptedAction {
+function reject(errorCode: number, more = {}): ScriptedAction {
   return {
-    answer: ({ body }) => ({
+    respond: ({ body }) => ({
       // deno-lint-ignore no-explicit-any -- a decoded request
       responses: body.topicData.map((topic: any) => ({
         name: topic.name,
@@ -80,17 +80,17 @@ function refuse(errorCode: number, more = {}): ScriptedAction {
 Deno.test("Producer.send() tells where each record was written", async () => {
   await scene({}, async ({ fake, producer }) => {
     const { partitions: [partition] } = fake.state.createTopic("t");
-    const told: (number | undefined)[] = [];
+    const reported: (number | undefined)[] = [];
     const sent = await Promise.all([
       producer().send(
         { topic: "t", key: "k", value: "v", timestampMs: 7 },
-        (_error, metadata) => told.push(metadata?.offset),
+        (_error, metadata) => reported.push(metadata?.offset),
       ),
     ]);
     deepStrictEqual(sent, [
       { topic: "t", partition: 0, offset: 0, timestampMs: 7 },
     ]);
-    deepStrictEqual(told, [0]);
+    deepStrictEqual(reported, [0]);
     const [record] = partition.records;
     strictEqual(decodeUtf8(record.key!), "k");
     strictEqual(record.timestampMs, 7);
@@ -185,9 +185,9 @@ Deno.test("Producer writes each record once and in order, whatever happens to it
     "closeAfter",
     "silence",
     { delayMs: 30 },
-    refuse(ErrorCode.NOT_LEADER_OR_FOLLOWER),
-    refuse(ErrorCode.NOT_ENOUGH_REPLICAS),
-    refuse(ErrorCode.REQUEST_TIMED_OUT),
+    reject(ErrorCode.NOT_LEADER_OR_FOLLOWER),
+    reject(ErrorCode.NOT_ENOUGH_REPLICAS),
+    reject(ErrorCode.REQUEST_TIMED_OUT),
   ];
   await fc.assert(
     fc.asyncProperty(
@@ -265,7 +265,7 @@ Deno.test("Producer turns to the leader that a refusal names, before any metadat
     const currentLeader = { leaderId: 2, leaderEpoch: 1 };
     fake.broker(1).script(
       apiKeys.Produce,
-      refuse(ErrorCode.NOT_LEADER_OR_FOLLOWER, { currentLeader }),
+      reject(ErrorCode.NOT_LEADER_OR_FOLLOWER, { currentLeader }),
     );
     const startMs = sim.host.clock.monotonicMs();
     await p.send({ topic: "t", value: "1" });
@@ -284,7 +284,7 @@ Deno.test("Producer writes a record once whose leader was replaced before it ans
     });
     await p.send({ topic: "t", value: "0" });
     await p.send({ topic: "u", value: "" });
-    fake.broker(1).script(apiKeys.Produce, { answerAfterMs: 10_000 });
+    fake.broker(1).script(apiKeys.Produce, { respondAfterMs: 10_000 });
     const sent = [p.send({ topic: "t", value: "1" })];
     await sleep(sim.host.clock, 10);
     fake.state.moveLeader("t", 0, 2);
@@ -310,12 +310,12 @@ Deno.test("Producer starts a new epoch where the broker has lost track of it", a
     await p.send({ topic: "t", value: "0" });
     fake.broker(1).script(
       apiKeys.Produce,
-      refuse(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER),
+      reject(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER),
     );
     await p.send({ topic: "t", value: "1" });
     fake.broker(1).script(
       apiKeys.Produce,
-      refuse(ErrorCode.INVALID_PRODUCER_EPOCH),
+      reject(ErrorCode.INVALID_PRODUCER_EPOCH),
     );
     await p.send({ topic: "t", value: "2" });
     deepStrictEqual(values(partition), ["0", "1", "2"]);
@@ -341,7 +341,7 @@ for (
       fake.broker(one.leader).script(apiKeys.Produce, "closeAfter");
       fake.broker(other.leader).script(
         apiKeys.Produce,
-        refuse(ErrorCode[name]),
+        reject(ErrorCode[name]),
       );
       await Promise.allSettled([
         send(1, "1"),
@@ -355,7 +355,7 @@ Deno.test("Producer waits where a broker that does not know its topic cannot mak
   scene({}, async ({ fake, producer }) => {
     fake.state.createTopic("t");
     const broker = fake.broker(1);
-    const answer = () => ({
+    const respond = () => ({
       brokers: [{ nodeId: 1, host: "broker1", port: broker.port }],
       topics: [{
         name: "t",
@@ -363,7 +363,7 @@ Deno.test("Producer waits where a broker that does not know its topic cannot mak
         partitions: [],
       }],
     });
-    broker.script(apiKeys.Metadata, { answer }, { answer });
+    broker.script(apiKeys.Metadata, { respond }, { respond });
     strictEqual((await producer().send({ topic: "t", value: "0" })).offset, 0);
   }));
 
@@ -375,7 +375,7 @@ Deno.test("Producer goes on after a batch that failed for good", async () => {
     fake.broker(1).script(
       apiKeys.Produce,
       "pass",
-      refuse(ErrorCode.INVALID_RECORD),
+      reject(ErrorCode.INVALID_RECORD),
     );
     const results = await Promise.allSettled(
       numbers(10).map((value) => p.send({ topic: "t", value })),
@@ -393,7 +393,7 @@ Deno.test("Producer cuts batches that the broker finds too large, down to the re
     const { partitions: [partition] } = fake.state.createTopic("t");
     const broker = fake.broker(1);
     const tooLarge: ScriptedAction = {
-      answer(request) {
+      respond(request) {
         const { records, index } = request.body.topicData[0].partitionData[0];
         const isTooLarge = records.length > 400;
         const { errorCode, baseOffset } = isTooLarge

@@ -54,18 +54,18 @@ export function saslLogin(
     let lastsMs = 0;
     let token: Uint8Array | null = client.first();
     while (token !== null) {
-      let answer: Uint8Array;
-      if (isBare) answer = await sendBare(channel, login, token);
+      let response: Uint8Array;
+      if (isBare) response = await sendBare(channel, login, token);
       else {
-        const told = await authenticate(channel, login, token);
-        answer = told.authBytes;
-        lastsMs = told.sessionLifetimeMs;
+        const reply = await authenticate(channel, login, token);
+        response = reply.authBytes;
+        lastsMs = reply.sessionLifetimeMs;
       }
       try {
-        token = client.next(answer);
+        token = client.next(response);
       } catch (error) {
         if (!(error instanceof SaslError)) throw error;
-        throw refused(channel, login, error.message);
+        throw authenticationError(channel, login, error.message);
       }
     }
     return lastsMs;
@@ -111,10 +111,14 @@ async function authenticate(
   authBytes: Uint8Array,
 ) {
   const version = channel.versionOf(AUTHENTICATE.request);
-  const answer = await channel.send(AUTHENTICATE, version, { authBytes });
-  if (answer.errorCode === ErrorCode.NONE) return answer;
-  const { errorMessage } = answer;
-  throw refused(channel, login, errorMessage ?? `error ${answer.errorCode}`);
+  const response = await channel.send(AUTHENTICATE, version, { authBytes });
+  if (response.errorCode === ErrorCode.NONE) return response;
+  const { errorMessage } = response;
+  throw authenticationError(
+    channel,
+    login,
+    errorMessage ?? `error ${response.errorCode}`,
+  );
 }
 
 async function sendBare(
@@ -125,14 +129,14 @@ async function sendBare(
   try {
     return await channel.sendBare(token);
   } catch (error) {
-    const isRefusal = error instanceof KafkaError &&
+    const isRejection = error instanceof KafkaError &&
       error.errorName === "NETWORK_EXCEPTION";
-    if (!isRefusal) throw error;
-    throw refused(channel, login, "it has closed the connection");
+    if (!isRejection) throw error;
+    throw authenticationError(channel, login, "it has closed the connection");
   }
 }
 
-function refused(
+function authenticationError(
   { address }: LoginChannel,
   { user, mechanism }: OwnLogin,
   reason: string,

@@ -31,7 +31,7 @@ Deno.test("a close right after the TLS handshake points to the client's certific
     allowsPlain: true,
     handshakeMs: 30_000,
     admit: () => () => {},
-    refused() {},
+    rejected() {},
   });
   try {
     await rejects(

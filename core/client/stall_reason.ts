@@ -21,11 +21,11 @@ export interface Obstacle {
 /**
  * What keeps a partition from being read.
  *
- * @param answeredByMs Requests from before then should have had a response.
+ * @param respondedByMs Requests from before then should have had a response.
  */
 export function obstacleOf(
   position: PartitionPosition,
-  answeredByMs: number,
+  respondedByMs: number,
   nowMs: number,
 ): Obstacle | null {
   if (position.isPaused || position.fetched.length > 0) return null;
@@ -40,7 +40,7 @@ export function obstacleOf(
     return { partition, kind: "cluster", reason, sinceMs: unreadable.sinceMs };
   }
   if (hindrance !== null) return { partition, kind: "cluster", ...hindrance };
-  if (askedAtMs !== null && askedAtMs < answeredByMs) {
+  if (askedAtMs !== null && askedAtMs < respondedByMs) {
     const reason = new KafkaError(
       "REQUEST_TIMED_OUT",
       "its leader does not respond",

@@ -43,7 +43,7 @@ export class TopicWatch {
   #isWanted = false;
   #failureCount = 0;
   #failure: Error | null = null;
-  #untold: Error | null = null;
+  #unreported: Error | null = null;
   #lastAttemptMs = -Infinity;
   #lastSuccessMs = -Infinity;
   #cancelTimer: (() => void) | null = null;
@@ -129,8 +129,8 @@ export class TopicWatch {
 
   /** Why the last refresh failed, returned only once; `null` if it did not. */
   takeFailure(): Error | null {
-    const failure = this.#untold;
-    this.#untold = null;
+    const failure = this.#unreported;
+    this.#unreported = null;
     return failure;
   }
 
@@ -198,7 +198,7 @@ export class TopicWatch {
       });
       this.#failureCount = 0;
       this.#failure = null;
-      this.#untold = null;
+      this.#unreported = null;
       this.#lastSuccessMs = this.#nowMs();
       // Topics met while the request was in progress are in none.
       for (const name of this.#topics.keys()) {
@@ -207,7 +207,7 @@ export class TopicWatch {
     } catch (error) {
       this.#failureCount++;
       this.#failure = asError(error);
-      this.#untold = this.#failure;
+      this.#unreported = this.#failure;
       if (isRetriable(error) && !this.#isClosed) this.#isWanted = true;
       throw asError(error);
     }

@@ -26,8 +26,8 @@ export interface PlanStep {
 }
 
 /** Why a plan is not to be followed now; one line. */
-export class PlanRefusal extends Error {
-  override readonly name = "PlanRefusal";
+export class PlanRejectedError extends Error {
+  override readonly name = "PlanRejectedError";
 }
 
 /** How many voters may be away at once. */
@@ -38,7 +38,7 @@ export function spareCount(voterCount: number): number {
 /**
  * In which order to restart the servers: who does not vote, who follows, who leads.
  *
- * @throws {PlanRefusal} If the quorum would be lost on the way.
+ * @throws {PlanRejectedError} If the quorum would be lost on the way.
  */
 export function restartOrder(status: EnsembleStatus): ServerStatus[] {
   const { servers, voterCount, servingVoterCount } = status;
@@ -47,7 +47,7 @@ export function restartOrder(status: EnsembleStatus): ServerStatus[] {
   if (voterCount !== null && voterCount > 1) {
     const needed = Math.floor(voterCount / 2) + 2;
     if (servingVoterCount < needed) {
-      throw new PlanRefusal(
+      throw new PlanRejectedError(
         `${servingVoterCount} of ${voterCount} voters are serving (of those ` +
           "that were queried): stopping one more would lose the quorum; " +
           "specify all servers, or start those that are down",
@@ -74,7 +74,7 @@ export function restartSteps(
   }));
 }
 
-/** The members of an ensemble as its servers say. @throws {PlanRefusal} */
+/** The members of an ensemble as its servers say. @throws {PlanRejectedError} */
 export function membersOf(status: EnsembleStatus): QuorumConfig {
   requireQuorum(status);
   let newest: QuorumConfig | null = null;
@@ -86,20 +86,22 @@ export function membersOf(status: EnsembleStatus): QuorumConfig {
   for (const { version } of status.servers) {
     const release = /^3\.4\.\d+/.exec(version ?? "");
     if (release === null) continue;
-    throw new PlanRefusal(
+    throw new PlanRejectedError(
       `ZooKeeper ${release[0]} can neither list nor change its members while ` +
         "it runs: put the new server lines into each zoo.cfg, and restart " +
         "one server after another",
     );
   }
-  throw new PlanRefusal(
+  throw new PlanRejectedError(
     "no server reports the ensemble's members: allow conf in " +
       "4lw.commands.whitelist, unless this is a standalone server",
   );
 }
 
 function requireQuorum({ hasQuorum }: EnsembleStatus): void {
-  if (!hasQuorum) throw new PlanRefusal("there is no quorum: no server serves");
+  if (!hasQuorum) {
+    throw new PlanRejectedError("there is no quorum: no server serves");
+  }
 }
 
 /** A change of members, one server at a time. */
@@ -113,7 +115,7 @@ export interface MemberPlan {
  * How servers come in.
  *
  * @param isStatic Without `reconfigEnabled`: by files and restarts.
- * @throws {PlanRefusal} If one is a member already, or has another's address.
+ * @throws {PlanRejectedError} If one is a member already, or has another's address.
  */
 export function planGrowth(
   status: EnsembleStatus,
@@ -124,9 +126,9 @@ export function planGrowth(
   let members = [...before.members.values()];
   const steps: PlanStep[] = [];
   for (const member of joining) {
-    refuseKnown(before, member);
+    rejectKnown(before, member);
     if (members.some(({ id }) => id === member.id)) {
-      throw new PlanRefusal(`server.${member.id} is given twice`);
+      throw new PlanRejectedError(`server.${member.id} is given twice`);
     }
     members = [...members, member];
     const lines = linesOf(members);
@@ -155,7 +157,7 @@ export function planGrowth(
 /**
  * How servers go.
  *
- * @throws {PlanRefusal} If one is no member, none would be left, or those that are left
+ * @throws {PlanRejectedError} If one is no member, none would be left, or those that are left
  *   would be no quorum now.
  */
 export function planShrinking(
@@ -169,10 +171,10 @@ export function planShrinking(
   for (const id of leavingOrder(status, leaving)) {
     if (!members.some((member) => member.id === id)) {
       const known = members.map((member) => member.id).join(", ");
-      throw new PlanRefusal(`server.${id} is not one of ${known}`);
+      throw new PlanRejectedError(`server.${id} is not one of ${known}`);
     }
     members = members.filter((member) => member.id !== id);
-    refuseLosing(status, new QuorumConfig(members, 0n));
+    rejectQuorumLoss(status, new QuorumConfig(members, 0n));
     if (isStatic) {
       steps.push({ action: "stop", server: id, what: "and leave it stopped" });
       steps.push(...staticRound(status, linesOf(members), id));
@@ -201,30 +203,30 @@ function leavingOrder(
   );
 }
 
-function refuseLosing(status: EnsembleStatus, left: QuorumConfig): void {
+function rejectQuorumLoss(status: EnsembleStatus, left: QuorumConfig): void {
   if (left.voterCount === 0) {
-    throw new PlanRefusal("no voting server would be left");
+    throw new PlanRejectedError("no voting server would be left");
   }
   const serving = status.servers.flatMap(({ id, mode }) =>
     id !== null && mode !== null ? [id] : []
   );
   if (left.isQuorum(serving)) return;
-  throw new PlanRefusal(
+  throw new PlanRejectedError(
     `of the ${left.voterCount} voters that would be left, only ${
       serving.filter((id) => left.isVoter(id)).length
     } serve (of those that were asked): no quorum`,
   );
 }
 
-function refuseKnown(before: QuorumConfig, member: Member): void {
+function rejectKnown(before: QuorumConfig, member: Member): void {
   if (before.members.has(member.id)) {
-    throw new PlanRefusal(`server.${member.id} is a member already`);
+    throw new PlanRejectedError(`server.${member.id} is a member already`);
   }
   for (const other of before.members.values()) {
     for (const taken of [other.quorum, other.election]) {
       for (const own of [member.quorum, member.election]) {
         if (own.host !== taken.host || own.port !== taken.port) continue;
-        throw new PlanRefusal(
+        throw new PlanRejectedError(
           `server.${member.id}: ${own.host}:${own.port} is server.${other.id}'s`,
         );
       }

@@ -3,7 +3,7 @@
 import { deepEqual, equal, throws } from "node:assert/strict";
 import {
   planGrowth,
-  PlanRefusal,
+  PlanRejectedError,
   planShrinking,
   restartOrder,
   spareCount,
@@ -57,10 +57,11 @@ const L = "leader";
 const joiner = (id: number) =>
   parseMember(String(id), `zk${id}:2888:3888;2181`);
 
-function refused(run: () => unknown, message: RegExp): void {
+function rejected(run: () => unknown, message: RegExp): void {
   throws(
     run,
-    (error) => error instanceof PlanRefusal && message.test(error.message),
+    (error) =>
+      error instanceof PlanRejectedError && message.test(error.message),
   );
 }
 
@@ -74,11 +75,11 @@ Deno.test("restartOrder() has observers first and the leader last", () => {
 });
 
 Deno.test("restartOrder() refuses to lose the quorum on the way", () => {
-  refused(
+  rejected(
     () => restartOrder(statusWith({ 1: L, 2: F, 3: null })),
     /^2 of 3 voters are serving/,
   );
-  refused(
+  rejected(
     () => restartOrder(statusWith({ 1: null, 2: null, 3: null })),
     /no quorum/,
   );
@@ -119,19 +120,19 @@ Deno.test("planGrowth() without reconfiguration restarts all for each server", (
 
 Deno.test("planGrowth() refuses who is a member, and whose address is taken", () => {
   const status = statusWith({ 1: F, 2: F, 3: L });
-  refused(() => planGrowth(status, [joiner(2)], false), /member already/);
+  rejected(() => planGrowth(status, [joiner(2)], false), /member already/);
   const same = parseMember("9", "zk1:2888:4000");
-  refused(
+  rejected(
     () => planGrowth(status, [same], false),
     /server\.9: zk1:2888 is server\.1's/,
   );
-  refused(() => planGrowth(status, [joiner(4), joiner(4)], false), /twice/);
+  rejected(() => planGrowth(status, [joiner(4), joiner(4)], false), /twice/);
 });
 
 Deno.test("a plan says so where the release does not change its members", () => {
   const { servers } = statusWith({ 1: L });
   const old = { ...servers[0], members: null, version: "3.4.14-4c25d480e66a" };
-  refused(
+  rejected(
     () => planGrowth(ensembleStatus([old]), [joiner(2)], false),
     /^ZooKeeper 3\.4\.14 can neither list nor change its members while it runs/,
   );
@@ -147,16 +148,16 @@ Deno.test("planShrinking() removes the leader last, and never below a quorum", (
     ["stop", 1],
   ]);
   deepEqual([...after.members.keys()], [2, 3, 4]);
-  refused(
+  rejected(
     () => planShrinking(status, [9], false),
     /server\.9 is not one of 1, 2/,
   );
   const weak = statusWith({ 1: L, 2: F, 3: F, 4: null, 5: null });
-  refused(
+  rejected(
     () => planShrinking(weak, [1, 2], false),
     /of the 4 voters that would be left, only 2 serve/,
   );
-  refused(
+  rejected(
     () => planShrinking(statusWith({ 1: L, 2: F }), [1, 2], false),
     /no voting server would be left/,
   );

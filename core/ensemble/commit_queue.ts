@@ -29,7 +29,7 @@ interface WaitingTxn {
 }
 
 /** A response that must come after the transactions before it. */
-interface WaitingAnswer {
+interface WaitingReply {
   readonly payload: null;
   readonly commit: () => void;
   readonly fail: (error: unknown) => void;
@@ -47,7 +47,7 @@ export class CommitQueue {
   #log: TxnLogFile | null;
   /** Where groups are put together, one after the other. */
   readonly #entries = new Writer();
-  #waiting: (WaitingTxn | WaitingAnswer)[] = [];
+  #waiting: (WaitingTxn | WaitingReply)[] = [];
   #running: Promise<void> | null = null;
   #failure: unknown = null;
   #writing: object | null = null;
@@ -126,7 +126,7 @@ export class CommitQueue {
     this.#log = log;
   }
 
-  #add(item: WaitingTxn | WaitingAnswer): void {
+  #add(item: WaitingTxn | WaitingReply): void {
     if (this.#failure !== null) return item.fail(this.#failure);
     this.#waiting.push(item);
     this.#running ??= this.#run();
@@ -155,7 +155,7 @@ export class CommitQueue {
   }
 
   #takeGroup(): {
-    items: (WaitingTxn | WaitingAnswer)[];
+    items: (WaitingTxn | WaitingReply)[];
     entries: Uint8Array;
   } {
     const writer = this.#entries;
@@ -176,7 +176,7 @@ export class CommitQueue {
   }
 
   async #write(
-    items: readonly (WaitingTxn | WaitingAnswer)[],
+    items: readonly (WaitingTxn | WaitingReply)[],
     entries: Uint8Array,
   ): Promise<void> {
     if (this.#log === null) {

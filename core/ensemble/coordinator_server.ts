@@ -8,7 +8,7 @@
 // The ports are bound before the files are opened, so that a port in use fails without
 // touching the disk. Clients that connect too early are disconnected and retry.
 
-import { type LineFacts, type Trace, WARN } from "../platform/base/trace.ts";
+import { type LineFacts, type Logger, WARN } from "../platform/base/logger.ts";
 import { KIB } from "../platform/base/units.ts";
 import type { CoordinatorConfig } from "../platform/config/coordinator/coordinator_config.ts";
 import { sessionTimeouts } from "../platform/config/coordinator/coordinator_config_load.ts";
@@ -58,7 +58,7 @@ export interface CoordinatorOptions {
   /** Where `jmx.port` names none. */
   readonly jmxPort?: number;
   /** One line for what an operator should know. */
-  readonly trace: Trace;
+  readonly logger: Logger;
 }
 
 /** A server that runs. */
@@ -114,8 +114,8 @@ class Starting {
 
   constructor(options: CoordinatorOptions) {
     this.#options = options;
-    const { host, config, trace } = options;
-    this.#tls = new CoordinatorTls({ host, config, trace });
+    const { host, config, logger } = options;
+    this.#tls = new CoordinatorTls({ host, config, logger });
     this.#service = new ClientService({
       host,
       limits: limitsOf(config, host.disk),
@@ -125,14 +125,14 @@ class Starting {
       skipsAcl: rulesOf(config).skipsAcl,
       logins: options.logins,
       requiredSchemes: requiredSchemes(config),
-      answerWord: wordGate(() => this.#view, config),
-      trace,
+      runFourLetterWord: wordGate(() => this.#view, config),
+      logger,
       onFatal: (error) => this.#fail(error),
     });
   }
 
   async run(): Promise<RunningCoordinator> {
-    const { config, membership = null, trace } = this.#options;
+    const { config, membership = null, logger } = this.#options;
     if (config.dataDir === null) {
       throw new ConfigError("dataDir: expected a folder, got none", {
         key: "dataDir",
@@ -157,7 +157,7 @@ class Starting {
     if (secureAddress !== null) {
       const tls = await this.#tls.forClients(false);
       const { host, port } = await this.#service.listen(secureAddress, tls);
-      trace(
+      logger(
         `accepts TLS clients on ${host || "all addresses"}, port ${port}`,
       );
     }
@@ -185,11 +185,11 @@ class Starting {
   }
 
   async #openStore(directory: string): Promise<ZnodeStore> {
-    const { host, config, membership = null, trace } = this.#options;
+    const { host, config, membership = null, logger } = this.#options;
     const limitKib = config.snapSizeLimitInKb;
     const logDirectory = config.dataLogDir ?? undefined;
     if (!config["datadir.autocreate"]) {
-      refuseMissing(host.disk, [directory, logDirectory ?? directory]);
+      rejectMissing(host.disk, [directory, logDirectory ?? directory]);
     }
     const store = await ZnodeStore.open(host, directory, {
       logDirectory,
@@ -207,7 +207,7 @@ class Starting {
     this.#closes.push(() => store.close());
     const [path, ...others] = store.tree.withoutAcl();
     if (path !== undefined) {
-      trace(
+      logger(
         `No file has the ACL of ${path}, nor of ${others.length} other ` +
           "znodes: only a super user can access them",
         WARN,
@@ -234,7 +234,7 @@ class Starting {
   }
 
   async #join(store: ZnodeStore, membership: Membership): Promise<Peer> {
-    const { host, config, trace } = this.#options;
+    const { host, config, logger } = this.#options;
     const { selfId } = membership;
     const { active, changes } = this.#changes(membership);
     const epochs = Epochs.open(
@@ -269,8 +269,8 @@ class Starting {
       rules: rulesOf(config, this.#options.logins),
       containerCheckMs: config["znode.container.checkIntervalMs"],
       onFailure: (error) => this.#fail(error),
-      trace: (line: string, facts?: LineFacts) =>
-        trace(line, { logger: CoordinatorLogger.quorum, ...facts }),
+      logger: (line: string, facts?: LineFacts) =>
+        logger(line, { logger: CoordinatorLogger.quorum, ...facts }),
     });
     this.#closes.push(() => peer.stop());
     await peer.start();
@@ -288,7 +288,7 @@ class Starting {
 
   /** The configuration to start with, and how it may change. */
   #changes({ selfId, members, joiner, path = null }: Membership) {
-    const { host, config, trace } = this.#options;
+    const { host, config, logger } = this.#options;
     const isChangeable = config.reconfigEnabled;
     if (!isChangeable) return { active: members };
     const keeper = new ConfigFiles({
@@ -296,7 +296,7 @@ class Starting {
       path: path ?? `${config.dataDir}/zoo.cfg`,
       isThere: path !== null,
       selfId,
-      trace,
+      logger,
     });
     this.#closes.push(() => keeper.settled());
     // A command line cannot be rewritten: what it led to is beside the data.
@@ -339,17 +339,17 @@ class Starting {
   }
 
   async #startMonitors(view: ServerView): Promise<void> {
-    const { jmxPort, trace } = this.#options;
+    const { jmxPort, logger } = this.#options;
     const tls = () => this.#tls.forClients(true);
-    const jmx = await startJmx(view, { inheritedPort: jmxPort, tls, trace });
+    const jmx = await startJmx(view, { inheritedPort: jmxPort, tls, logger });
     this.#closes.push(() => jmx?.close());
-    const provider = await startMetricsProvider(view, trace);
+    const provider = await startMetricsProvider(view, logger);
     this.#closes.push(() => provider?.close());
   }
 
   /** Diagnostics over HTTP are not worth a server that does not start. */
   async #startAdmin(view: ServerView): Promise<HttpServer | null> {
-    const { config, trace } = this.#options;
+    const { config, logger } = this.#options;
     if (!config["admin.enableServer"]) return null;
     const address = {
       host: config["admin.serverAddress"],
@@ -357,12 +357,12 @@ class Starting {
     };
     try {
       const { startAdminServer } = await import("./server/admin_server.ts");
-      const admin = await startAdminServer(view, address, trace);
+      const admin = await startAdminServer(view, address, logger);
       this.#closes.push(() => admin.close());
       return admin;
     } catch (error) {
       if (!(error instanceof Error && error.name === "HostError")) throw error;
-      trace(
+      logger(
         `No admin server: ${error.message}; set admin.serverPort, or admin.enableServer=false`,
         WARN,
       );
@@ -390,7 +390,7 @@ function packingBy(method: string): SnapshotPacking {
 }
 
 /** @throws {HostError} `notFound`. */
-function refuseMissing(disk: Disk, directories: readonly string[]): void {
+function rejectMissing(disk: Disk, directories: readonly string[]): void {
   for (const directory of directories) {
     const files = `${directory}/version-2`;
     if (disk.stat(files) !== null) continue;

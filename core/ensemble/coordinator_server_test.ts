@@ -49,7 +49,7 @@ async function withServer(
       host,
       config: configOf(keys),
       release: "1.2.3",
-      trace: () => {},
+      logger: () => {},
     });
     await use(server, host);
     await server.shutdown();
@@ -75,9 +75,9 @@ async function http(host: Host, request: string): Promise<string> {
 }
 
 async function adminDocument(host: Host, command: string) {
-  const answer = await http(host, `GET /commands/${command} HTTP/1.1\r\n\r\n`);
-  match(answer, /^HTTP\/1\.1 200 OK\r\nContent-Type: application\/json\r\n/);
-  return JSON.parse(answer.slice(answer.indexOf("\r\n\r\n") + 4));
+  const reply = await http(host, `GET /commands/${command} HTTP/1.1\r\n\r\n`);
+  match(reply, /^HTTP\/1\.1 200 OK\r\nContent-Type: application\/json\r\n/);
+  return JSON.parse(reply.slice(reply.indexOf("\r\n\r\n") + 4));
 }
 
 async function withClient(
@@ -99,7 +99,7 @@ async function withClient(
 Deno.test("startCoordinator() serves clients, keeps what they wrote, and takes it up again", async () => {
   const sim = simHost(3);
   const start = () =>
-    startCoordinator({ host: sim.host, config: configOf(), trace: () => {} });
+    startCoordinator({ host: sim.host, config: configOf(), logger: () => {} });
   await sim.run(async () => {
     const server = await start();
     deepEqual(server.clientAddress, { host: "127.0.0.1", port: 2181 });
@@ -257,7 +257,7 @@ Deno.test("an admin port that is taken costs the admin server only, with a line"
     const server = await startCoordinator({
       host,
       config: configOf(),
-      trace: (line) => lines.push(line),
+      logger: (line) => lines.push(line),
     });
     equal(server.adminAddress, null);
     match(lines[0], /^No admin server: .*8080.*; set admin\.serverPort, or/);
@@ -275,7 +275,7 @@ Deno.test("a start that fails leaves nothing behind", async () => {
       (io) => io.close(),
     );
     const start = () =>
-      startCoordinator({ host, config: configOf(), trace: () => {} });
+      startCoordinator({ host, config: configOf(), logger: () => {} });
     await rejects(
       start,
       (error) => error instanceof HostError && error.kind === "inUse",
@@ -311,7 +311,7 @@ Deno.test("three servers are one ensemble, and say so", async () => {
             "admin.serverPort": index === 0 ? "8080" : "0",
           }),
           membership: { selfId: index + 1, members },
-          trace: () => {},
+          logger: () => {},
         })
       ),
     );
@@ -373,7 +373,7 @@ Deno.test("dataLogDir has the logs, and a start looks for them nowhere else", as
     startCoordinator({
       host: sim.host,
       config: configOf(keys),
-      trace: () => {},
+      logger: () => {},
     });
   await sim.run(async () => {
     const { host } = sim;
@@ -423,7 +423,7 @@ Deno.test("a disk that fails ends the server, with its reason", async () => {
     const server = await startCoordinator({
       host,
       config: configOf(),
-      trace: () => {},
+      logger: () => {},
     });
     const client = await connectZooKeeper({
       host,

@@ -18,12 +18,12 @@ import { tlsServerOf } from "../platform/security/tls/server_tls.ts";
 import { withNamesOf } from "../platform/security/tls/ssl_names.ts";
 import { sourceOf } from "../platform/security/tls/ssl_source.ts";
 import { ensembleSsl } from "../platform/security/tls/zookeeper_ssl.ts";
-import { type Trace, WARN } from "../platform/base/trace.ts";
+import { type Logger, WARN } from "../platform/base/logger.ts";
 
 export interface CoordinatorTlsOptions {
   readonly host: Host;
   readonly config: CoordinatorConfig;
-  readonly trace: Trace;
+  readonly logger: Logger;
 }
 
 const CLIENT_AUTH: Readonly<Record<string, TlsServer["clientCertificate"]>> = {
@@ -48,8 +48,8 @@ export class CoordinatorTls {
    */
   async forClients(allowsPlain: boolean): Promise<TlsListening> {
     const server = await this.#server("ssl");
-    const { trace } = this.#options;
-    return tlsListening({ server, allowsPlain, trace });
+    const { logger } = this.#options;
+    return tlsListening({ server, allowsPlain, logger });
   }
 
   /**
@@ -59,7 +59,7 @@ export class CoordinatorTls {
    * @throws {ConfigError} If there are no keys that can be used.
    */
   async betweenServers(hosts: () => readonly string[]): Promise<Host> {
-    const { host, config, trace } = this.#options;
+    const { host, config, logger } = this.#options;
     const { sslQuorum, portUnification } = config;
     if (!sslQuorum && !portUnification) return host;
     const server = await this.#server("ssl.quorum");
@@ -70,7 +70,7 @@ export class CoordinatorTls {
       {
         server,
         allowsPlain: portUnification,
-        trace,
+        logger,
         clientHosts: checksHost ? hosts : undefined,
       },
     );
@@ -82,7 +82,7 @@ export class CoordinatorTls {
   }
 
   async #server(prefix: "ssl" | "ssl.quorum"): Promise<() => TlsServer> {
-    const { host, config, trace } = this.#options;
+    const { host, config, logger } = this.#options;
     const ssl = () => ensembleSsl(config, prefix, host);
     const asks = CLIENT_AUTH[config[`${prefix}.clientAuth`].toLowerCase()];
     const keys = new Renewed<TlsServer>({
@@ -97,17 +97,17 @@ export class CoordinatorTls {
         const nowMs = host.clock.wallMs();
         if (before !== null) checkRenewal({ before, after, config, nowMs });
         for (const remark of keyRemarks(after, config, host)) {
-          trace(remark, WARN);
+          logger(remark, WARN);
         }
         return after;
       },
       renewed: (server) =>
-        trace(
+        logger(
           `New connections use the reloaded certificate (${prefix}) of ` +
             `${certificateLine(server)}`,
         ),
       kept: (error) =>
-        trace(
+        logger(
           "Keeps its current certificate, because the new one cannot be " +
             "used: " +
             `${error instanceof ConfigError ? error.message : String(error)}`,

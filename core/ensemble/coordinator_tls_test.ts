@@ -38,7 +38,7 @@ async function withCoordinator(
   const coordinator = await startCoordinator({
     host: denoHost(),
     config,
-    trace: (line) => lines.push(line),
+    logger: (line) => lines.push(line),
   });
   const [, port] = /port (\d+)$/.exec(lines[0] ?? "") ?? [];
   try {
@@ -62,7 +62,7 @@ function connect(port: number, name: string | null) {
     connect: { servers: [{ host: "localhost", port }], chroot: "" },
     timeoutMs: 10_000,
     connectTimeoutMs: 10_000,
-    trace: () => {},
+    logger: () => {},
   });
 }
 
@@ -103,7 +103,7 @@ Deno.test("a port for both takes clients with TLS and without", () =>
         connect: { servers: [{ host: "localhost", port }], chroot: "" },
         timeoutMs: 10_000,
         connectTimeoutMs: 10_000,
-        trace: () => {},
+        logger: () => {},
       });
       await plain.create({ path: "/a", data: null, mode: "persistent" });
       equal((await secured.exists("/a"))?.version, 0);

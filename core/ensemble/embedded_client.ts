@@ -166,18 +166,18 @@ export class EmbeddedClient implements ZnodeClient {
 
   #write<T>(
     request: WriteRequest,
-    answer: (steps: Applied["steps"]) => T,
+    respond: (steps: Applied["steps"]) => T,
   ): Promise<T> {
     const { promise, resolve, reject } = Promise.withResolvers<T>();
-    const refused = this.#refusal();
-    if (refused !== null) return Promise.reject(refused);
+    const rejected = this.#rejection();
+    if (rejected !== null) return Promise.reject(rejected);
     this.#unfinishedWrites++;
     this.#server.write(
       this.sessionId,
       request,
       (applied) => {
         this.#unfinishedWrites--;
-        resolve(answer(applied.steps));
+        resolve(respond(applied.steps));
       },
       (error) => {
         this.#unfinishedWrites--;
@@ -189,21 +189,21 @@ export class EmbeddedClient implements ZnodeClient {
 
   #read<T>(read: () => T): Promise<T> {
     const { promise, resolve, reject } = Promise.withResolvers<T>();
-    const answer = () => {
+    const respond = () => {
       try {
         resolve(read());
       } catch (error) {
         reject(error);
       }
     };
-    const refused = this.#refusal();
-    if (refused !== null) reject(refused);
-    else if (this.#unfinishedWrites === 0) answer();
-    else this.#server.follow(answer, reject);
+    const rejected = this.#rejection();
+    if (rejected !== null) reject(rejected);
+    else if (this.#unfinishedWrites === 0) respond();
+    else this.#server.follow(respond, reject);
     return promise;
   }
 
-  #refusal(): unknown {
+  #rejection(): unknown {
     const { failure } = this.#server;
     if (failure !== null || this.#ended === null) return failure;
     return new ZkError("SESSION_EXPIRED", `0x${this.sessionId.toString(16)}`);

@@ -6,7 +6,7 @@ import { decodeUtf8Lossy, encodeUtf8 } from "../platform/base/bytes.ts";
 import { MIB } from "../platform/base/units.ts";
 import { type Address, type Host, HostError } from "../platform/host/host.ts";
 
-const ANSWER_BYTES_MAX = 4 * MIB;
+const RESPONSE_BYTES_MAX = 4 * MIB;
 const FIRST_READ_BYTES = 16 * 1024;
 
 /**
@@ -29,15 +29,15 @@ export async function askWord(
       new HostError("timedOut", `${io.peer} did not answer ${word} in time`),
     );
   });
-  const answer = (async () => {
+  const reply = (async () => {
     await io.write(encodeUtf8(word));
     return await readAll(io);
   })();
   // The one that comes second has nobody to tell.
-  answer.catch(() => {});
+  reply.catch(() => {});
   late.promise.catch(() => {});
   try {
-    return await Promise.race([answer, late.promise]);
+    return await Promise.race([reply, late.promise]);
   } finally {
     stopWaiting();
     io.close();
@@ -49,7 +49,7 @@ async function readAll(
 ): Promise<string> {
   let bytes = new Uint8Array(FIRST_READ_BYTES);
   let size = 0;
-  while (size < ANSWER_BYTES_MAX) {
+  while (size < RESPONSE_BYTES_MAX) {
     if (size === bytes.length) {
       const larger = new Uint8Array(bytes.length * 2);
       larger.set(bytes);
@@ -66,9 +66,9 @@ async function readAll(
  * The values of a response of lines `name\tvalue` or `name: value` or `name=value`, by
  * name.
  */
-export function answerFields(answer: string): Map<string, string> {
+export function responseFields(reply: string): Map<string, string> {
   const fields = new Map<string, string>();
-  for (const line of answer.split("\n")) {
+  for (const line of reply.split("\n")) {
     const parts = /^([^\t:=]+)(?:\t|: |=)(.*)$/.exec(line);
     if (parts !== null) fields.set(parts[1], parts[2]);
   }

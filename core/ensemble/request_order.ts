@@ -3,7 +3,7 @@
 // session.
 
 import type { Clock } from "../platform/host/host.ts";
-import { refusalCode, zkErrors } from "../platform/wire/zookeeper/errors.ts";
+import { rejectionCode, zkErrors } from "../platform/wire/zookeeper/errors.ts";
 import { OpCode } from "../platform/wire/zookeeper/records.ts";
 import { Decider, type ReconfigWrite } from "./tree/decide.ts";
 import { type Proposal, proposalOf } from "./proposal.ts";
@@ -111,7 +111,7 @@ export class RequestOrder {
           )
           : this.#decider.order(write, { ...context, identities });
       } catch (error) {
-        txn = { kind: "error", err: refusalCode(error) };
+        txn = { kind: "error", err: rejectionCode(error) };
       }
     }
     if (txn.kind === "createSession") {

@@ -8,7 +8,7 @@
 // Guide".
 
 import { type Address, type Host, HostError } from "../platform/host/host.ts";
-import { answerFields, askWord } from "./four_letter_client.ts";
+import { askWord, responseFields } from "./four_letter_client.ts";
 import { QuorumConfig, QuorumConfigError } from "./quorum/quorum_config.ts";
 
 /** One server, as it was found. */
@@ -43,7 +43,7 @@ export async function serverStatus(
   timeoutMs: number,
 ): Promise<ServerStatus> {
   const ask = async (word: string) =>
-    answerFields(await askWord(host, address, word, timeoutMs));
+    responseFields(await askWord(host, address, word, timeoutMs));
   try {
     const srvr = await ask("srvr");
     const [mntr, conf] = await Promise.all([
@@ -60,7 +60,7 @@ export async function serverStatus(
   }
 }
 
-interface Answers {
+interface Results {
   readonly srvr: ReadonlyMap<string, string>;
   readonly mntr: ReadonlyMap<string, string>;
   readonly conf: string;
@@ -68,12 +68,12 @@ interface Answers {
 
 function statusOf(
   address: Address,
-  { srvr, mntr, conf }: Answers,
+  { srvr, mntr, conf }: Results,
 ): ServerStatus {
   const latency = srvr.get("Latency min/avg/max")?.split("/") ?? [];
   const mode = srvr.get("Mode") ?? null;
   const zxid = srvr.get("Zxid");
-  const id = numberOf(answerFields(conf).get("serverId"));
+  const id = numberOf(responseFields(conf).get("serverId"));
   const version = srvr.get("Zookeeper version")?.split(",")[0];
   return {
     address,

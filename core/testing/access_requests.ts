@@ -489,9 +489,9 @@ const NAMING = [
  * What an answer says of each thing that it names: errors, and operations that are
  * allowed. In order, so that answers of several brokers can be compared.
  */
-export function linesOf(answer: unknown): string[] {
+export function linesOf(response: unknown): string[] {
   const lines: string[] = [];
-  collect(answer, "", lines);
+  collect(response, "", lines);
   return lines.filter((line) => !NEWER_SETTING.test(line)).sort();
 }
 
@@ -511,10 +511,10 @@ function collect(value: unknown, path: string, lines: string[]): void {
     fields[field] === undefined ? [] : [String(fields[field])]
   );
   const here = names.length === 0 ? path : `${path}/${names.join(":")}`;
-  const told = Object.keys(fields).filter((field) => TELLING.test(field))
+  const reported = Object.keys(fields).filter((field) => TELLING.test(field))
     .map((field) => ` ${field}=${fields[field]}`);
-  if (names.length > 0 || told.length > 0) {
-    lines.push(`${here}${told.join("")}`);
+  if (names.length > 0 || reported.length > 0) {
+    lines.push(`${here}${reported.join("")}`);
   }
   for (const [field, inner] of Object.entries(fields)) {
     if (/^(apiKeys|brokers|supportedFeatures|finalizedFeatures)$/.test(field)) {
@@ -542,7 +542,7 @@ export function nameOf(
 }
 
 /** What a broker answered: to whom, to which request. */
-export type AccessAnswers = Readonly<
+export type AccessResults = Readonly<
   Record<string, Readonly<Record<string, readonly string[]>>>
 >;
 
@@ -550,17 +550,17 @@ export type AccessAnswers = Readonly<
 export async function askAll(
   client: TestClient,
   requests: readonly AccessRequest[],
-): Promise<AccessAnswers[string]> {
-  const answers: Record<string, readonly string[]> = {};
+): Promise<AccessResults[string]> {
+  const responses: Record<string, readonly string[]> = {};
   for (const request of requests) {
-    const answer = await client.call(
+    const response = await client.call(
       messagesOf(request) as never,
       request.version,
       request.body as never,
     );
-    answers[nameOf(request, requests)] = linesOf(answer);
+    responses[nameOf(request, requests)] = linesOf(response);
   }
-  return answers;
+  return responses;
 }
 
 /** Makes what there is to have rights to; waits until it answers. */

@@ -31,7 +31,11 @@ function write(disk: Disk, path: string, value: string): void {
 }
 
 /** A refusal of this kind, whose one line names the path. */
-function refuses(kind: HostErrorKind, path: string, run: () => unknown): void {
+function failsWith(
+  kind: HostErrorKind,
+  path: string,
+  run: () => unknown,
+): void {
   throws(run, (error: unknown) => {
     ok(error instanceof HostError, String(error));
     strictEqual(error.kind, kind, error.message);
@@ -48,13 +52,13 @@ export function diskSuite(test: RegisterCase): void {
   test("lock() has one holder at a time, who is named", ({ disk }, root) => {
     const path = `${root}/.lock`;
     const lock = disk.lock(path);
-    refuses("locked", path, () => disk.lock(path));
+    failsWith("locked", path, () => disk.lock(path));
     throws(() => disk.lock(path), /process \d+ holds it/);
     lock.release();
     lock.release();
     const again = disk.lock(path);
     ok(disk.stat(path) !== null);
-    refuses("locked", path, () => disk.lock(path));
+    failsWith("locked", path, () => disk.lock(path));
     again.release();
   });
 
@@ -171,14 +175,14 @@ function fileCases(test: RegisterCase): void {
 
   test("open() tells modes apart", ({ disk }, root) => {
     const path = `${root}/a`;
-    refuses("notFound", path, () => disk.open(path, "read"));
-    refuses("notFound", path, () => disk.open(path, "write"));
-    refuses("notFound", `${path}/b`, () => disk.open(`${path}/b`, "create"));
+    failsWith("notFound", path, () => disk.open(path, "read"));
+    failsWith("notFound", path, () => disk.open(path, "write"));
+    failsWith("notFound", `${path}/b`, () => disk.open(`${path}/b`, "create"));
     disk.open(path, "create").close();
     disk.open(path, "create").close();
     disk.open(path, "write").close();
-    refuses("other", root, () => disk.open(root, "read"));
-    refuses("other", root, () => disk.open(root, "create"));
+    failsWith("other", root, () => disk.open(root, "read"));
+    failsWith("other", root, () => disk.open(root, "create"));
   });
 
   test("a file opened for reading refuses writes", ({ disk }, root) => {
@@ -195,10 +199,10 @@ function fileCases(test: RegisterCase): void {
     const file = disk.open(path, "create");
     file.close();
     file.close();
-    refuses("closed", path, () => file.size());
-    refuses("closed", path, () => file.readAt(new Uint8Array(1), 0));
-    refuses("closed", path, () => file.writeAt(text("x"), 0));
-    refuses("closed", path, () => file.truncate(0));
+    failsWith("closed", path, () => file.size());
+    failsWith("closed", path, () => file.readAt(new Uint8Array(1), 0));
+    failsWith("closed", path, () => file.writeAt(text("x"), 0));
+    failsWith("closed", path, () => file.truncate(0));
     await rejects(() => file.sync(), { kind: "closed" });
   });
 }
@@ -220,7 +224,7 @@ function nameCases(test: RegisterCase): void {
     disk.setModified(`${root}/a`, 1_600_000_000_123);
     disk.rename(`${root}/a`, `${root}/b`);
     strictEqual(disk.stat(`${root}/b`)?.modifiedMs, 1_600_000_000_123);
-    refuses("notFound", `${root}/c`, () => disk.setModified(`${root}/c`, 1));
+    failsWith("notFound", `${root}/c`, () => disk.setModified(`${root}/c`, 1));
   });
 
   test("rename() replaces what is there", ({ disk }, root) => {
@@ -231,7 +235,7 @@ function nameCases(test: RegisterCase): void {
     strictEqual(readAll(disk, `${root}/b`), "new");
     disk.rename(`${root}/b`, `${root}/b`);
     strictEqual(readAll(disk, `${root}/b`), "new");
-    refuses(
+    failsWith(
       "notFound",
       `${root}/x`,
       () => disk.rename(`${root}/x`, `${root}/y`),
@@ -252,17 +256,17 @@ function nameCases(test: RegisterCase): void {
     }
     disk.makeDirectory(`${root}/Z/inner`);
     deepStrictEqual(disk.list(root), ["0", "Z", "a", "b", "c.log"]);
-    refuses("notFound", `${root}/none`, () => disk.list(`${root}/none`));
+    failsWith("notFound", `${root}/none`, () => disk.list(`${root}/none`));
   });
 
   test("remove() takes files and empty directories", ({ disk }, root) => {
     disk.makeDirectory(`${root}/d`);
     write(disk, `${root}/d/a`, "abc");
-    refuses("other", `${root}/d`, () => disk.remove(`${root}/d`));
+    failsWith("other", `${root}/d`, () => disk.remove(`${root}/d`));
     disk.remove(`${root}/d/a`);
     disk.remove(`${root}/d`);
     deepStrictEqual(disk.list(root), []);
-    refuses("notFound", `${root}/d`, () => disk.remove(`${root}/d`));
+    failsWith("notFound", `${root}/d`, () => disk.remove(`${root}/d`));
   });
 
   test("removeTree() takes all, and nothing is fine", ({ disk }, root) => {

@@ -62,22 +62,22 @@ export class TestProducer {
       version,
     );
     for (;;) {
-      const answer = await producer.#client.call(INIT, 4, {
+      const response = await producer.#client.call(INIT, 4, {
         transactionalId,
         transactionTimeoutMs,
         producerId: -1,
         producerEpoch: -1,
       });
       if (
-        answer.errorCode === ErrorCode.NOT_COORDINATOR ||
-        answer.errorCode === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS ||
-        answer.errorCode === ErrorCode.CONCURRENT_TRANSACTIONS
+        response.errorCode === ErrorCode.NOT_COORDINATOR ||
+        response.errorCode === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS ||
+        response.errorCode === ErrorCode.CONCURRENT_TRANSACTIONS
       ) continue;
-      if (answer.errorCode !== ErrorCode.NONE) {
-        throw new Error(`InitProducerId was answered ${answer.errorCode}`);
+      if (response.errorCode !== ErrorCode.NONE) {
+        throw new Error(`InitProducerId was answered ${response.errorCode}`);
       }
-      producer.producerId = answer.producerId;
-      producer.producerEpoch = answer.producerEpoch;
+      producer.producerId = response.producerId;
+      producer.producerEpoch = response.producerEpoch;
       return producer;
     }
   }
@@ -93,13 +93,13 @@ export class TestProducer {
 
   /** Adds a partition, as older clients do; gives the error code. */
   async add(topic: string, partition = 0): Promise<number> {
-    const answer = await this.#client.call(ADD, 3, {
+    const response = await this.#client.call(ADD, 3, {
       v3AndBelowTransactionalId: this.transactionalId,
       v3AndBelowProducerId: this.producerId,
       v3AndBelowProducerEpoch: this.producerEpoch,
       v3AndBelowTopics: [{ name: topic, partitions: [partition] }],
     });
-    return answer.resultsByTopicV3AndBelow[0].resultsByPartition[0]
+    return response.resultsByTopicV3AndBelow[0].resultsByPartition[0]
       .partitionErrorCode;
   }
 
@@ -172,17 +172,17 @@ export class TestProducer {
 
   /** Ends the transaction; gives the error code. */
   async end(committed: boolean): Promise<number> {
-    const answer = await this.#client.call(END, this.isNewer ? 5 : 4, {
+    const response = await this.#client.call(END, this.isNewer ? 5 : 4, {
       transactionalId: this.transactionalId,
       producerId: this.producerId,
       producerEpoch: this.producerEpoch,
       committed,
     });
-    if (answer.errorCode === ErrorCode.NONE && this.isNewer) {
-      this.producerId = answer.producerId;
-      this.producerEpoch = answer.producerEpoch;
+    if (response.errorCode === ErrorCode.NONE && this.isNewer) {
+      this.producerId = response.producerId;
+      this.producerEpoch = response.producerEpoch;
       this.#sequences.clear();
     }
-    return answer.errorCode;
+    return response.errorCode;
   }
 }

@@ -24,7 +24,7 @@ export interface TransactionWriterOptions {
   readonly topic: string;
   readonly partitionCount: number;
   readonly isOver: () => boolean;
-  readonly trace: (line: string) => void;
+  readonly logger: (line: string) => void;
 }
 
 const RECORDS_MAX = 5;
@@ -48,7 +48,7 @@ export class TransactionWriter {
 
   /** Writes until it is over. @throws What no fault of the world explains. */
   async run(): Promise<void> {
-    const { host, name, transactionalId, config, isOver, trace } = this
+    const { host, name, transactionalId, config, isOver, logger } = this
       .#options;
     while (!isOver()) {
       const producer = createProducer(host, {
@@ -64,7 +64,7 @@ export class TransactionWriter {
       } catch (error) {
         if (!isExpected(error)) throw error;
         this.replacedCount++;
-        trace(`${name}: ${describe(error)}`);
+        logger(`${name}: ${describe(error)}`);
         await sleep(host.clock, REST_MS);
       } finally {
         await producer.close({ timeoutMs: 0 });
@@ -73,7 +73,7 @@ export class TransactionWriter {
   }
 
   async #transact(producer: Producer): Promise<void> {
-    const { name, history, random, trace } = this.#options;
+    const { name, history, random, logger } = this.#options;
     const transaction = `${name}/${this.#nextNumber++}`;
     producer.beginTransaction();
     const count = 1 + random.below(3);
@@ -90,7 +90,7 @@ export class TransactionWriter {
       this.endedCount++;
     } catch (error) {
       if (!(error instanceof AbortableTransactionError)) throw error;
-      trace(`${transaction}: ${describe(error)}`);
+      logger(`${transaction}: ${describe(error)}`);
       await producer.abortTransaction();
       history.end(id, "fail");
     }

@@ -69,7 +69,7 @@ export class WireClient {
   }
 
   /** Reads the next answer as a message. */
-  async answer<const R extends MessageSchema & { readonly key: number }>(
+  async respond<const R extends MessageSchema & { readonly key: number }>(
     response: R,
     version: number,
   ): Promise<Infer<R>> {

@@ -141,7 +141,7 @@ function Question() {
     name: "",
     host: "",
   }, () => setCall(null));
-  const answer = useCall<{ allowed: boolean; reason: string }>(call, "once");
+  const response = useCall<{ allowed: boolean; reason: string }>(call, "once");
   const { user, kind, name, host } = fields;
   const operation =
     OPERATIONS[kind].find((each) => each === fields.operation) ??
@@ -154,7 +154,7 @@ function Question() {
       args: [user, operation],
       flags: { [kind]: kind === "cluster" || name, host },
     });
-    answer.again();
+    response.again();
   };
   const form = (
     <Form onSubmit={ask}>
@@ -183,8 +183,8 @@ function Question() {
     </Form>
   );
   return (
-    <Card title="Check authorization" of={answer} form={form}>
-      {answer.rows.map(({ allowed, reason }) => (
+    <Card title="Check authorization" of={response} form={form}>
+      {response.rows.map(({ allowed, reason }) => (
         <div
           key={reason}
           class={`verdict ${allowed ? "good" : "bad"}`}

@@ -24,7 +24,7 @@ import {
 } from "../harness/brokers/single_broker.ts";
 import { kafkaClassPath } from "../harness/java/apache_kafka.ts";
 import { cpuSeconds } from "../harness/probe.ts";
-import { ask, checkAnswer, encodeProduce } from "./loads/fsync_load.ts";
+import { ask, checkResponse, encodeProduce } from "./loads/fsync_load.ts";
 import { middle, ROUNDS } from "./report/table.ts";
 
 const TOPIC = "orders";
@@ -56,7 +56,7 @@ async function send(
     const buffer = new Uint8Array(1024);
     const connection = await Deno.connect({ hostname: "127.0.0.1", port });
     connection.setNoDelay(true);
-    while (isOn()) checkAnswer(await ask(connection, frame, buffer));
+    while (isOn()) checkResponse(await ask(connection, frame, buffer));
     connection.close();
   }));
 }
@@ -75,7 +75,7 @@ async function costOf(broker: Broker): Promise<number> {
   return cpuSeconds(broker.process.pid) - beforeSeconds;
 }
 
-async function measureRights(): Promise<void> {
+async function measureAuthorization(): Promise<void> {
   const plain = await startKq({
     command: kq,
     port: freePorts(),
@@ -173,7 +173,7 @@ try {
       await startKafka({ classPath, port, directory: `${work}/kafka` }),
     );
   }
-  await measureRights();
+  await measureAuthorization();
 } finally {
   await Deno.remove(work, { recursive: true });
 }

@@ -12,7 +12,7 @@ import { freePorts } from "../../core/testing/free_ports.ts";
 import { startBrowser, Tab } from "../console/browser.ts";
 import { startKq, stopCleanly } from "../harness/brokers/single_broker.ts";
 import { cpuSeconds, memoryMb } from "../harness/probe.ts";
-import { ask, checkAnswer, encodeProduce } from "./loads/fsync_load.ts";
+import { ask, checkResponse, encodeProduce } from "./loads/fsync_load.ts";
 import { fill, TOPICS } from "./loads/large_broker.ts";
 
 const SPAN_MS = Number(Deno.env.get("KQ_BENCH_MS") ?? 20_000);
@@ -47,7 +47,7 @@ async function longestWaits(forMs: number): Promise<string> {
   const waits: number[] = [];
   for (const endMs = performance.now() + forMs; performance.now() < endMs;) {
     const startMs = performance.now();
-    checkAnswer(await ask(connection, frame, buffer));
+    checkResponse(await ask(connection, frame, buffer));
     waits.push(performance.now() - startMs);
   }
   waits.sort((a, b) => b - a);

@@ -96,16 +96,16 @@ async function move(
   );
   const cpuBefore = cluster.cpuSeconds();
   const startMs = performance.now();
-  const answer = await admin.cluster.callController(MOVE, {
+  const response = await admin.cluster.callController(MOVE, {
     topics: [{ name: MOVED, partitions }],
   }, {
     deadlineMs: admin.cluster.deadline(),
     errorCodes: ({ errorCode }) => [errorCode],
   });
-  const refused = answer.responses[0].partitions.find((each) =>
+  const rejected = response.responses[0].partitions.find((each) =>
     each.errorCode !== 0
   );
-  if (refused !== undefined) throw new Error(`${refused.errorMessage}`);
+  if (rejected !== undefined) throw new Error(`${rejected.errorMessage}`);
   while ((await admin.listPartitionReassignments()).length > 0) {
     await pause(100);
   }

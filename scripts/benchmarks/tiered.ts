@@ -13,7 +13,7 @@ import { startKq } from "../harness/brokers/single_broker.ts";
 import { startMinio } from "../harness/object_servers.ts";
 import { cpuSeconds, memoryMb, timed } from "../harness/probe.ts";
 import { ManagedProcess } from "../harness/process.ts";
-import { ask, checkAnswer, encodeProduce } from "./loads/fsync_load.ts";
+import { ask, checkResponse, encodeProduce } from "./loads/fsync_load.ts";
 
 const PHASE_MS = Number(Deno.env.get("KQ_BENCH_MS") ?? 8000);
 const ROUNDS = 4;
@@ -32,7 +32,7 @@ async function produceFor(spanMs: number): Promise<number[]> {
   const latenciesMs: number[] = [];
   for (const endMs = performance.now() + spanMs; performance.now() < endMs;) {
     const startMs = performance.now();
-    checkAnswer(await ask(connection, frame, buffer));
+    checkResponse(await ask(connection, frame, buffer));
     latenciesMs.push(performance.now() - startMs);
     await pause(1);
   }

@@ -113,7 +113,7 @@ async function fetchAs(
   version: number,
 ): Promise<string[]> {
   for (let tries = 0;; tries++) {
-    const answer = await connection.sendAs(FETCH, version, {
+    const response = await connection.sendAs(FETCH, version, {
       maxWaitMs: 0,
       minBytes: 0,
       topics: [{
@@ -125,7 +125,7 @@ async function fetchAs(
         }],
       }],
     });
-    const { errorCode, records } = answer.responses[0].partitions[0];
+    const { errorCode, records } = response.responses[0].partitions[0];
     const { name } = errorByCode(errorCode);
     if (NOT_YET.includes(name) && tries < TRIES) {
       await pause();
@@ -152,9 +152,9 @@ async function produceOnce(
         partitionData: [{ index: 0, records: bytes.slice() }],
       }],
     }, { timeoutMs: 15_000 });
-    const answer = produced.responses[0].partitionResponses[0];
-    const { name } = errorByCode(answer.errorCode);
-    if (!NOT_YET.includes(name) || tries === TRIES) return answer;
+    const response = produced.responses[0].partitionResponses[0];
+    const { name } = errorByCode(response.errorCode);
+    if (!NOT_YET.includes(name) || tries === TRIES) return response;
     await pause();
   }
 }
@@ -165,17 +165,17 @@ async function observe(
   topic: string,
   { bytes, version }: RecordCase,
 ): Promise<string[]> {
-  let answer;
+  let response;
   try {
-    answer = await produceOnce(connection, topic, version, bytes);
+    response = await produceOnce(connection, topic, version, bytes);
   } catch (error) {
     return [`no answer: ${(error as { errorName?: string }).errorName}`];
   }
 
   const lines = [
-    `${errorByCode(answer.errorCode).name} base ${answer.baseOffset}` +
-    ` time ${time(answer.logAppendTimeMs)} start ${answer.logStartOffset}`,
-    ...(answer.recordErrors ?? []).map((each) =>
+    `${errorByCode(response.errorCode).name} base ${response.baseOffset}` +
+    ` time ${time(response.logAppendTimeMs)} start ${response.logStartOffset}`,
+    ...(response.recordErrors ?? []).map((each) =>
       `record ${each.batchIndex}: ${withoutTimes(each.batchIndexErrorMessage)}`
     ),
   ];

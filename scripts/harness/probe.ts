@@ -30,7 +30,7 @@ const METADATA_REQUEST = Uint8Array.of(
 );
 
 /** Whether a broker answers a Metadata request on this port of loopback now. */
-export async function answersMetadata(port: number): Promise<boolean> {
+export async function respondsToMetadata(port: number): Promise<boolean> {
   let connection: Deno.TcpConn;
   try {
     connection = await Deno.connect({ hostname: "127.0.0.1", port });
@@ -39,9 +39,9 @@ export async function answersMetadata(port: number): Promise<boolean> {
   }
   try {
     await connection.write(METADATA_REQUEST);
-    const answer = new Uint8Array(8);
-    const count = await connection.read(answer);
-    return count !== null && count >= 8 && answer[7] === 7;
+    const response = new Uint8Array(8);
+    const count = await connection.read(response);
+    return count !== null && count >= 8 && response[7] === 7;
   } catch {
     return false;
   } finally {
@@ -60,7 +60,7 @@ export async function untilMetadata(
   limitMs = 60_000,
 ): Promise<number> {
   await waitUntil(
-    () => answersMetadata(port),
+    () => respondsToMetadata(port),
     `a Metadata response on port ${port}`,
     { timeoutMs: limitMs, intervalMs: 2 },
   );

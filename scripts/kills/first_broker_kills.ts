@@ -114,16 +114,16 @@ async function raise(admin: Admin): Promise<void> {
     { length: flags.partitions },
     (_, partitionIndex) => ({ partitionIndex, replicas: [1, 2, 3] }),
   );
-  const answer = await admin.cluster.callController(MOVE, {
+  const response = await admin.cluster.callController(MOVE, {
     topics: [{ name: TOPIC, partitions }],
   }, {
     deadlineMs: admin.cluster.deadline(),
     errorCodes: ({ errorCode }) => [errorCode],
   });
-  const refused = answer.responses[0].partitions.find((each) =>
+  const rejected = response.responses[0].partitions.find((each) =>
     each.errorCode !== 0
   );
-  if (refused !== undefined) throw new Error(`${refused.errorMessage}`);
+  if (rejected !== undefined) throw new Error(`${rejected.errorMessage}`);
 }
 
 async function isWhole(admin: Admin): Promise<boolean> {

@@ -25,7 +25,7 @@ export class MirrorSite {
   admin!: Admin;
   readonly #proxies: HoldingProxy[] = [];
   #cluster: ReplicaCluster | null = null;
-  #mendedMs = 0;
+  #repairedMs = 0;
 
   constructor(readonly name: string) {}
 
@@ -65,7 +65,7 @@ export class MirrorSite {
       await HoldingProxy.start(host, {
         listen: { host: LOOPBACK, port },
         target: { host: LOOPBACK, port: port + 1 },
-        holdMs: () => Math.max(0, this.#mendedMs - performance.now()),
+        holdMs: () => Math.max(0, this.#repairedMs - performance.now()),
       }),
     );
     broker.addListener({
@@ -89,7 +89,7 @@ export class MirrorSite {
   }
 
   cut(forMs: number): void {
-    this.#mendedMs = performance.now() + forMs;
+    this.#repairedMs = performance.now() + forMs;
   }
 
   /** All committed records, by an ordinary consumer. */

@@ -110,7 +110,7 @@ try {
   }
   await producer.stop();
   const { is } = await checkKept(producer.acknowledged(), consumer, problem);
-  console.log(`${is}, ${producer.refused().length} refused`);
+  console.log(`${is}, ${producer.rejected().length} refused`);
   await consumer.stop();
 } catch (error) {
   problem(error instanceof Error ? error.stack ?? error.message : `${error}`);

@@ -104,25 +104,25 @@ async function say(what: string): Promise<void> {
 }
 
 /** Changes topics while a broker is away that holds replicas of them. */
-async function changeTopicsWithout(away: MixedBroker): Promise<void> {
-  await away.stop();
+async function changeTopicsWithout(offline: MixedBroker): Promise<void> {
+  await offline.stop();
   await cluster.untilInSync(KEPT, PARTITION_COUNT, BROKER_COUNT - 1);
   await topics("--delete", "--topic", GONE);
   await make(LATE, 2, BROKER_COUNT - 1);
   await topics("--alter", "--topic", GROWN, "--partitions", "3");
   await cluster.untilInSync(LATE, 2, BROKER_COUNT - 1);
-  away.start();
+  offline.start();
   await cluster.untilInSync(KEPT, PARTITION_COUNT);
   await waitUntil(
     async () =>
       !(await cluster.children("/brokers/topics")).includes(GONE) &&
       cluster.brokers.every((broker) => foldersOf(broker, GONE).length === 0),
-    `end of a deleted topic once ${away.name} is back`,
+    `end of a deleted topic once ${offline.name} is back`,
   );
   await make(GONE, 2);
   await cluster.untilInSync(GONE, 2);
   await cluster.untilInSync(GROWN, 3, BROKER_COUNT - 1);
-  await say(`topics have changed without ${away.name}`);
+  await say(`topics have changed without ${offline.name}`);
 }
 
 async function killAndStart(
@@ -215,7 +215,7 @@ try {
     consumer,
     problem,
   );
-  console.log(`${is}, ${producer.refused().length} refused`);
+  console.log(`${is}, ${producer.rejected().length} refused`);
   await consumer.stop();
   await copies.finish();
   let copiedCount = 0;

@@ -47,7 +47,7 @@ const BROKERS = 4;
 const FACTOR = 3;
 /** How often a move is called off on its way, and begun again. */
 const RECALL_CHANCE = 0.25;
-const AWAY_MAX_MS = 2000;
+const DOWNTIME_MAX_MS = 2000;
 const REGISTERED_MAX_MS = 60_000;
 const MOVED_MAX_MS = 120_000;
 const CLEAN_MAX_MS = 60_000;
@@ -82,7 +82,7 @@ function targetOf(side: number): Target {
 async function killAndStart(broker: ClusterBroker): Promise<void> {
   if (broker.hasEnded) problem(`broker ${broker.id}: ${broker.lastWords}`);
   await broker.end("SIGKILL");
-  await pause(random.between(0, AWAY_MAX_MS));
+  await pause(random.between(0, DOWNTIME_MAX_MS));
   await broker.start();
 }
 
@@ -118,7 +118,9 @@ async function moveUnderKills(count: number): Promise<void> {
   const begin = async (target: Target) => {
     const move = { target, bytesPerSecond };
     const ask = () => movePartitions(admin, KEPT, move);
-    (await untilNone(ask, AWAY_MAX_MS + REGISTERED_MAX_MS)).forEach(problem);
+    (await untilNone(ask, DOWNTIME_MAX_MS + REGISTERED_MAX_MS)).forEach(
+      problem,
+    );
   };
   const beganMs = performance.now();
   await begin(target);

@@ -261,7 +261,7 @@ const reader = new RecordedReader({
   partitions: outputs,
   history: historyFile(work, "reader"),
   random: random.fork(),
-  trace: () => {},
+  logger: () => {},
   backMax: Math.ceil(flags.records / 50),
   sessionMs: flags.between,
 });

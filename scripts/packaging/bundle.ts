@@ -145,7 +145,7 @@ async function finishProgram(
   globals: Record<string, unknown>,
 ): Promise<void> {
   const program = withoutModuleImport(await Deno.readTextFile(path));
-  refuseEarlyImports(program);
+  rejectEarlyImports(program);
   const head = Object.entries(globals).map(([name, value]) =>
     `globalThis.${name}=${JSON.stringify(value)};\n`
   );
@@ -167,7 +167,7 @@ function toAscii(program: string): string {
  * The bundler puts imports of built-in modules before all else, also those of files
  * that are loaded when they are needed; together they doubled the time of a command.
  */
-function refuseEarlyImports(program: string): void {
+function rejectEarlyImports(program: string): void {
   const early = /^import .*"node:.*"/m.exec(program);
   if (early === null) return;
   throw new Error(

@@ -8,7 +8,7 @@
 //
 // No node goes on before the cluster id exists. Each step may be repeated after a crash.
 
-import { INFO, type Trace, WARN } from "../../platform/base/trace.ts";
+import { INFO, type Logger, WARN } from "../../platform/base/logger.ts";
 import { ConfigError } from "../../platform/config/config_error.ts";
 import {
   inTransactions,
@@ -112,7 +112,7 @@ function rejectProblems({ problems, clusterId }: KafkaData): void {
 interface AdoptionOptions {
   readonly host: Host;
   readonly node: LocalNode;
-  readonly trace: Trace;
+  readonly logger: Logger;
 }
 
 /** A node's part in the first start of a cluster, with or without Kafka's data. */
@@ -155,7 +155,7 @@ export class Adoption implements NodeAdoption {
   }
 
   async #awaitOutcome(znodes: ZnodeClient): Promise<void> {
-    const { host: { clock }, node, trace } = this.#options;
+    const { host: { clock }, node, logger } = this.#options;
     const startMs = clock.monotonicMs();
     let hasReported = !node.settings.isController;
     let logged = "";
@@ -165,7 +165,7 @@ export class Adoption implements NodeAdoption {
       const reason = await this.#step(znodes);
       if (reason === null) continue;
       if (reason !== logged && clock.monotonicMs() - startMs >= QUIET_MS) {
-        trace(`Waiting for the cluster's metadata: ${reason}`, WARN);
+        logger(`Waiting for the cluster's metadata: ${reason}`, WARN);
         logged = reason;
       }
       await sleep(clock, POLL_MS);
@@ -236,7 +236,7 @@ export class Adoption implements NodeAdoption {
     znodes: ZnodeClient,
     source: VoterReport,
   ): Promise<void> {
-    const { host, node, trace } = this.#options;
+    const { host, node, logger } = this.#options;
     const data = this.#data;
     if (!data?.log || comparePositions(data.log.position, source.position)) {
       throw new ConfigError(
@@ -271,8 +271,8 @@ export class Adoption implements NodeAdoption {
       if (isZkError(error, "NODE_EXISTS")) return;
       throw error;
     }
-    for (const line of data.warnings) trace(line, WARN);
-    trace(
+    for (const line of data.warnings) logger(line, WARN);
+    logger(
       `Adopted KRaft cluster ${data.clusterId} at metadata offset ${position.endOffset}: ${
         describeImage(data.log)
       }`,

@@ -7,7 +7,7 @@
 //
 // After a crash, the marker tells where to continue.
 
-import { WARN } from "../../platform/base/trace.ts";
+import { WARN } from "../../platform/base/logger.ts";
 import { type Disk } from "../../platform/host/host.ts";
 import { writeNodeIdentity } from "../kraft/storage.ts";
 import {
@@ -158,7 +158,7 @@ function lockEnsembleData(disk: Disk, directories: readonly string[]): void {
 }
 
 async function convert(
-  { host, node, trace }: ExportOptions,
+  { host, node, logger }: ExportOptions,
   snapshot: string | null,
 ): Promise<ExportResult> {
   const { disk } = host;
@@ -181,7 +181,7 @@ async function convert(
   const trashCount = directories.flatMap((each) => disk.list(each))
     .filter((name) => name.endsWith(DELETE_SUFFIX)).length;
   if (trashCount > 0) {
-    trace(
+    logger(
       `Kafka will remove the logs of deleted topics from the trash (folders named *${DELETE_SUFFIX}: ${trashCount})`,
       WARN,
     );

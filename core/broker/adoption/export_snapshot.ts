@@ -3,7 +3,7 @@
 // have blocked all further changes.
 
 import { crc32c } from "../../platform/base/crc32c.ts";
-import { type Trace, WARN } from "../../platform/base/trace.ts";
+import { type Logger, WARN } from "../../platform/base/logger.ts";
 import type { Voter as QuorumVoter } from "../../platform/config/broker/kraft_settings.ts";
 import {
   createIfMissing,
@@ -77,7 +77,7 @@ export interface ExportOptions {
   readonly release?: KafkaRelease;
   /** How long to wait for brokers to leave, and for the other voters. */
   readonly timeoutMs: number;
-  readonly trace: Trace;
+  readonly logger: Logger;
 }
 
 /** A session with the ensemble, of which this voter is a member until `close`. */
@@ -119,7 +119,7 @@ export async function agreeOnSnapshot(
   session: EnsembleSession,
   clusterId: string,
 ): Promise<ExportedSnapshot> {
-  const { host, node, trace } = options;
+  const { host, node, logger } = options;
   const { znodes } = session;
   await requireIdleCluster(options, znodes, clusterId);
   await createIfMissing(znodes, KQ_ROOT);
@@ -153,7 +153,7 @@ export async function agreeOnSnapshot(
       "The export was begun with other metadata; use the same --release-version and quorum settings on every voter, or --snapshot with the file of an exported voter",
     );
   }
-  for (const line of warnings) trace(line, WARN);
+  for (const line of warnings) logger(line, WARN);
   return { name: snapshotName({ epoch, endOffset }), bytes };
 }
 
@@ -165,7 +165,7 @@ export async function awaitOtherVoters(
   options: ExportOptions,
   { znodes, voters }: EnsembleSession,
 ): Promise<void> {
-  const { host: { clock }, node, timeoutMs, trace } = options;
+  const { host: { clock }, node, timeoutMs, logger } = options;
   const log = new WaitLog(options, "Waiting for the other voters");
   const { nodeId } = node.settings;
   const poll = async () => {
@@ -190,7 +190,7 @@ export async function awaitOtherVoters(
     );
     await sleep(clock, POLL_MS);
   }
-  trace(
+  logger(
     `these voters have not confirmed their export: ${
       missing.join(", ")
     }; if it fails there, use --snapshot with a copy of this node's snapshot`,

@@ -14,8 +14,8 @@ import { localNode } from "./local_node.ts";
  * @throws {HostError} `locked` if Kafka is still running.
  */
 export async function openNode(context: NodeContext): Promise<KraftNode> {
-  const { host, config, trace } = context;
-  const adoption = prepareAdoption({ host, node: localNode(config)!, trace });
+  const { host, config, logger } = context;
+  const adoption = prepareAdoption({ host, node: localNode(config)!, logger });
   return await KraftNode.open({ ...context, adoption });
 }
 

@@ -1,7 +1,7 @@
 // The state that the parts of one broker share: the configuration, the cluster image,
 // the logs, and the partitions it serves. Handlers find everything here.
 
-import type { Trace } from "../../platform/base/trace.ts";
+import type { Logger } from "../../platform/base/logger.ts";
 import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
 import type { BrokerConfigLayers } from "../../platform/config/broker/broker_layers.ts";
 import type { ClusterMembership } from "../../replication/controller/cluster.ts";
@@ -40,10 +40,10 @@ import type { RemoteLogs } from "../common/remote_logs.ts";
 import type { Admission } from "../append/admission.ts";
 import type { HttpUsers } from "../auth/http_users.ts";
 import type { HttpRequest } from "../../platform/http/http_request.ts";
-import type { HttpAnswer } from "../../platform/http/http_answer.ts";
+import type { HttpReply } from "../../platform/http/http_reply.ts";
 import type { MbeanRow } from "../../platform/monitor/mbean.ts";
 
-export type { Trace };
+export type { Logger };
 
 /** What the controller has a broker do with its replicas. */
 export interface ReplicaOrders {
@@ -58,7 +58,7 @@ export type FeatureRoute = (
   request: HttpRequest,
   users: HttpUsers,
   needsLogin: boolean,
-) => Promise<HttpAnswer> | null;
+) => Promise<HttpReply> | null;
 
 /** The started features of a broker, together. See `RunningFeature`. */
 export interface Features {
@@ -118,13 +118,13 @@ export interface Broker {
   /** Makes `__transaction_state` when the first transactional producer comes. */
   readonly transactionsTopic: InternalTopic;
   /** How large a response may be now, given what all that are on their way hold. */
-  readonly answerRoomBytes: () => number;
+  readonly responseBudgetBytes: () => number;
   readonly metrics: BrokerMetrics;
   readonly monitoring: Monitoring;
   readonly features: Features;
-  /** Decides which lines of `trace` are logged. */
+  /** Decides which lines of `logger` are logged. */
   readonly log: ServerLog;
-  readonly trace: Trace;
+  readonly logger: Logger;
 }
 
 /** What a broker is made of; the rest follows from it. */

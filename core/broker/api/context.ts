@@ -132,7 +132,7 @@ export interface ServedApi {
   readonly isBetweenBrokers: boolean;
   readonly letsNextStart: boolean;
   /** @throws {KafkaError} If a right is missing that the whole request needs. */
-  readonly checkRights: (request: unknown, rights: Authorizer) => void;
+  readonly checkPermissions: (request: unknown, authorizer: Authorizer) => void;
   readonly handle: (
     request: unknown,
     context: RequestContext,
@@ -171,7 +171,9 @@ export function serve<Q extends MessageSchema, R extends MessageSchema>(
       : "rights",
     isBetweenBrokers: typeof serving.requires !== "string" &&
       serving.requires.some(([operation]) => operation === "ClusterAction"),
-    checkRights: checkOf(serving.requires) as ServedApi["checkRights"],
+    checkPermissions: checkOf(
+      serving.requires,
+    ) as ServedApi["checkPermissions"],
     letsNextStart: serving.letsNextStart === true,
     handle: serving.handle as ServedApi["handle"],
     failure: serving.failure as ServedApi["failure"],
@@ -181,11 +183,11 @@ export function serve<Q extends MessageSchema, R extends MessageSchema>(
 function checkOf<Q extends MessageSchema>(
   requires: ApiHandler<Q, MessageSchema>["requires"],
 ) {
-  return (request: Infer<Q>, rights: Authorizer): void => {
+  return (request: Infer<Q>, authorizer: Authorizer): void => {
     if (typeof requires === "string") return;
     for (const [operation, resourceType, nameIn] of requires) {
       const name = nameIn === undefined ? CLUSTER_NAME : nameIn(request);
-      rights.need(operation, resourceType, name);
+      authorizer.need(operation, resourceType, name);
     }
   };
 }

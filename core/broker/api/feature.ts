@@ -1,6 +1,6 @@
 // How a feature plugs into a broker. The built-in ones are listed in `features/mod.ts`.
 
-import type { Trace } from "../../platform/base/trace.ts";
+import type { Logger } from "../../platform/base/logger.ts";
 import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
 import type { BrokerListener } from "../../platform/config/broker/listeners.ts";
 import type { BrokerLogger } from "../../platform/config/log_levels.ts";
@@ -50,7 +50,7 @@ export interface RunningFeature {
 export interface FeatureSetup {
   readonly host: Host;
   readonly config: BrokerConfig;
-  readonly trace: Trace;
+  readonly logger: Logger;
   openTls(listener: BrokerListener): Promise<(() => TlsServer) | null>;
   /** Registers what to close when the broker stops, or fails to start. */
   onClose(close: () => void): void;
@@ -71,5 +71,5 @@ export interface Served {
   readonly endpoints: readonly BrokerEndpoint[];
   /** All settings as they were given. */
   readonly texts: ReadonlyMap<string, string>;
-  readonly traceOf: (part: keyof typeof BrokerLogger) => Trace;
+  readonly loggerOf: (part: keyof typeof BrokerLogger) => Logger;
 }

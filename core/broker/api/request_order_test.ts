@@ -34,7 +34,7 @@ Deno.test("no request of a connection overtakes one that waits", async () => {
       },
     );
   const slower = held<string>();
-  const answers = [
+  const responses = [
     pass(connection, "a", slow.promise),
     pass(connection, "b"),
     pass(connection, "c", slower.promise),
@@ -45,7 +45,7 @@ Deno.test("no request of a connection overtakes one that waits", async () => {
   order.length = 0;
   slow.done("a");
   slower.done("c");
-  deepStrictEqual(await Promise.all(answers), ["a", "b", "c", "d"]);
+  deepStrictEqual(await Promise.all(responses), ["a", "b", "c", "d"]);
   deepStrictEqual(order, [
     "a works",
     "b prepares",
@@ -61,13 +61,13 @@ Deno.test("no request of a connection overtakes one that waits", async () => {
 Deno.test("one that fails lets the next through", async () => {
   const turnstile = new RequestOrder();
   const failing = held<number>();
-  const refused = turnstile.pass(connection, () => failing.promise, () => 1);
+  const rejected = turnstile.pass(connection, () => failing.promise, () => 1);
   const next = turnstile.pass(connection, () => {
     throw new Error("its own");
   }, () => 2);
   const last = turnstile.pass(connection, () => 3, (given) => given);
   failing.fail(new Error("no answer"));
-  await rejects(Promise.resolve(refused), /no answer/);
+  await rejects(Promise.resolve(rejected), /no answer/);
   await rejects(Promise.resolve(next), /its own/);
   strictEqual(await last, 3);
 });

@@ -41,35 +41,35 @@ export function newRule(
 ): NewRule {
   const { resourceName: name, principal, host } = creation;
   const resourceType = wordOf(resourceTypes, creation.resourceType) ??
-    refuse(`There is no resource type ${creation.resourceType}`);
+    reject(`There is no resource type ${creation.resourceType}`);
   const patternType = wordOf(patternTypes, creation.resourcePatternType) ??
-    refuse(`Invalid ACL pattern type ${creation.resourcePatternType}`);
+    reject(`Invalid ACL pattern type ${creation.resourcePatternType}`);
   const operation = wordOf(operations, creation.operation) ??
-    refuse(`There is no operation ${creation.operation}`);
+    reject(`There is no operation ${creation.operation}`);
   const permission = wordOf(permissions, creation.permissionType) ??
-    refuse(`There is no permission type ${creation.permissionType}`);
+    reject(`There is no permission type ${creation.permissionType}`);
   if (resourceType === "Cluster" && name !== CLUSTER_NAME) {
-    refuse(`The only valid name for the CLUSTER resource is ${CLUSTER_NAME}`);
+    reject(`The only valid name for the CLUSTER resource is ${CLUSTER_NAME}`);
   }
-  if (name === "") refuse("Invalid empty resource name");
+  if (name === "") reject("Invalid empty resource name");
   if (isZooKeeperMode && !isZnodeName(name)) {
-    refuse(
+    reject(
       `Invalid ACL resource name ${
         JSON.stringify(name)
       }: with zookeeper.connect it must be a valid znode name`,
     );
   }
   if (isZooKeeperMode && operation === "TwoPhaseCommit") {
-    refuse(
+    reject(
       "The operation TwoPhaseCommit is not supported with zookeeper.connect",
     );
   }
   if (!principal.includes(":")) {
-    refuse(`A principal is TYPE:NAME, not ${JSON.stringify(principal)}`);
+    reject(`A principal is TYPE:NAME, not ${JSON.stringify(principal)}`);
   }
   const range = isZooKeeperMode ? {} : rangeField(host);
   if (range.isRange && parseNetwork(host) === null) {
-    refuse(`Invalid CIDR notation ${JSON.stringify(host)}`);
+    reject(`Invalid CIDR notation ${JSON.stringify(host)}`);
   }
   return {
     pattern: { resourceType, name, patternType },
@@ -86,7 +86,7 @@ export function ruleFilter(
     code: number,
   ): T | null =>
     code === ANY ? null : wordOf(words, code) ??
-      refuse(`Invalid code ${code} in an ACL filter`);
+      reject(`Invalid code ${code} in an ACL filter`);
   const { patternTypeFilter } = request;
   return {
     resourceType: wordOrAny(resourceTypes, request.resourceTypeFilter),
@@ -101,6 +101,6 @@ export function ruleFilter(
   };
 }
 
-function refuse(text: string): never {
+function reject(text: string): never {
   throw new KafkaError("INVALID_REQUEST", text);
 }

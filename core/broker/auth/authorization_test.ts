@@ -5,7 +5,7 @@
 import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
 import { encodeScramCredential } from "../../platform/security/sasl/scram_credential.ts";
 import {
-  type AccessAnswers,
+  type AccessResults,
   askAll,
   askers,
   brokerRequests,
@@ -38,7 +38,7 @@ const ALL = [...SHARED, ...newerRequests, ...shareRequests];
 const ANYWHERE = { principal: "User:ANONYMOUS", host: "*" };
 const AUTHORIZER = "kafka.security.authorizer.AclAuthorizer";
 
-const kafka: AccessAnswers = JSON.parse(Deno.readTextFileSync(
+const kafka: AccessResults = JSON.parse(Deno.readTextFileSync(
   new URL("../../../testdata/conformance/access_answers.json", import.meta.url),
 ));
 
@@ -88,13 +88,13 @@ async function prepareAll(broker: TestBroker): Promise<void> {
 Deno.test("every API answers those with few rights as Apache Kafka does", () =>
   withRules(async (broker) => {
     await prepareAll(broker);
-    const answers: Record<string, AccessAnswers[string]> = {};
+    const responses: Record<string, AccessResults[string]> = {};
     for (const asker of Object.keys(askers)) {
       await setRules(broker, asker, true);
-      answers[asker] = await askAll(await broker.connect(), SHARED);
+      responses[asker] = await askAll(await broker.connect(), SHARED);
       await setRules(broker, asker, false);
     }
-    deepStrictEqual(answers, kafka);
+    deepStrictEqual(responses, kafka);
   }));
 
 /** What everybody may ask, and lists that leave out what one may not see. */
@@ -103,7 +103,7 @@ const OPEN =
 /** Refused without a place to say so, as nothing was asked. */
 const EMPTY = /^(Create|Delete)Acls$/;
 /** 64: tokens are for those who have logged in. */
-const REFUSAL = /[eE]rrorCode=(29|30|31|53|64|65)\b/;
+const DENIAL = /[eE]rrorCode=(29|30|31|53|64|65)\b/;
 
 Deno.test("no API does anything for somebody without a right", () =>
   withRules(async (broker) => {
@@ -114,12 +114,12 @@ Deno.test("no API does anything for somebody without a right", () =>
     for (const { key } of servedApis) {
       ok(asked.has(key) || [17, 36].includes(key), `nobody asks API ${key}`);
     }
-    const answers = await askAll(await broker.connect(), requests);
-    for (const [name, lines] of Object.entries(answers)) {
+    const responses = await askAll(await broker.connect(), requests);
+    for (const [name, lines] of Object.entries(responses)) {
       if (OPEN.test(name) || EMPTY.test(name)) continue;
-      ok(lines.some((line) => REFUSAL.test(line)), `${name}: ${lines}`);
+      ok(lines.some((line) => DENIAL.test(line)), `${name}: ${lines}`);
       const isDone = (line: string) =>
-        /^\S.*[eE]rrorCode=0\b/.test(line) && !REFUSAL.test(line);
+        /^\S.*[eE]rrorCode=0\b/.test(line) && !DENIAL.test(line);
       ok(!lines.some(isDone), `${name}: ${lines}`);
     }
   }));
@@ -140,18 +140,20 @@ Deno.test("a rule that goes is missed at once, on connections that are open", ()
     strictEqual(await codeOf(), "/orders/0 errorCode=0");
     await setRules(broker, "reader", false);
     strictEqual(await codeOf(), "/orders/0 errorCode=29");
-    const told = broker.lines.filter((line) => line.startsWith("Denied User"));
-    ok(told.some((line) => line.endsWith(`Describe on Topic "orders"`)));
+    const reported = broker.lines.filter((line) =>
+      line.startsWith("Denied User")
+    );
+    ok(reported.some((line) => line.endsWith(`Describe on Topic "orders"`)));
   }));
 
 Deno.test("super users may do everything", () =>
   withRules(async (broker) => {
     await prepare(await broker.connect());
-    const answers = await askAll(await broker.connect(), ALL);
-    for (const [name, lines] of Object.entries(answers)) {
+    const responses = await askAll(await broker.connect(), ALL);
+    for (const [name, lines] of Object.entries(responses)) {
       // A batch in a transaction of nobody.
       if (name === "Produce 2") continue;
-      ok(!lines.some((line) => REFUSAL.test(line)), `${name}: ${lines}`);
+      ok(!lines.some((line) => DENIAL.test(line)), `${name}: ${lines}`);
     }
   }, { "super.users": "User:admin; User:ANONYMOUS" }));
 

@@ -14,28 +14,28 @@ import type { Authorizer } from "./authorizer.ts";
 export const OPERATIONS_NOT_ASKED = -2147483648;
 
 export function operationsOn(
-  rights: Authorizer,
+  authorizer: Authorizer,
   resourceType: "Topic" | "Group",
   name: string,
 ): number {
-  return bitsOf(rights, resourceType, name);
+  return bitsOf(authorizer, resourceType, name);
 }
 
 /** None if the cluster may not be described. */
-export function operationsOnCluster(rights: Authorizer): number {
-  return rights.sees("Describe", "Cluster", CLUSTER_NAME)
-    ? bitsOf(rights, "Cluster", CLUSTER_NAME)
+export function operationsOnCluster(authorizer: Authorizer): number {
+  return authorizer.sees("Describe", "Cluster", CLUSTER_NAME)
+    ? bitsOf(authorizer, "Cluster", CLUSTER_NAME)
     : 0;
 }
 
 function bitsOf(
-  rights: Authorizer,
+  authorizer: Authorizer,
   resourceType: "Topic" | "Group" | "Cluster",
   name: string,
 ): number {
   let bits = 0;
   for (const operation of operationsOf[resourceType]) {
-    if (rights.sees(operation, resourceType, name)) {
+    if (authorizer.sees(operation, resourceType, name)) {
       bits |= 1 << operations[operation];
     }
   }

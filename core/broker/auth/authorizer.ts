@@ -3,7 +3,7 @@
 // Results are cached until an ACL changes, so that Produce and Fetch need one lookup
 // per topic.
 
-import { type Trace } from "../../platform/base/trace.ts";
+import { type Logger } from "../../platform/base/logger.ts";
 import { BrokerLogger } from "../../platform/config/log_levels.ts";
 import type { AclStore } from "../../platform/security/acl/acl_store.ts";
 import { plainAddress } from "../../platform/security/acl/address.ts";
@@ -32,7 +32,7 @@ export interface Access {
 export interface AuthorizerOptions {
   /** `null` if authorization is off. */
   readonly access: Access | null;
-  readonly trace: Trace;
+  readonly logger: Logger;
 }
 
 /** The identity of a connection; it changes when the client authenticates. */
@@ -42,16 +42,16 @@ export interface ClientIdentity {
 }
 
 /** Answers about one resource, one bit for each operation. */
-interface Answers {
+interface Decisions {
   known: number;
   allowed: number;
   /** The denials that have been logged. */
-  told: number;
+  logged: number;
 }
 
-const ANSWERS_MAX = 1000;
+const CACHED_DECISIONS_MAX = 1000;
 
-const REFUSALS: Readonly<Record<ResourceType, ErrorName>> = {
+const DENIAL_ERRORS: Readonly<Record<ResourceType, ErrorName>> = {
   Topic: "TOPIC_AUTHORIZATION_FAILED",
   Group: "GROUP_AUTHORIZATION_FAILED",
   Cluster: "CLUSTER_AUTHORIZATION_FAILED",
@@ -67,7 +67,7 @@ const REFUSALS: Readonly<Record<ResourceType, ErrorName>> = {
 export class Authorizer {
   readonly #options: AuthorizerOptions;
   readonly #who: ClientIdentity;
-  readonly #answers = new Map<string, Answers>();
+  readonly #decisions = new Map<string, Decisions>();
   #principal = "";
   #host = "";
   #version = -1;
@@ -96,7 +96,9 @@ export class Authorizer {
 
   /** @throws {KafkaError} The `…_AUTHORIZATION_FAILED` of the resource's type. */
   need(operation: Operation, resourceType: ResourceType, name: string): void {
-    if (!this.may(operation, resourceType, name)) throw refusalOf(resourceType);
+    if (!this.may(operation, resourceType, name)) {
+      throw rejectionOf(resourceType);
+    }
   }
 
   /** @throws {KafkaError} CLUSTER_AUTHORIZATION_FAILED. */
@@ -110,12 +112,12 @@ export class Authorizer {
    * @throws {KafkaError} CLUSTER_AUTHORIZATION_FAILED.
    */
   needSuperUser(action: string): void {
-    const { access, trace } = this.#options;
+    const { access, logger } = this.#options;
     const { principal, peerHost: host } = this.#who;
     if (access?.settings.superUsers.has(principal)) return;
     const reason = `only a principal in super.users may ${action}` +
       (access === null ? ", and authorizer.class.name is not set" : "");
-    trace(`Denied ${principal} at ${host}: ${reason}`, {
+    logger(`Denied ${principal} at ${host}: ${reason}`, {
       logger: BrokerLogger.access,
       level: "info",
       fields: { principal, host },
@@ -140,35 +142,35 @@ export class Authorizer {
     operation: Operation,
     resourceType: ResourceType,
     name: string,
-    isRefusal: boolean,
+    isRejection: boolean,
   ): boolean {
     const { access } = this.#options;
     if (access === null) return true;
     this.#renew(access);
     const key = resourceType === "Topic" ? name : `${resourceType}/${name}`;
-    let answers = this.#answers.get(key);
-    if (answers === undefined) {
-      if (this.#answers.size >= ANSWERS_MAX) this.#answers.clear();
-      answers = { known: 0, allowed: 0, told: 0 };
-      this.#answers.set(key, answers);
+    let decisions = this.#decisions.get(key);
+    if (decisions === undefined) {
+      if (this.#decisions.size >= CACHED_DECISIONS_MAX) this.#decisions.clear();
+      decisions = { known: 0, allowed: 0, logged: 0 };
+      this.#decisions.set(key, decisions);
     }
     const bit = 1 << operations[operation];
-    if ((answers.known & bit) === 0) {
+    if ((decisions.known & bit) === 0) {
       const asker = { principal: this.#principal, host: this.#host };
       const { isAllowed } = decide(
         { asker, operation, resourceType, name },
         access.store.book,
         access.settings,
       );
-      answers.known |= bit;
+      decisions.known |= bit;
       if (isAllowed) {
-        answers.allowed |= bit;
+        decisions.allowed |= bit;
         this.#tell(true, operation, resourceType, name);
       }
     }
-    if ((answers.allowed & bit) !== 0) return true;
-    if (isRefusal && (answers.told & bit) === 0) {
-      answers.told |= bit;
+    if ((decisions.allowed & bit) !== 0) return true;
+    if (isRejection && (decisions.logged & bit) === 0) {
+      decisions.logged |= bit;
       this.#tell(false, operation, resourceType, name);
     }
     return false;
@@ -182,7 +184,7 @@ export class Authorizer {
   ): void {
     const { principal, peerHost: host } = this.#who;
     const what = `${operation} on ${resourceType} ${JSON.stringify(name)}`;
-    this.#options.trace(
+    this.#options.logger(
       isAllowed
         ? `Allowed ${principal} at ${host}: ${what}`
         : `Denied ${principal} at ${host}: no permission to ${what}`,
@@ -201,10 +203,10 @@ export class Authorizer {
     this.#version = book.version;
     this.#principal = principal;
     this.#host = plainAddress(peerHost);
-    this.#answers.clear();
+    this.#decisions.clear();
   }
 }
 
-function refusalOf(resourceType: ResourceType): KafkaError {
-  return new KafkaError(REFUSALS[resourceType]);
+function rejectionOf(resourceType: ResourceType): KafkaError {
+  return new KafkaError(DENIAL_ERRORS[resourceType]);
 }

@@ -7,7 +7,7 @@
 //
 // Source: KIP-48; observed in a ZooKeeper that Apache Kafka 3.9.1 uses.
 
-import { stackOf } from "../../platform/base/trace.ts";
+import { stackOf } from "../../platform/base/logger.ts";
 import { encodeBase64, encodeUtf8 } from "../../platform/base/bytes.ts";
 import { hmac, isSameSecret, pbkdf2 } from "../../platform/base/hash.ts";
 import { MINUTE_MS } from "../../platform/base/units.ts";
@@ -34,7 +34,7 @@ export interface DelegationTokensOptions {
   readonly host: Host;
   readonly znodes: ZnodeClient;
   readonly config: () => BrokerConfig;
-  readonly trace: (line: string) => void;
+  readonly logger: (line: string) => void;
 }
 
 const CHANGES = "/delegation_token/token_changes";
@@ -251,12 +251,12 @@ export class DelegationTokens {
   }
 
   #checkLater(): void {
-    const { host, config, trace } = this.#options;
+    const { host, config, logger } = this.#options;
     this.#stopChecking = host.clock.after(
       config()["delegation.token.expiry.check.interval.ms"],
       () => {
         this.#expire().catch((error) =>
-          trace(`Could not look for expired tokens: ${stackOf(error)}`)
+          logger(`Could not look for expired tokens: ${stackOf(error)}`)
         ).finally(() => this.#checkLater());
       },
     );

@@ -17,11 +17,11 @@ import {
 } from "../../platform/base/bytes.ts";
 import { hash } from "../../platform/base/hash.ts";
 import { Serial } from "../../platform/base/serial.ts";
-import { type Trace, WARN } from "../../platform/base/trace.ts";
+import { type Logger, WARN } from "../../platform/base/logger.ts";
 import { HOUR_MS, MINUTE_MS } from "../../platform/base/units.ts";
 import { Secret } from "../../platform/config/secret.ts";
 import { type ClientHost, sleep } from "../../platform/host/host.ts";
-import { HttpRefusal } from "../../platform/http/http_answer.ts";
+import { HttpStatusError } from "../../platform/http/http_reply.ts";
 import type { HttpRequest } from "../../platform/http/http_request.ts";
 import {
   type SaslClient,
@@ -52,7 +52,7 @@ export interface HttpUsersOptions {
   /** In the order in which they are tried. */
   readonly ways: readonly LoginWay[];
   readonly failureDelayMs: () => number;
-  readonly trace: Trace;
+  readonly logger: Logger;
 }
 
 /** A proof takes milliseconds: it is believed for so long. */
@@ -87,7 +87,7 @@ export class HttpUsers {
 
   /**
    * @returns `null` if the request names no user, or the broker has no users.
-   * @throws {HttpRefusal} If it does not prove whom it names.
+   * @throws {HttpStatusError} If it does not prove whom it names.
    */
   async of(request: HttpRequest): Promise<HttpUser | null> {
     if (this.#options.ways.length === 0) return null;
@@ -96,7 +96,7 @@ export class HttpUsers {
     const known = this.#proved.get(line);
     if (known !== undefined) return known;
     if (this.#proofs.waitingCount >= WAITING_MAX) {
-      throw new HttpRefusal(429, "Too many concurrent logins: try again.");
+      throw new HttpStatusError(429, "Too many concurrent logins: try again.");
     }
     return await this.#proofs.run(async () =>
       this.#proved.get(line) ?? await this.#prove(line, request)
@@ -127,7 +127,7 @@ export class HttpUsers {
   }
 
   async #prove(line: string, request: HttpRequest): Promise<HttpUser> {
-    const { host, ways, failureDelayMs, trace } = this.#options;
+    const { host, ways, failureDelayMs, logger } = this.#options;
     const claim = claimOf(line);
     if (claim === null) throw loginNeeded(request);
     const { user, secret } = claim;
@@ -155,7 +155,7 @@ export class HttpUsers {
         reasons.add(error.message);
       }
     }
-    trace(
+    logger(
       `A login over HTTP from ${request.peer} failed: ${
         [...reasons].join("; ") || "no mechanism takes it"
       }`,
@@ -175,9 +175,9 @@ export class HttpUsers {
 export function loginNeeded(
   { headers }: HttpRequest,
   text = "Log in as a user of the broker.",
-): HttpRefusal {
+): HttpStatusError {
   const scheme = headers.has("x-kq") ? "Session" : "Basic";
-  return new HttpRefusal(401, text, {
+  return new HttpStatusError(401, text, {
     "WWW-Authenticate": `${scheme} realm="kq", charset="UTF-8"`,
   });
 }
@@ -211,9 +211,9 @@ async function exchange(
   server: SaslServer,
 ): Promise<SaslLogin> {
   for (let token: Uint8Array | null = client.first(); token !== null;) {
-    const answer = await server.answer(token);
-    if (answer.login !== null) return answer.login;
-    token = client.next(answer.token);
+    const reply = await server.respond(token);
+    if (reply.login !== null) return reply.login;
+    token = client.next(reply.token);
   }
   throw new SaslError("the exchange has ended without a login");
 }

@@ -30,7 +30,7 @@ Deno.test("sessions end with their password and with time, and guesses wait in l
       begin: () => plainServer(plainUsers(new Map([["user_alice", password]]))),
     }],
     failureDelayMs: () => 100,
-    trace: () => {},
+    logger: () => {},
   });
   await sim.run(async () => {
     const first = sending(await users.logIn(basic("one")));

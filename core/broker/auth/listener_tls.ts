@@ -25,14 +25,14 @@ import {
   keyRemarks,
 } from "../../platform/security/tls/own_certificate.ts";
 import { listenerBetweenBrokers } from "./inter_broker_security.ts";
-import { INFO, type Trace } from "../../platform/base/trace.ts";
+import { INFO, type Logger } from "../../platform/base/logger.ts";
 
 export interface ListenerTlsOptions {
   readonly host: Host;
   readonly config: () => BrokerConfig;
   /** All keys as they are given now. */
   readonly texts: () => ReadonlyMap<string, string>;
-  readonly trace: Trace;
+  readonly logger: Logger;
 }
 
 /** Loads and reloads the TLS keys and certificates of a broker's listeners. */
@@ -54,12 +54,12 @@ export class ListenerTls {
    */
   async open(listener: BrokerListener): Promise<(() => TlsServer) | null> {
     if (!listener.securityProtocol.endsWith("SSL")) return null;
-    const { host, trace } = this.#options;
+    const { host, logger } = this.#options;
     const { name } = listener;
     const tell = (news: string, server: TlsServer) => {
-      trace(`Listener ${name}: ${news} ${certificateLine(server)}`, INFO);
+      logger(`Listener ${name}: ${news} ${certificateLine(server)}`, INFO);
       for (const remark of keyRemarks(server, this.#configOf(name), host)) {
-        trace(`Listener ${name}: ${remark}`);
+        logger(`Listener ${name}: ${remark}`);
       }
     };
     const keys = new Renewed<TlsServer>({
@@ -69,7 +69,7 @@ export class ListenerTls {
       renewed: (server) =>
         tell("new connections use the reloaded certificate of", server),
       kept: (error) =>
-        trace(
+        logger(
           `Listener ${name}: keeps its current certificate, because the new ` +
             `one cannot be used: ${(error as Error).message}`,
         ),

@@ -14,9 +14,9 @@ import { AssertionError } from "../../platform/base/assert.ts";
 import { type Clock, sleep } from "../../platform/host/host.ts";
 import { FrameError } from "../../platform/rpc/frame_reader.ts";
 import {
-  type SaslAnswer,
   SaslError,
   type SaslLogin,
+  type SaslReply,
   type SaslServer,
 } from "../../platform/security/sasl/mechanism.ts";
 import { apiByKey, apiKeys } from "../../platform/wire/kafka/api_keys.ts";
@@ -134,7 +134,7 @@ export class SaslAuthenticator {
   }
 
   /** ApiVersions has succeeded; it may be sent only once. */
-  versionsTold(): void {
+  onApiVersionsSent(): void {
     if (this.#phase.name === "start") this.#phase = { name: "handshake" };
   }
 
@@ -191,22 +191,22 @@ export class SaslAuthenticator {
   }> {
     if (this.#phase.name !== "tokens") return NOT_NOW;
     try {
-      const answer = await this.#take(token);
+      const reply = await this.#take(token);
       return {
         errorCode: ErrorCode.NONE,
         errorMessage: null,
-        authBytes: answer.token,
+        authBytes: reply.token,
         sessionLifetimeMs:
           this.#phase.name !== "tokens" && this.#endsMs !== null
             ? Math.max(0, Math.floor(this.#endsMs - this.#clock.monotonicMs()))
             : 0,
       };
     } catch (error) {
-      const told = await this.#refused(error);
+      const clientMessage = await this.#rejected(error);
       return {
         ...NOT_NOW,
         errorCode: ErrorCode.SASL_AUTHENTICATION_FAILED,
-        errorMessage: told,
+        errorMessage: clientMessage,
       };
     }
   }
@@ -215,21 +215,21 @@ export class SaslAuthenticator {
    * Handles a token without a header; `null` if the client is disconnected without a
    * response.
    */
-  async answerBare(token: Uint8Array): Promise<Uint8Array | null> {
+  async respondBare(token: Uint8Array): Promise<Uint8Array | null> {
     try {
       return (await this.#take(token)).token;
     } catch (error) {
-      await this.#refused(error);
+      await this.#rejected(error);
       return null;
     }
   }
 
-  async #take(token: Uint8Array): Promise<SaslAnswer> {
+  async #take(token: Uint8Array): Promise<SaslReply> {
     const phase = this.#phase;
     if (phase.name !== "tokens") throw new SaslError("no exchange has begun");
-    const answer = await phase.exchange.server.answer(token);
-    if (answer.login !== null) this.#finish(answer.login, phase.exchange);
-    return answer;
+    const reply = await phase.exchange.server.respond(token);
+    if (reply.login !== null) this.#finish(reply.login, phase.exchange);
+    return reply;
   }
 
   #finish(login: SaslLogin, exchange: Exchange): void {
@@ -264,10 +264,10 @@ export class SaslAuthenticator {
    *
    * @throws {FrameError} If it is not to blame: without a response it tries again.
    */
-  async #refused(error: unknown): Promise<string> {
+  async #rejected(error: unknown): Promise<string> {
     if (error instanceof SaslError) {
       await this.#fail(error.message);
-      return error.told;
+      return error.clientMessage;
     }
     if (error instanceof AssertionError) throw error;
     const reason = error instanceof Error ? error.message : String(error);

@@ -91,10 +91,10 @@ async function logIn(client: TestClient, sasl: SaslClient) {
   equal(errorCode, 0);
   let token: Uint8Array | null = sasl.first();
   for (;;) {
-    const answer = await client.call(AUTHENTICATE, 2, { authBytes: token });
-    if (answer.errorCode !== 0) return answer;
-    token = sasl.next(answer.authBytes);
-    if (token === null) return answer;
+    const response = await client.call(AUTHENTICATE, 2, { authBytes: token });
+    if (response.errorCode !== 0) return response;
+    token = sasl.next(response.authBytes);
+    if (token === null) return response;
   }
 }
 
@@ -129,8 +129,8 @@ Deno.test("clients log in by PLAIN and by SCRAM, and are served then", () =>
         clientSoftwareName: "test",
         clientSoftwareVersion: "1",
       });
-      const answer = await logIn(client, sasl);
-      deepEqual([answer.errorCode, answer.sessionLifetimeMs], [0, 0]);
+      const response = await logIn(client, sasl);
+      deepEqual([response.errorCode, response.sessionLifetimeMs], [0, 0]);
       const { brokers } = await client.call(METADATA, 9, ALL_TOPICS);
       equal(brokers[0].port, 9093);
       // A login that never ends is not repeated.
@@ -174,7 +174,7 @@ Deno.test("a new password holds at once, and a deleted user is out", () =>
 Deno.test("who is refused waits, is told nothing of the user, and is sent away", () =>
   withBroker(async (broker, { host }) => {
     await addUser(broker, "carol", "right");
-    const told = new Set<string | null>();
+    const reported = new Set<string | null>();
     for (
       const sasl of [
         plainClient("alice", new Secret("wrong-word")),
@@ -185,13 +185,13 @@ Deno.test("who is refused waits, is told nothing of the user, and is sent away",
     ) {
       const client = await broker.connect(1);
       const startMs = host.clock.monotonicMs();
-      const answer = await logIn(client, sasl);
+      const response = await logIn(client, sasl);
       ok(host.clock.monotonicMs() - startMs >= 100);
-      equal(answer.errorCode, 58);
-      told.add(answer.errorMessage);
+      equal(response.errorCode, 58);
+      reported.add(response.errorMessage);
       ok(await client.isClosed());
     }
-    equal(told.size, 2, "One text for each mechanism");
+    equal(reported.size, 2, "One text for each mechanism");
     const lines = broker.lines.join("\n");
     match(lines, /authentication failed: wrong password of "alice"/);
     match(lines, /authentication failed: no user "nobody"/);
@@ -213,8 +213,10 @@ Deno.test("before a login a client gets nothing but the login", () =>
     match(broker.lines.join("\n"), /GSSAPI \(Kerberos\).*use SCRAM-SHA-512/);
 
     const kerberos = await broker.connect(1);
-    const refusal = await kerberos.call(HANDSHAKE, 1, { mechanism: "GSSAPI" });
-    deepEqual(refusal, {
+    const rejection = await kerberos.call(HANDSHAKE, 1, {
+      mechanism: "GSSAPI",
+    });
+    deepEqual(rejection, {
       errorCode: 33,
       mechanisms: ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"],
     });
@@ -222,8 +224,8 @@ Deno.test("before a login a client gets nothing but the login", () =>
 
     const midst = await broker.connect(1);
     await midst.call(HANDSHAKE, 1, { mechanism: "PLAIN" });
-    const answer = await midst.call(METADATA, 9, { topics: [{ name: "t" }] });
-    deepEqual([answer.brokers, answer.topics[0].errorCode], [[], 34]);
+    const response = await midst.call(METADATA, 9, { topics: [{ name: "t" }] });
+    deepEqual([response.brokers, response.topics[0].errorCode], [[], 34]);
     ok(await midst.isClosed());
 
     const twice = await broker.connect(1);
@@ -362,14 +364,17 @@ Deno.test("a token logs its owner in, for as long as it holds", async () => {
       "sasl.oauthbearer.expected.audience": "kafka",
     });
     const client = await broker.connect(1);
-    const answer = await logIn(client, new BearerClient(tokenFor(60)));
-    equal(answer.errorCode, 0, answer.errorMessage ?? "");
-    ok(answer.sessionLifetimeMs > 50_000 && answer.sessionLifetimeMs <= 60_000);
+    const response = await logIn(client, new BearerClient(tokenFor(60)));
+    equal(response.errorCode, 0, response.errorMessage ?? "");
+    ok(
+      response.sessionLifetimeMs > 50_000 &&
+        response.sessionLifetimeMs <= 60_000,
+    );
     equal((await client.call(METADATA, 9, ALL_TOPICS)).brokers.length, 1);
     const late = await broker.connect(1);
-    const refusal = await logIn(late, new BearerClient(tokenFor(-60)));
-    equal(refusal.errorCode, 58);
-    equal(refusal.errorMessage, '{"status":"invalid_token"}');
+    const rejection = await logIn(late, new BearerClient(tokenFor(-60)));
+    equal(rejection.errorCode, 58);
+    equal(rejection.errorMessage, '{"status":"invalid_token"}');
     match(broker.lines.join(), /token of "zoe" has expired/);
     await broker.stop();
   });

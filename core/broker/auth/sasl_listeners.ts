@@ -1,12 +1,12 @@
 // The SASL configuration of each of a broker's listeners.
 
 import { isLoopback } from "../../platform/base/ip_network.ts";
-import { type Trace, WARN } from "../../platform/base/trace.ts";
+import { type Logger, WARN } from "../../platform/base/logger.ts";
 import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
 import { ConfigError } from "../../platform/config/config_error.ts";
 import { configOfListener } from "../../platform/config/broker/listener_keys.ts";
 import type { BrokerListener } from "../../platform/config/broker/listeners.ts";
-import { refusalOfOpen } from "../../platform/config/broker/open_listeners.ts";
+import { rejectionOfOpen } from "../../platform/config/broker/open_listeners.ts";
 import type { Host } from "../../platform/host/host.ts";
 import type { ServerConnection } from "../../platform/rpc/server_connection.ts";
 import {
@@ -48,7 +48,7 @@ export interface LoginsOptions {
   /** Finds a delegation token by its id. */
   readonly findToken: DelegationTokens["account"];
   readonly metrics: Pick<BrokerMetrics, "listener">;
-  readonly trace: Trace;
+  readonly logger: Logger;
 }
 
 const DECOY_KEY_BYTES = 32;
@@ -174,16 +174,16 @@ export class SaslListeners {
     listener: string,
     options: ReadonlyMap<string, string>,
   ): () => SaslServer {
-    const { host: { clock }, config, listeners, trace } = this.#options;
+    const { host: { clock }, config, listeners, logger } = this.#options;
     const validate = unsecuredValidator(
       options,
       jaasKey(listener, "OAUTHBEARER"),
     );
     const warning = unsecuredWarning(listener);
     const { host } = listeners.find(({ name }) => name === listener)!;
-    const error = refusalOfOpen(config(), isLoopback(host) ? [] : [warning]);
+    const error = rejectionOfOpen(config(), isLoopback(host) ? [] : [warning]);
     if (error !== null) throw error;
-    trace(warning, WARN);
+    logger(warning, WARN);
     this.#unsecured.add(listener);
     return () => new BearerServer((token) => validate(token, clock.wallMs()));
   }
@@ -196,7 +196,7 @@ export class SaslListeners {
     listener: string,
     options: ReadonlyMap<string, string>,
   ): () => SaslServer {
-    const { host, texts, trace } = this.#options;
+    const { host, texts, logger } = this.#options;
     const config = configOfListener(
       this.#options.config(),
       texts,
@@ -228,7 +228,7 @@ export class SaslListeners {
       clock: host.clock,
       load: documentAt(host, key, address, { options }),
       refreshMs: config["sasl.oauthbearer.jwks.endpoint.refresh.ms"],
-      trace,
+      logger,
     });
     const rules = {
       nameClaim: config["sasl.oauthbearer.sub.claim.name"],

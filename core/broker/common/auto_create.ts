@@ -3,7 +3,7 @@
 // The request does not wait for the creation: the response says that the topic has no
 // leader yet, and the client retries.
 
-import { stackOf } from "../../platform/base/trace.ts";
+import { stackOf } from "../../platform/base/logger.ts";
 import {
   collidingNames,
   isInternalTopic,
@@ -51,7 +51,7 @@ export class AutoCreation {
   }
 
   async #create(name: string): Promise<void> {
-    const { cluster, config, trace } = this.#broker;
+    const { cluster, config, logger } = this.#broker;
     try {
       await cluster.createTopic({
         name,
@@ -60,11 +60,11 @@ export class AutoCreation {
       });
     } catch (error) {
       if (!(error instanceof KafkaError)) {
-        trace(
+        logger(
           `Cannot create the topic "${name}" on demand: ${stackOf(error)}`,
         );
       } else if (error.errorName !== "TOPIC_ALREADY_EXISTS") {
-        trace(`Cannot create the topic "${name}" on demand: ${error.message}`);
+        logger(`Cannot create the topic "${name}" on demand: ${error.message}`);
       }
     }
   }

@@ -1,7 +1,7 @@
 // Maps an exception to the error code and message for a client.
 
 import { AssertionError } from "../../platform/base/assert.ts";
-import { ERROR, stackOf, type Trace } from "../../platform/base/trace.ts";
+import { ERROR, type Logger, stackOf } from "../../platform/base/logger.ts";
 import { HostError } from "../../platform/host/host.ts";
 import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
 
@@ -13,7 +13,7 @@ export interface Failure {
 
 /** Where failures are counted and traced. */
 export interface FailureNotes {
-  readonly trace: Trace;
+  readonly logger: Logger;
 }
 
 /** What an exception says to a client. */
@@ -39,7 +39,7 @@ export function failureOf(error: unknown): Failure {
  *
  * @param action What failed, such as `append to orders-0`.
  */
-export function refusalOf(
+export function rejectionOf(
   error: unknown,
   broker: FailureNotes,
   action: string,
@@ -47,9 +47,9 @@ export function refusalOf(
   if (error instanceof AssertionError) throw error;
   const failure = failureOf(error);
   if (failure.errorCode === ErrorCode.UNKNOWN_SERVER_ERROR) {
-    broker.trace(`Failed to ${action}: ${stackOf(error)}`, ERROR);
+    broker.logger(`Failed to ${action}: ${stackOf(error)}`, ERROR);
   } else if (failure.errorCode === ErrorCode.KAFKA_STORAGE_ERROR) {
-    broker.trace(`Failed to ${action}: ${failure.errorMessage}`, ERROR);
+    broker.logger(`Failed to ${action}: ${failure.errorMessage}`, ERROR);
   }
   return failure;
 }

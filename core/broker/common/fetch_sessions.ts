@@ -38,14 +38,14 @@ export interface WantedPartition {
 }
 
 /** What a response says of a partition, as far as sessions care. */
-export interface AnsweredPartition {
+export interface ResponsePartition {
   readonly errorCode: number;
   readonly highWatermark: number;
   readonly logStartOffset: number;
   readonly recordBytes: number;
   readonly hasDivergingEpoch: boolean;
   /** Whether the reader is sent to another replica. */
-  readonly isSentAway?: boolean;
+  readonly isRedirected?: boolean;
 }
 
 /** What one fetch request reads. */
@@ -60,9 +60,9 @@ export interface FetchPlan {
    * Whether a partition belongs in the response; call it once for each that is about to
    * be sent.
    */
-  includes(wanted: WantedPartition, answered: AnsweredPartition): boolean;
+  includes(wanted: WantedPartition, responded: ResponsePartition): boolean;
   /** Whether a partition would, without noting it as sent. */
-  wouldInclude(wanted: WantedPartition, answered: AnsweredPartition): boolean;
+  wouldInclude(wanted: WantedPartition, responded: ResponsePartition): boolean;
 }
 
 /** A partition of a session, with the state last sent to its client. */
@@ -72,8 +72,8 @@ interface CachedPartition extends WantedPartition {
   maxBytes: number;
   currentLeaderEpoch: number;
   lastFetchedEpoch: number;
-  toldHighWatermark: number;
-  toldLogStartOffset: number;
+  sentHighWatermark: number;
+  sentLogStartOffset: number;
 }
 
 interface Session {
@@ -126,13 +126,13 @@ export class FetchSessions {
     }
     const session = this.#sessions.get(sessionId);
     if (session === undefined) {
-      return refusal(ErrorCode.FETCH_SESSION_ID_NOT_FOUND);
+      return rejection(ErrorCode.FETCH_SESSION_ID_NOT_FOUND);
     }
     if (session.expectedEpoch !== sessionEpoch) {
-      return refusal(ErrorCode.INVALID_FETCH_SESSION_EPOCH);
+      return rejection(ErrorCode.INVALID_FETCH_SESSION_EPOCH);
     }
     if (session.usesTopicIds !== usesTopicIds) {
-      return refusal(ErrorCode.FETCH_SESSION_TOPIC_ID_ERROR);
+      return rejection(ErrorCode.FETCH_SESSION_TOPIC_ID_ERROR);
     }
     this.#touch(session, nowMs);
     addWanted(session, request);
@@ -232,8 +232,8 @@ function addWanted(session: Session, request: FetchRequest): void {
       session.partitions.set(key, {
         ...wanted,
         key,
-        toldHighWatermark: -1,
-        toldLogStartOffset: -1,
+        sentHighWatermark: -1,
+        sentLogStartOffset: -1,
       });
     } else {
       cached.fetchOffset = wanted.fetchOffset;
@@ -257,7 +257,7 @@ function cacheKey(topicKey: string, partition: number): string {
   return `${partition} ${topicKey}`;
 }
 
-function refusal(errorCode: number): FetchPlan {
+function rejection(errorCode: number): FetchPlan {
   return { ...fullPlan([]), errorCode };
 }
 
@@ -275,17 +275,17 @@ function fullPlan(wanted: readonly WantedPartition[]): FetchPlan {
 function sessionPlan(session: Session, isFull: boolean): FetchPlan {
   const wouldInclude = (
     wanted: WantedPartition,
-    answered: AnsweredPartition,
-  ) => isFull || isNews(wanted as CachedPartition, answered);
+    responded: ResponsePartition,
+  ) => isFull || isNews(wanted as CachedPartition, responded);
   return {
     errorCode: ErrorCode.NONE,
     sessionId: session.id,
     wanted: [...session.partitions.values()],
     wouldInclude,
-    includes: (wanted, answered) => {
+    includes: (wanted, responded) => {
       const cached = wanted as CachedPartition;
-      const isIncluded = wouldInclude(wanted, answered);
-      if (isIncluded) note(session, cached, answered, isFull);
+      const isIncluded = wouldInclude(wanted, responded);
+      if (isIncluded) note(session, cached, responded, isFull);
       return isIncluded;
     },
   };
@@ -293,27 +293,27 @@ function sessionPlan(session: Session, isFull: boolean): FetchPlan {
 
 function isNews(
   cached: CachedPartition,
-  answered: AnsweredPartition,
+  responded: ResponsePartition,
 ): boolean {
-  return answered.recordBytes > 0 ||
-    answered.errorCode !== ErrorCode.NONE ||
-    answered.hasDivergingEpoch ||
-    answered.isSentAway === true ||
-    answered.highWatermark !== cached.toldHighWatermark ||
-    answered.logStartOffset !== cached.toldLogStartOffset;
+  return responded.recordBytes > 0 ||
+    responded.errorCode !== ErrorCode.NONE ||
+    responded.hasDivergingEpoch ||
+    responded.isRedirected === true ||
+    responded.highWatermark !== cached.sentHighWatermark ||
+    responded.logStartOffset !== cached.sentLogStartOffset;
 }
 
 function note(
   session: Session,
   cached: CachedPartition,
-  answered: AnsweredPartition,
+  responded: ResponsePartition,
   isFull: boolean,
 ): void {
   // An error is reported each time until it is over, and then the recovery is reported.
-  const isError = answered.errorCode !== ErrorCode.NONE;
-  cached.toldHighWatermark = isError ? -1 : answered.highWatermark;
-  cached.toldLogStartOffset = answered.logStartOffset;
-  if (answered.recordBytes === 0 || isFull) return;
+  const isError = responded.errorCode !== ErrorCode.NONE;
+  cached.sentHighWatermark = isError ? -1 : responded.highWatermark;
+  cached.sentLogStartOffset = responded.logStartOffset;
+  if (responded.recordBytes === 0 || isFull) return;
   // Who got records goes to the end of the line, so that a full answer does not
   // starve the others. A partition forgotten meanwhile does not come back.
   if (session.partitions.delete(cached.key)) {

@@ -73,9 +73,9 @@ const QUIET = {
 };
 
 /** Answers all partitions alike; gives those that go into the response. */
-function answer(plan: FetchPlan, answered = QUIET): string[] {
+function respond(plan: FetchPlan, responded = QUIET): string[] {
   return [...plan.wanted]
-    .filter((w: WantedPartition) => plan.includes(w, answered))
+    .filter((w: WantedPartition) => plan.includes(w, responded))
     .map((w) => `${w.topicKey}-${w.partition}`);
 }
 
@@ -85,11 +85,11 @@ Deno.test("FetchSessions names only what changed after the first answer", () => 
   strictEqual(full.errorCode, 0);
   notStrictEqual(full.sessionId, 0);
   deepStrictEqual(wanted(full), ["a-0@5", "a-1@6"]);
-  deepStrictEqual(answer(full), ["a-0", "a-1"], "a full answer names all");
+  deepStrictEqual(respond(full), ["a-0", "a-1"], "a full answer names all");
 
   const quiet = fetches.plan(request(full.sessionId, 1), false, 1);
   deepStrictEqual(wanted(quiet), ["a-0@5", "a-1@6"], "all are read");
-  deepStrictEqual(answer(quiet), [], "nothing changed");
+  deepStrictEqual(respond(quiet), [], "nothing changed");
 
   const moved = fetches.plan(
     request(full.sessionId, 2, { a: { 1: 8 }, b: { 0: 0 } }, { a: [0] }),
@@ -97,9 +97,9 @@ Deno.test("FetchSessions names only what changed after the first answer", () => 
     2,
   );
   deepStrictEqual(wanted(moved), ["a-1@8", "b-0@0"]);
-  deepStrictEqual(answer(moved), ["b-0"], "a new partition is news");
+  deepStrictEqual(respond(moved), ["b-0"], "a new partition is news");
   const risen = fetches.plan(request(full.sessionId, 3), false, 3);
-  deepStrictEqual(answer(risen, { ...QUIET, highWatermark: 9 }), [
+  deepStrictEqual(respond(risen, { ...QUIET, highWatermark: 9 }), [
     "a-1",
     "b-0",
   ]);
@@ -108,15 +108,15 @@ Deno.test("FetchSessions names only what changed after the first answer", () => 
 Deno.test("FetchSessions tells an error until it is over, and then the recovery", () => {
   const fetches = sessions();
   const full = fetches.plan(request(0, 0, { a: { 0: 5 } }), false, 0);
-  answer(full);
+  respond(full);
   const failed = { ...QUIET, errorCode: 6, highWatermark: -1 };
   let epoch = 1;
   const next = () =>
     fetches.plan(request(full.sessionId, epoch++), false, epoch);
-  deepStrictEqual(answer(next(), failed), ["a-0"]);
-  deepStrictEqual(answer(next(), failed), ["a-0"]);
-  deepStrictEqual(answer(next(), QUIET), ["a-0"]);
-  deepStrictEqual(answer(next(), QUIET), []);
+  deepStrictEqual(respond(next(), failed), ["a-0"]);
+  deepStrictEqual(respond(next(), failed), ["a-0"]);
+  deepStrictEqual(respond(next(), QUIET), ["a-0"]);
+  deepStrictEqual(respond(next(), QUIET), []);
 });
 
 Deno.test("FetchSessions lets those with records go to the end of the line", () => {
@@ -177,7 +177,7 @@ Deno.test("FetchSessions has no session for epoch -1, and ends the one named", (
   const last = fetches.plan(request(sessionId, -1, { a: { 0: 3 } }), false, 1);
   strictEqual(last.sessionId, 0);
   deepStrictEqual(wanted(last), ["a-0@3"]);
-  deepStrictEqual(answer(last), ["a-0"]);
+  deepStrictEqual(respond(last), ["a-0"]);
   strictEqual(fetches.size, 0);
 });
 

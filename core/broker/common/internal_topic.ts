@@ -5,7 +5,7 @@
 // can host. A single-broker cluster therefore supports groups and transactions at once,
 // and the controller adds replicas when more brokers join.
 
-import { stackOf } from "../../platform/base/trace.ts";
+import { stackOf } from "../../platform/base/logger.ts";
 import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
 import type { ClusterMembership } from "../../replication/controller/cluster.ts";
 import { OFFSETS_TOPIC } from "../../coordinators/groups/group_coordinator.ts";
@@ -18,7 +18,7 @@ export interface TopicMaker {
   /** The configuration now in force. */
   readonly config: BrokerConfig;
   readonly cluster: ClusterMembership;
-  readonly trace: (line: string) => void;
+  readonly logger: (line: string) => void;
 }
 
 /** What a topic is made with, as of now. */
@@ -137,7 +137,7 @@ export class InternalTopic {
   }
 
   async #create(plan: InternalTopicPlan): Promise<void> {
-    const { cluster, trace } = this.#broker;
+    const { cluster, logger } = this.#broker;
     try {
       await cluster.createTopic({
         name: plan.name,
@@ -152,7 +152,7 @@ export class InternalTopic {
       const isKnown = error instanceof KafkaError;
       if (isKnown && error.errorName === "TOPIC_ALREADY_EXISTS") return;
       const reason = isKnown ? error.message : stackOf(error);
-      trace(`Cannot create the topic "${plan.name}": ${reason}`);
+      logger(`Cannot create the topic "${plan.name}": ${reason}`);
     }
   }
 }

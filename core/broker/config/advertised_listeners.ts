@@ -1,7 +1,7 @@
 // Publishes this broker's endpoints again when `advertised.listeners` changes at
 // runtime.
 
-import { stackOf } from "../../platform/base/trace.ts";
+import { stackOf } from "../../platform/base/logger.ts";
 import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
 import { Serial } from "../../platform/base/serial.ts";
 import { brokerListeners } from "../../platform/config/broker/listeners.ts";
@@ -12,7 +12,7 @@ import {
   type BoundListener,
   type OwnName,
 } from "./bound_listeners.ts";
-import type { Trace } from "../../platform/base/trace.ts";
+import type { Logger } from "../../platform/base/logger.ts";
 
 export interface AdvertisingOptions {
   readonly cluster: ClusterMembership;
@@ -20,15 +20,15 @@ export interface AdvertisingOptions {
   readonly bound: readonly BoundListener[];
   readonly ownName: OwnName;
   readonly config: () => BrokerConfig;
-  readonly trace: Trace;
+  readonly logger: Logger;
 }
 
 /** Begins to follow the configuration; returns how to stop. */
 export function startAdvertising(
-  { cluster, bound, ownName, config, trace }: AdvertisingOptions,
+  { cluster, bound, ownName, config, logger }: AdvertisingOptions,
 ): () => void {
   const queue = new Serial();
-  let told = textOf(bound);
+  let advertisedAs = textOf(bound);
   let seen: BrokerConfig | null = null;
   const look = () => {
     const current = config();
@@ -38,11 +38,11 @@ export function startAdvertising(
     queue.run(async () => {
       const endpoints = await advertisedEndpoints(bound, listeners, ownName);
       const text = textOf(endpoints);
-      if (text === told) return;
-      told = text;
+      if (text === advertisedAs) return;
+      advertisedAs = text;
       await cluster.setEndpoints(endpoints);
     }).catch((error) =>
-      trace(`Cannot advertise the changed listeners: ${stackOf(error)}`)
+      logger(`Cannot advertise the changed listeners: ${stackOf(error)}`)
     );
   };
   look();

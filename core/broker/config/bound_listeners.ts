@@ -6,7 +6,7 @@ import type { BrokerEndpoint } from "../../replication/metadata/cluster_image.ts
 import { type Address, HostError, type Net } from "../../platform/host/host.ts";
 import type { TlsThreading } from "../../platform/host/tls/tls.ts";
 import type { ListenOptions, RpcServer } from "../../platform/rpc/server.ts";
-import type { Trace } from "../../platform/base/trace.ts";
+import type { Logger } from "../../platform/base/logger.ts";
 import type { ListenerTls } from "../auth/listener_tls.ts";
 
 /** One bound listener; `host` and `port` are advertised to clients. */
@@ -49,11 +49,13 @@ async function endpoint(
   address: Address,
   ownName: OwnName,
 ): Promise<BrokerEndpoint> {
-  const told = advertised?.host ?? host;
+  const advertisedAs = advertised?.host ?? host;
   return {
     listener: name,
     securityProtocol,
-    host: told === "" || told === "::" ? await ownName() : told,
+    host: advertisedAs === "" || advertisedAs === "::"
+      ? await ownName()
+      : advertisedAs,
     port: advertised?.port || address.port,
   };
 }
@@ -76,12 +78,12 @@ export function advertisedEndpoints(
  * The host name that is advertised if the configuration names no host; looked up once.
  * A machine that the name service does not know is called localhost.
  */
-export function ownNameOf(net: Net, trace: Trace): OwnName {
+export function ownNameOf(net: Net, logger: Logger): OwnName {
   let name: Promise<string> | null = null;
   return () =>
     name ??= net.ownName().catch((error) => {
       if (!(error instanceof HostError)) throw error;
-      trace(
+      logger(
         `${error.message}: clients are told localhost, which only this machine ` +
           "can use; set advertised.listeners for others",
       );

@@ -34,7 +34,7 @@ const BROKER = 4;
 const SOON_MS = 1000;
 
 type Texts = { readonly [key: string]: string | null };
-type Answer = Awaited<ReturnType<typeof produceOne>>;
+type Reply = Awaited<ReturnType<typeof produceOne>>;
 
 /** A broker with the topic "t", and a producer that writes to it all the time. */
 class World {
@@ -47,7 +47,7 @@ class World {
     batchOf(["x".repeat(200)], { timestampMs: this.nowMs });
   acks = -1;
   #isStopped = false;
-  #last: Answer | null = null;
+  #last: Reply | null = null;
   #running: Promise<void> | null = null;
 
   constructor(
@@ -73,7 +73,7 @@ class World {
     return errorByCode(this.#last!.errorCode)?.name ?? "NONE";
   }
 
-  get seenAnswer(): Answer {
+  get seenResponse(): Reply {
     return this.#last!;
   }
 
@@ -192,11 +192,11 @@ test("max.message.bytes, and message.max.bytes behind it", async (world) => {
 });
 
 test("message.timestamp.type", async (world) => {
-  strictEqual(world.seenAnswer.logAppendTimeMs, -1);
+  strictEqual(world.seenResponse.logAppendTimeMs, -1);
   await world.brokers({ "log.message.timestamp.type": "LogAppendTime" });
-  await world.soon("stamped", () => world.seenAnswer.logAppendTimeMs > 0);
+  await world.soon("stamped", () => world.seenResponse.logAppendTimeMs > 0);
   await world.topic({ "message.timestamp.type": "CreateTime" });
-  await world.soon("as sent", () => world.seenAnswer.logAppendTimeMs === -1);
+  await world.soon("as sent", () => world.seenResponse.logAppendTimeMs === -1);
 });
 
 test("message.timestamp.before.max.ms", async (world) => {
@@ -346,15 +346,15 @@ test("max.connections.per.ip, its overrides and max.connections", async (world) 
 
 test("advertised.listeners", async (world) => {
   const client = await world.broker.connect();
-  const told = async () => {
+  const reported = async () => {
     const { brokers } = await client.call(METADATA, 9, { topics: [] });
     return brokers.map(({ host, port }) => `${host}:${port}`).join();
   };
-  strictEqual(await told(), "127.0.0.1:9092");
+  strictEqual(await reported(), "127.0.0.1:9092");
   await world.thisBroker({ "advertised.listeners": "PLAINTEXT://away:1234" });
-  await world.soon("told", async () => await told() === "away:1234");
+  await world.soon("told", async () => await reported() === "away:1234");
   await world.thisBroker({ "advertised.listeners": null });
-  await world.soon("back", async () => await told() === "127.0.0.1:9092");
+  await world.soon("back", async () => await reported() === "127.0.0.1:9092");
   strictEqual(world.seen, "NONE");
 });
 

@@ -26,7 +26,7 @@ import {
 interface Keeper {
   readonly host: Host;
   readonly config: EncoderConfig;
-  readonly trace: (line: string) => void;
+  readonly logger: (line: string) => void;
 }
 
 /** The texts of the file, and those of listeners that win over them and can be used. */
@@ -95,7 +95,7 @@ export async function keptOverrides(
 
 function ofOldSecret(
   kept: ConfigOverrides,
-  { config, trace }: Keeper,
+  { config, logger }: Keeper,
 ): ConfigOverrides {
   const opened = new Map<string, string>();
   for (const [key, stored] of kept) {
@@ -108,7 +108,7 @@ function ofOldSecret(
       config["password.encoder.old.secret"],
     );
     if (password !== null) opened.set(key, password);
-    else {trace(
+    else {logger(
         `${key}: the dynamic value is ignored, because ` +
           "password.encoder.secret cannot decrypt it",
       );}

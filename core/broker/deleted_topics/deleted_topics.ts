@@ -3,7 +3,12 @@
 // passed, when the topic is purged, or when the disk gets tight. Without one it stays.
 
 import { Serial } from "../../platform/base/serial.ts";
-import { ERROR, INFO, stackOf, type Trace } from "../../platform/base/trace.ts";
+import {
+  ERROR,
+  INFO,
+  type Logger,
+  stackOf,
+} from "../../platform/base/logger.ts";
 import { DAY_MS, MINUTE_MS } from "../../platform/base/units.ts";
 import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
 import type { ClusterMembership } from "../../replication/controller/cluster.ts";
@@ -71,7 +76,7 @@ export interface DeletedTopicsOptions {
   readonly keeper: MetadataKeeper;
   readonly groups: GroupCoordinator;
   readonly config: () => BrokerConfig;
-  readonly trace: Trace;
+  readonly logger: Logger;
 }
 
 /** Owns a broker's view of deleted topics: their tombstones, retired logs and saved offsets. */
@@ -294,14 +299,14 @@ export class DeletedTopics {
   }
 
   #sweepAfter(delayMs: number): void {
-    const { host, trace } = this.#options;
+    const { host, logger } = this.#options;
     this.#cancelTimer();
     this.#cancelTimer = host.clock.after(delayMs, async () => {
       this.#state = "sweeping";
       const failure = await this.#sweep().catch((error: unknown) => error);
       const state = this.#state as string;
       if (state === "closed") return;
-      if (failure) trace(`Cannot maintain the trash: ${stackOf(failure)}`);
+      if (failure) logger(`Cannot maintain the trash: ${stackOf(failure)}`);
       const isDue = state === "dueAgain" && !failure;
       this.#state = isDue ? "due" : "idle";
       this.#sweepAfter(isDue ? REACT_MS : SWEEP_MS);
@@ -341,7 +346,7 @@ export class DeletedTopics {
   }
 
   async #resumeIfInterrupted(tombstone: Tombstone): Promise<void> {
-    const { cluster, host, trace } = this.#options;
+    const { cluster, host, logger } = this.#options;
     const topic = this.#undeletedFrom(tombstone);
     if (topic === undefined) return;
     if (
@@ -353,7 +358,7 @@ export class DeletedTopics {
     const sinceMs = this.#incompleteSinceMs.get(topic.topicId) ?? nowMs;
     this.#incompleteSinceMs.set(topic.topicId, sinceMs);
     if (!cluster.isController || nowMs - sinceMs < INTERRUPTED_MS) return;
-    trace(`Completing the interrupted undelete of ${topic.name}`, INFO);
+    logger(`Completing the interrupted undelete of ${topic.name}`, INFO);
     await this.onInterrupted(tombstone, topic);
   }
 
@@ -393,7 +398,7 @@ export class DeletedTopics {
   }
 
   async #classify(log: RetiredLog): Promise<void> {
-    const { logDirs, host, trace } = this.#options;
+    const { logDirs, host, logger } = this.#options;
     const directory = logDirs.directories.find(({ retired }) =>
       retired.has(log)
     );
@@ -405,7 +410,7 @@ export class DeletedTopics {
       this.#sweepSoon();
     } else if (!this.#setAside.has(log)) {
       this.#setAside.add(log);
-      trace(
+      logger(
         `The log of ${log.topic}-${log.partition} (topic id ${log.topicId}) is set aside in "${log.place.path}": ` +
           "the metadata has no such replica, and no proof that it was deleted. If the coordinator has lost metadata, run kq cluster recover",
         ERROR,
@@ -414,7 +419,7 @@ export class DeletedTopics {
   }
 
   async #expire(directory: LogDirectory): Promise<void> {
-    const { host, trace } = this.#options;
+    const { host, logger } = this.#options;
     const logs = [...directory.retired].filter(isInTrash)
       .sort((a, b) => a.retiredMs - b.retiredMs);
     const turn = new JobTurn(host.clock);
@@ -427,8 +432,8 @@ export class DeletedTopics {
       // It may have been restored since the list was made.
       if (!directory.retired.has(log) || this.#isAwaited(log)) continue;
       const name = `${log.topic}-${log.partition}`;
-      if (isOver) trace(`Deleting ${name} from the trash`, INFO);
-      else {trace(
+      if (isOver) logger(`Deleting ${name} from the trash`, INFO);
+      else {logger(
           `Deleting ${name} from the trash early: "${directory.path}" is nearly full`,
         );}
       await directory.discard(log, isTight);

@@ -36,7 +36,7 @@ async function commit(
   topics: readonly string[],
 ): Promise<number[]> {
   const client = await broker.connect();
-  const answer = await client.call(COMMIT, 8, {
+  const response = await client.call(COMMIT, 8, {
     groupId,
     generationIdOrMemberEpoch: -1,
     memberId: "",
@@ -50,7 +50,7 @@ async function commit(
     })),
   });
   client.io.close();
-  return answer.topics.map(({ partitions }) => partitions[0].errorCode);
+  return response.topics.map(({ partitions }) => partitions[0].errorCode);
 }
 
 /** The topics that a group has offsets of, where its coordinator is ready. */

@@ -5,7 +5,7 @@
 // a shard is done with a topic, OffsetFetch for that topic gets a retriable error.
 
 import { decodeUtf8Lossy } from "../../platform/base/bytes.ts";
-import type { Trace } from "../../platform/base/trace.ts";
+import type { Logger } from "../../platform/base/logger.ts";
 import type { ClusterMembership } from "../../replication/controller/cluster.ts";
 import { find } from "../../replication/controller/metadata_recovery/history.ts";
 import { childrenOf } from "../../replication/controller/metadata_recovery/snapshot.ts";
@@ -38,7 +38,7 @@ export interface OffsetRestorerOptions {
   readonly znodes: ZnodeClient;
   readonly cluster: ClusterMembership;
   readonly groups: GroupCoordinator;
-  readonly trace: Trace;
+  readonly logger: Logger;
 }
 
 interface Restore extends Pick<TopicImage, "name" | "topicId"> {
@@ -123,7 +123,7 @@ export class OffsetRestorer {
   #report(error: unknown): void {
     if (this.#isClosed) return;
     const reason = error instanceof Error ? error.message : String(error);
-    this.#options.trace(
+    this.#options.logger(
       `Cannot restore the offsets of an undeleted topic, retrying: ${reason}`,
     );
   }

@@ -48,7 +48,7 @@ function onBroker(
       await client.sendRequest({ key: 3, version: 1 }, (body) => {
         body.int32(-1);
       });
-      const { topics } = await client.answer(metadataResponse, 1);
+      const { topics } = await client.respond(metadataResponse, 1);
       ok(topics.some((topic) => topic.name === "t"), "it answers on");
       ok(
         !broker.lines.some((line) => /^Failed to|stops after/.test(line)),
@@ -73,7 +73,7 @@ async function expectClose(
 }
 
 /** A body that does not decode, of an API whose response has no place for an error. */
-async function expectBodyRefused(
+async function expectBodyRejected(
   context: Context,
   api: { readonly key: number; readonly version: number },
   body: WriteBody,
@@ -93,8 +93,8 @@ async function expectInvalidRequest(
 ): Promise<void> {
   const client = await connect();
   await client.sendRequest({ key: 10, version }, body);
-  const answer = await client.answer(findCoordinatorResponse, version);
-  strictEqual(answer.errorCode, ErrorCode.INVALID_REQUEST);
+  const response = await client.respond(findCoordinatorResponse, version);
+  strictEqual(response.errorCode, ErrorCode.INVALID_REQUEST);
   client.close();
 }
 
@@ -176,7 +176,7 @@ onBroker(
   async ({ sim, connect, broker }) => {
     const client = await connect();
     await client.sendRequest({ key: 18, version: 0 }, () => {});
-    await client.answer(apiVersionsResponse, 0);
+    await client.respond(apiVersionsResponse, 0);
     await client.send(join(size(1000), [0, 3]));
     await sleep(sim.host.clock, 25_000);
     strictEqual(await client.next(), null);
@@ -188,17 +188,17 @@ onBroker(
 Deno.test("4: a listener whose kind of login is not served is not opened", async () => {
   const sim = simHost(22);
   await sim.run(async () => {
-    let refusal: unknown = null;
+    let rejection: unknown = null;
     try {
       await TestBroker.start(sim.host, {
         "listeners": "SASL_PLAINTEXT://127.0.0.1:9092",
         "security.inter.broker.protocol": "SASL_PLAINTEXT",
       });
     } catch (error) {
-      refusal = error;
+      rejection = error;
     }
-    ok(refusal instanceof ConfigError, String(refusal));
-    match(refusal.message, /^sasl\.enabled\.mechanisms: .*GSSAPI/);
+    ok(rejection instanceof ConfigError, String(rejection));
+    match(rejection.message, /^sasl\.enabled\.mechanisms: .*GSSAPI/);
     const address = { host: "127.0.0.1", port: 9092 };
     const outcome = await sim.host.net.connect(address).catch((error) =>
       error.kind
@@ -225,9 +225,9 @@ onBroker(
     for (const version of [99, 6, -1, -32768]) {
       const client = await context.connect();
       await client.send(header(18, version));
-      const answer = await client.answer(apiVersionsResponse, 0);
-      strictEqual(answer.errorCode, ErrorCode.UNSUPPORTED_VERSION);
-      const own = answer.apiKeys.find(({ apiKey }) => apiKey === 18);
+      const response = await client.respond(apiVersionsResponse, 0);
+      strictEqual(response.errorCode, ErrorCode.UNSUPPORTED_VERSION);
+      const own = response.apiKeys.find(({ apiKey }) => apiKey === 18);
       deepStrictEqual([own?.minVersion, own?.maxVersion], [0, 5]);
       client.close();
     }
@@ -241,8 +241,8 @@ onBroker(
     // Kafka has not released this version.
     const key = apiKeys.InitProducerId;
     await client.sendRequest({ key, version: 6 }, () => {});
-    const answer = await client.answer(initProducerIdResponse, 6);
-    strictEqual(answer.errorCode, ErrorCode.UNSUPPORTED_VERSION);
+    const response = await client.respond(initProducerIdResponse, 6);
+    strictEqual(response.errorCode, ErrorCode.UNSUPPORTED_VERSION);
     client.close();
     for (const version of [14, 50, -1]) {
       const bytes = requestFrame({ key: 3, version: 12 }, () => {});
@@ -257,11 +257,11 @@ onBroker(
   async (context) => {
     const before = ownBytes();
     for (const length of [2 ** 31 - 1, -2, 1000, -(2 ** 31)]) {
-      await expectBodyRefused(context, METADATA_CLASSIC, (body) => {
+      await expectBodyRejected(context, METADATA_CLASSIC, (body) => {
         body.int32(length);
       });
       // Produce: one topic, whose array of partitions has this length.
-      await expectBodyRefused(context, { key: 0, version: 3 }, (body) => {
+      await expectBodyRejected(context, { key: 0, version: 3 }, (body) => {
         body.int16(-1);
         body.int16(1);
         body.int32(1000);
@@ -296,7 +296,7 @@ onBroker(
       });
       // Metadata may ask for null topics, which means all; then for wrong flags.
       if (what.startsWith("null")) continue;
-      await expectBodyRefused(context, METADATA_FLEXIBLE, (body) => {
+      await expectBodyRejected(context, METADATA_FLEXIBLE, (body) => {
         body.raw(Uint8Array.from(bytes));
       });
     }
@@ -338,8 +338,8 @@ onBroker(
     await client.sendRequest({ key: 10, version: 3 }, (body) => {
       body.raw(Uint8Array.of(2, 0x61, 0, 1, 99, 2, 7, 7));
     });
-    const answer = await client.answer(findCoordinatorResponse, 3);
-    strictEqual(answer.errorCode, ErrorCode.NONE);
+    const response = await client.respond(findCoordinatorResponse, 3);
+    strictEqual(response.errorCode, ErrorCode.NONE);
   },
 );
 
@@ -377,7 +377,7 @@ onBroker(
         body.int16(name.length);
         body.raw(text(name));
       });
-      const { topics } = await client.answer(metadataResponse, 1);
+      const { topics } = await client.respond(metadataResponse, 1);
       strictEqual(topics[0].errorCode, ErrorCode.INVALID_TOPIC_EXCEPTION);
       client.close();
     }
@@ -396,15 +396,15 @@ onBroker(
       body.int16(-1);
       body.raw(Uint8Array.of(0, 0));
     });
-    const answer = await client.answer(initProducerIdResponse, 4);
-    strictEqual(answer.errorCode, ErrorCode.NONE);
+    const response = await client.respond(initProducerIdResponse, 4);
+    strictEqual(response.errorCode, ErrorCode.NONE);
     client.close();
     const old = await context.connect();
     await old.sendRequest(METADATA_CLASSIC, (body) => {
       body.int32(-1);
       body.raw(Uint8Array.of(1, 2, 3));
     });
-    strictEqual((await old.answer(metadataResponse, 1)).topics.length, 1);
+    strictEqual((await old.respond(metadataResponse, 1)).topics.length, 1);
   },
 );
 
@@ -431,7 +431,7 @@ onBroker(
       writer.patchInt32(0, writer.position - 4);
       const client = await context.connect();
       await client.send(writer.written());
-      strictEqual((await client.answer(metadataResponse, 1)).topics.length, 1);
+      strictEqual((await client.respond(metadataResponse, 1)).topics.length, 1);
       client.close();
     }
   },
@@ -463,9 +463,9 @@ onBroker(
     ok(after.external - before.external < 200 * MIB);
     const other = await connect();
     await other.send(request);
-    strictEqual((await other.answer(metadataResponse, 1)).topics.length, 101);
+    strictEqual((await other.respond(metadataResponse, 1)).topics.length, 101);
     for (let i = 0; i < 1000; i++) {
-      const { topics } = await client.answer(metadataResponse, 1);
+      const { topics } = await client.respond(metadataResponse, 1);
       strictEqual(topics.length, 101, `answer ${i}`);
     }
     await sending;

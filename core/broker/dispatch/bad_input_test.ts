@@ -75,10 +75,10 @@ async function exchange(
   await io.write(sent);
   const stream = new FrameStream(io, { frameMaxBytes: 1 << 20 });
   try {
-    const answer = await stream.next();
-    if (answer === null) return "closed";
+    const response = await stream.next();
+    if (response === null) return "closed";
     // InitProducerId: correlation id, tags of the header, throttle time, error code.
-    const reader = new Reader(answer, { position: 4 + 1 + 4 });
+    const reader = new Reader(response, { position: 4 + 1 + 4 });
     return reader.int16();
   } catch {
     return "closed";
@@ -178,12 +178,12 @@ Deno.test("a broker takes odd headers as Kafka does", async () => {
   await sim.run(async () => {
     const broker = await TestBroker.start(sim.host);
     const client = await broker.connect();
-    const answer = await client.call(
+    const response = await client.call(
       [findCoordinatorRequest, findCoordinatorResponse],
       0,
       { key: "a\0b".padEnd(32_767, "x") },
     );
-    strictEqual(answer.errorCode, ErrorCode.NONE);
+    strictEqual(response.errorCode, ErrorCode.NONE);
     const nullClientId = Uint8Array.of(
       ...[0, 0, 0, 10, 0, 18, 0, 0, 0, 0, 0, 9, 255, 255],
     );
@@ -233,12 +233,12 @@ Deno.test("a broker refuses timestamps that lie too far off", async () => {
       [nowMs - 60_000, ErrorCode.INVALID_TIMESTAMP],
     ];
     for (const [timestampMs, code] of cases) {
-      const answer = await produceOne(
+      const response = await produceOne(
         client,
         "t",
         batchOf(["a"], { timestampMs }),
       );
-      strictEqual(answer.errorCode, code, `${timestampMs - nowMs}`);
+      strictEqual(response.errorCode, code, `${timestampMs - nowMs}`);
     }
     await broker.stop();
   });

@@ -14,17 +14,17 @@
 
 import { AssertionError } from "../../platform/base/assert.ts";
 import { readInt16, readInt32 } from "../../platform/base/big_endian.ts";
-import { ERROR, stackOf } from "../../platform/base/trace.ts";
+import { ERROR, stackOf } from "../../platform/base/logger.ts";
 import type { ClusterImage } from "../../replication/metadata/cluster_image.ts";
 import type { BufferPool } from "../../platform/rpc/buffer_pool.ts";
 import { FrameError } from "../../platform/rpc/frame_reader.ts";
 import { FRAME_PREFIX_BYTES } from "../../platform/rpc/frame_stream.ts";
 import {
-  type Answer,
   type Completion,
   type FrameHandler,
   type Outcome,
-  PendingAnswer,
+  PendingReply,
+  type Reply,
   type ServerConnection,
 } from "../../platform/rpc/server_connection.ts";
 import { codecFor } from "../../platform/wire/kafka/codec.ts";
@@ -83,7 +83,7 @@ export class BrokerConnection implements ClientConnection {
   clientSoftwareName = "";
   clientSoftwareVersion = "";
   readonly login: SaslAuthenticator | null;
-  readonly rights: Authorizer;
+  readonly authorizer: Authorizer;
   /** By its certificate, where the listener goes by that. */
   readonly #certified: string;
   readonly #connection: ServerConnection;
@@ -98,7 +98,7 @@ export class BrokerConnection implements ClientConnection {
     this.firstRequestMs = connection.beganMs;
     this.login = login;
     this.#certified = certified ?? ANONYMOUS;
-    this.rights = new Authorizer(broker, this);
+    this.authorizer = new Authorizer(broker, this);
   }
 
   get principal(): string {
@@ -163,31 +163,31 @@ export function dispatcher(options: DispatchOptions): FrameHandler {
   return (frame, connection) => {
     const client = attached(connection, options);
     const verdict = client.login?.judge(frame) ?? "serve";
-    if (verdict === "token") return answerBare(client.login!, frame);
+    if (verdict === "token") return respondBare(client.login!, frame);
     const call = new Call(options, client, frame, byKey);
     if (verdict === "serve") return call.run();
-    const refusal = Promise.resolve(call.refuseBeforeLogin());
+    const rejection = Promise.resolve(call.rejectUnauthenticated());
     const reason = "it sent another request during authentication";
-    return new PendingAnswer(
-      refusal.finally(() => connection.finish(reason)),
+    return new PendingReply(
+      rejection.finally(() => connection.finish(reason)),
       false,
     );
   };
 }
 
 /** A token without Kafka's header is answered by one. */
-export function answerBare(
+export function respondBare(
   login: SaslAuthenticator,
   token: Uint8Array,
-): PendingAnswer {
-  const answer = login.answerBare(token).then((own) => {
+): PendingReply {
+  const response = login.respondBare(token).then((own) => {
     if (own === null) return null;
     const bytes = new Uint8Array(FRAME_PREFIX_BYTES + own.length);
     new DataView(bytes.buffer).setInt32(0, own.length);
     bytes.set(own, FRAME_PREFIX_BYTES);
     return { bytes, release: () => {} };
   });
-  return new PendingAnswer(answer, false);
+  return new PendingReply(response, false);
 }
 
 /** One request on its way. */
@@ -236,7 +236,7 @@ class Call implements Completion {
     this.#context = {
       broker: options.broker,
       connection,
-      authorizer: connection.rights,
+      authorizer: connection.authorizer,
       apiKey,
       apiVersion,
       correlationId: readInt32(frame, 4),
@@ -259,19 +259,19 @@ class Call implements Completion {
       ? undefined
       : produceOrder.pending(this.#connection);
     if (appended === undefined) return this.#start();
-    const answer = appended.then(() => {
+    const reply = appended.then(() => {
       this.#beganMs &&= this.#broker.host.clock.monotonicMs();
       const outcome = this.#start();
-      return outcome instanceof PendingAnswer ? outcome.answer() : outcome;
+      return outcome instanceof PendingReply ? outcome.respond() : outcome;
     });
-    return new PendingAnswer(answer, false);
+    return new PendingReply(reply, false);
   }
 
   #start(): Outcome {
     const { minVersion, maxVersion, key, request } = this.#api;
     const { apiVersion } = this.#context;
     if (apiVersion < minVersion || apiVersion > maxVersion) {
-      return this.#refuseVersion();
+      return this.#rejectVersion();
     }
     let body: unknown;
     try {
@@ -280,11 +280,11 @@ class Call implements Completion {
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
       this.#broker.metrics.malformedRequests++;
-      this.#broker.trace(
+      this.#broker.logger(
         `Rejected a request from ${this.#context.connection.peer}: ` +
           `${error.message}`,
       );
-      return this.#refuse(
+      return this.#reject(
         { errorCode: ErrorCode.INVALID_REQUEST, errorMessage: error.message },
         null,
         `a ${request.name} (key ${key}) that does not decode`,
@@ -300,7 +300,7 @@ class Call implements Completion {
   }
 
   /** The response for a client that must finish authenticating first. */
-  refuseBeforeLogin(): Answer | null {
+  rejectUnauthenticated(): Reply | null {
     const errorMessage = "The connection is not authenticated yet";
     const failure = { errorCode: ErrorCode.ILLEGAL_SASL_STATE, errorMessage };
     const { minVersion, maxVersion, request } = this.#api;
@@ -311,7 +311,7 @@ class Call implements Completion {
     try {
       // Many answers have a place for an error only in what was asked for.
       const body = codecFor(request, apiVersion).decode(this.#reader);
-      return this.#refuse(failure, body, errorMessage);
+      return this.#reject(failure, body, errorMessage);
     } catch (error) {
       throw error instanceof DecodeError ? new FrameError(errorMessage) : error;
     }
@@ -319,31 +319,31 @@ class Call implements Completion {
 
   #serve(body: unknown): Outcome {
     try {
-      this.#api.checkRights(body, this.#context.authorizer);
+      this.#api.checkPermissions(body, this.#context.authorizer);
       const response = this.#api.handle(body, this.#context);
       if (response instanceof Promise) {
         this.#noteBusy();
         this.#body = body;
         this.#watch.beginWaiting();
-        return new PendingAnswer(response, this.#api.letsNextStart, this);
+        return new PendingReply(response, this.#api.letsNextStart, this);
       }
-      return this.#answer(response, body);
+      return this.#respond(response, body);
     } catch (error) {
       return this.#fail(error, body);
     }
   }
 
-  complete(response: unknown): Answer | null {
+  complete(response: unknown): Reply | null {
     this.#watch.endWaiting();
     if (!this.#connection.isOpen) return null;
     try {
-      return this.#answer(response, this.#body);
+      return this.#respond(response, this.#body);
     } catch (error) {
       return this.#fail(error, this.#body);
     }
   }
 
-  recover(error: unknown): Answer | null {
+  recover(error: unknown): Reply | null {
     this.#watch.endWaiting();
     return this.#fail(error, this.#body);
   }
@@ -354,14 +354,14 @@ class Call implements Completion {
   }
 
   /** The response, with how long the client has to wait after it. */
-  #answer(response: unknown, body: unknown): Answer | null {
+  #respond(response: unknown, body: unknown): Reply | null {
     if (this.#beganMs === null || isOfFollower(this.#api, body)) {
-      return response === null ? this.#noAnswer() : this.#encode(response);
+      return response === null ? this.#noResponse() : this.#encode(response);
     }
     if (this.#busyMs === 0) this.#noteBusy();
     const waitMs = waitAfter(this.#api, this.#context, {
       requestBytes: this.#frame.length,
-      answerBytes: response === null
+      responseBytes: response === null
         ? 0
         : codecFor(this.#api.response, this.#context.apiVersion)
           .recordBytes(response as never),
@@ -370,26 +370,26 @@ class Call implements Completion {
     });
     if (waitMs > 0) this.#context.connection.quiet(waitMs);
     this.#watch.throttleMs = waitMs;
-    if (response === null) return this.#noAnswer();
+    if (response === null) return this.#noResponse();
     return this.#encode(
       waitMs > 0 ? { ...response as object, throttleTimeMs: waitMs } : response,
     );
   }
 
   /** The response for what a handler threw; throws again what no response can tell. */
-  #fail(error: unknown, body: unknown): Answer | null {
+  #fail(error: unknown, body: unknown): Reply | null {
     if (error instanceof FrameError || error instanceof AssertionError) {
       throw error;
     }
     const failure = failureOf(error);
     if (failure.errorCode === ErrorCode.UNKNOWN_SERVER_ERROR) {
       const { name } = this.#api.request;
-      this.#broker.trace(`Failed to serve ${name}: ${stackOf(error)}`, ERROR);
+      this.#broker.logger(`Failed to serve ${name}: ${stackOf(error)}`, ERROR);
     }
-    return this.#refuse(failure, body, failure.errorMessage);
+    return this.#reject(failure, body, failure.errorMessage);
   }
 
-  #refuse(failure: Failure, body: unknown, reason: string): Answer | null {
+  #reject(failure: Failure, body: unknown, reason: string): Reply | null {
     const response = this.#api.failure(failure, body, this.#context);
     if (response === null) throw new FrameError(reason);
     try {
@@ -397,12 +397,12 @@ class Call implements Completion {
     } catch (error) {
       // Its own fault: one client loses its connection by it, not all their broker.
       const { name } = this.#api.request;
-      this.#broker.trace(`Failed to reject ${name}: ${stackOf(error)}`, ERROR);
+      this.#broker.logger(`Failed to reject ${name}: ${stackOf(error)}`, ERROR);
       throw new FrameError(reason);
     }
   }
 
-  #refuseVersion(): Answer | null {
+  #rejectVersion(): Reply | null {
     const { name, versions } = this.#api.request;
     const { apiVersion } = this.#context;
     const errorMessage =
@@ -416,7 +416,7 @@ class Call implements Completion {
       errorCode: ErrorCode.UNSUPPORTED_VERSION,
       errorMessage,
     };
-    return this.#refuse(failure, null, errorMessage);
+    return this.#reject(failure, null, errorMessage);
   }
 
   #readHeader(): string | null {
@@ -433,12 +433,12 @@ class Call implements Completion {
     return new FrameError(reason);
   }
 
-  #noAnswer(): null {
-    this.#watch.answered(null);
+  #noResponse(): null {
+    this.#watch.onResponse(null);
     return null;
   }
 
-  #encode(response: unknown): Answer {
+  #encode(response: unknown): Reply {
     const { key, response: schema } = this.#api;
     const { apiVersion, correlationId } = this.#context;
     // ApiVersions is answered in version 0 where the client's is not served.
@@ -472,7 +472,7 @@ class Call implements Completion {
     }
     this.#connection.bytesOut += FRAME_PREFIX_BYTES + readInt32(bytes, 0);
     const watch = this.#watch;
-    watch.answered(response);
+    watch.onResponse(response);
     if (bytes.buffer !== buffer.buffer) {
       this.#pool.give(buffer); // It was too small, and the writer has left it.
       return { bytes, leftOut, watch, release: () => {} };

@@ -3,8 +3,8 @@ import { BrokerMetrics } from "../../platform/metrics/broker_metrics.ts";
 import { BufferPool } from "../../platform/rpc/buffer_pool.ts";
 import { FrameError } from "../../platform/rpc/frame_reader.ts";
 import {
-  type Answer,
-  PendingAnswer,
+  PendingReply,
+  type Reply,
   type ServerConnection,
 } from "../../platform/rpc/server_connection.ts";
 import { codecFor } from "../../platform/wire/kafka/codec.ts";
@@ -57,7 +57,7 @@ class Bench {
       log: { tells: () => false },
       monitoring: {},
       quotas: { has: () => false },
-      trace: (line: string) => this.lines.push(line),
+      logger: (line: string) => this.lines.push(line),
     } as unknown as Broker;
     this.#handler = dispatcher({
       certificates: { principalOf: () => null },
@@ -76,9 +76,9 @@ class Bench {
   read<M extends MessageSchema & { key: number }>(
     schema: M,
     version: number,
-    answer: unknown,
+    response: unknown,
   ): Infer<M> {
-    const { bytes, release } = answer as Answer;
+    const { bytes, release } = response as Reply;
     const view = new DataView(bytes.buffer, bytes.byteOffset);
     strictEqual(view.getInt32(0), bytes.length - 4);
     const reader = new Reader(bytes.slice(4));
@@ -131,32 +131,32 @@ Deno.test("dispatch gives the handler what the header says, and sends its answer
     );
     return { coordinators: [] };
   })]);
-  const answer = bench.send(coordinatorFrame());
+  const response = bench.send(coordinatorFrame());
   deepStrictEqual(seen, [10, 4, 77, "me"]);
   deepStrictEqual(
-    bench.read(findCoordinatorResponse, 4, answer).coordinators,
+    bench.read(findCoordinatorResponse, 4, response).coordinators,
     [],
   );
   strictEqual(bench.metrics.request("FindCoordinator").bytes.count, 1);
 });
 
 Deno.test("dispatch answers a thrown KafkaError with its code, at once or later", async () => {
-  const refuse = () => {
+  const reject = () => {
     throw new KafkaError("COORDINATOR_NOT_AVAILABLE", "not now");
   };
-  const now = new Bench([coordinator(refuse)]);
+  const now = new Bench([coordinator(reject)]);
   const later = new Bench([
-    coordinator(() => Promise.resolve().then(refuse)),
+    coordinator(() => Promise.resolve().then(reject)),
   ]);
-  const pending = later.send(coordinatorFrame()) as PendingAnswer;
-  ok(pending instanceof PendingAnswer);
+  const pending = later.send(coordinatorFrame()) as PendingReply;
+  ok(pending instanceof PendingReply);
   strictEqual(pending.letsNextStart, false);
-  const answers: [Bench, unknown][] = [
+  const responses: [Bench, unknown][] = [
     [now, now.send(coordinatorFrame())],
-    [later, await pending.answer()],
+    [later, await pending.respond()],
   ];
-  for (const [bench, answer] of answers) {
-    const { coordinators } = bench.read(findCoordinatorResponse, 4, answer);
+  for (const [bench, response] of responses) {
+    const { coordinators } = bench.read(findCoordinatorResponse, 4, response);
     strictEqual(coordinators[0].errorCode, ErrorCode.COORDINATOR_NOT_AVAILABLE);
     strictEqual(coordinators[0].errorMessage, "not now");
     strictEqual(
@@ -171,8 +171,8 @@ Deno.test("dispatch answers an unexpected error with UNKNOWN_SERVER_ERROR and tr
   const bench = new Bench([coordinator(() => {
     throw new TypeError("oops");
   })]);
-  const answer = bench.send(coordinatorFrame());
-  const { coordinators } = bench.read(findCoordinatorResponse, 4, answer);
+  const response = bench.send(coordinatorFrame());
+  const { coordinators } = bench.read(findCoordinatorResponse, 4, response);
   strictEqual(coordinators[0].errorCode, ErrorCode.UNKNOWN_SERVER_ERROR);
   ok(bench.lines[0].includes("TypeError: oops"), bench.lines[0]);
 });
@@ -180,8 +180,8 @@ Deno.test("dispatch answers an unexpected error with UNKNOWN_SERVER_ERROR and tr
 Deno.test("dispatch answers a body that does not decode with INVALID_REQUEST", () => {
   const bench = new Bench([coordinator(() => ({ coordinators: [] }))]);
   const whole = coordinatorFrame();
-  const answer = bench.send(whole.subarray(0, whole.length - 2));
-  const { coordinators } = bench.read(findCoordinatorResponse, 4, answer);
+  const response = bench.send(whole.subarray(0, whole.length - 2));
+  const { coordinators } = bench.read(findCoordinatorResponse, 4, response);
   strictEqual(coordinators[0].errorCode, ErrorCode.INVALID_REQUEST);
   strictEqual(bench.metrics.malformedRequests, 1);
 });
@@ -195,8 +195,8 @@ Deno.test("dispatch lets old versions have bytes after the body, as old clients 
     }),
   ]);
   const frame = Uint8Array.from([...coordinatorFrame(1), 0, 0]);
-  const answer = bench.read(findCoordinatorResponse, 1, bench.send(frame));
-  strictEqual(answer.errorCode, 15);
+  const response = bench.read(findCoordinatorResponse, 1, bench.send(frame));
+  strictEqual(response.errorCode, 15);
 });
 
 Deno.test("dispatch ignores bytes after a flexible body", () => {
@@ -208,8 +208,8 @@ Deno.test("dispatch ignores bytes after a flexible body", () => {
     }),
   ]);
   const frame = Uint8Array.from([...coordinatorFrame(), 1, 0, 0]);
-  const answer = bench.read(findCoordinatorResponse, 4, bench.send(frame));
-  deepStrictEqual(answer.coordinators, []);
+  const response = bench.read(findCoordinatorResponse, 4, bench.send(frame));
+  deepStrictEqual(response.coordinators, []);
   strictEqual(bench.metrics.malformedRequests, 0);
 });
 
@@ -308,13 +308,13 @@ Deno.test("ApiVersions lists what is served, and the features that are turned on
   apis.push(apiVersions(() => apis));
   for (let version = 0; version <= 5; version++) {
     const bench = new Bench(apis);
-    const answer = bench.send(encodeRequestFrame(apiVersionsRequest, {
+    const response = bench.send(encodeRequestFrame(apiVersionsRequest, {
       version,
       correlationId: 77,
       clientId: null,
       body: version >= 3 ? CLIENT : {},
     }));
-    const body = bench.read(apiVersionsResponse, version, answer);
+    const body = bench.read(apiVersionsResponse, version, response);
     strictEqual(body.errorCode, ErrorCode.NONE);
     deepStrictEqual(body.apiKeys, [{
       apiKey: 18,
@@ -339,13 +339,13 @@ Deno.test("ApiVersions has no features to use beside a broker that has none", ()
   const apis: ServedApi[] = [...shareApis];
   apis.push(apiVersions(() => apis));
   const bench = new Bench(apis, true);
-  const answer = bench.send(encodeRequestFrame(apiVersionsRequest, {
+  const response = bench.send(encodeRequestFrame(apiVersionsRequest, {
     version: 3,
     correlationId: 77,
     clientId: null,
     body: CLIENT,
   }));
-  const body = bench.read(apiVersionsResponse, 3, answer);
+  const body = bench.read(apiVersionsResponse, 3, response);
   deepStrictEqual([body.supportedFeatures, body.finalizedFeatures], [[], []]);
   deepStrictEqual(body.apiKeys.map(({ apiKey }) => apiKey), [18]);
 });
@@ -355,7 +355,7 @@ Deno.test("ApiVersions tells of kq's own APIs to kq's clients only", () => {
   apis.push(apiVersions(() => apis));
   const keysFor = (clientSoftwareName: string, version = 3) => {
     const bench = new Bench(apis);
-    const answer = bench.send(encodeRequestFrame(apiVersionsRequest, {
+    const response = bench.send(encodeRequestFrame(apiVersionsRequest, {
       version,
       correlationId: 77,
       clientId: null,
@@ -363,7 +363,7 @@ Deno.test("ApiVersions tells of kq's own APIs to kq's clients only", () => {
         ? { clientSoftwareName, clientSoftwareVersion: "1" }
         : {},
     }));
-    const body = bench.read(apiVersionsResponse, version, answer);
+    const body = bench.read(apiVersionsResponse, version, response);
     return body.apiKeys.map(({ apiKey }) => apiKey);
   };
   deepStrictEqual(keysFor("kq"), [18, 15000]);
@@ -375,12 +375,12 @@ Deno.test("ApiVersions refuses a client that names itself badly", () => {
   const apis: ServedApi[] = [];
   apis.push(apiVersions(() => apis));
   const bench = new Bench(apis);
-  const answer = bench.send(encodeRequestFrame(apiVersionsRequest, {
+  const response = bench.send(encodeRequestFrame(apiVersionsRequest, {
     version: 3,
     correlationId: 77,
     clientId: null,
     body: { clientSoftwareName: "-bad-", clientSoftwareVersion: "1" },
   }));
-  const body = bench.read(apiVersionsResponse, 3, answer);
+  const body = bench.read(apiVersionsResponse, 3, response);
   strictEqual(body.errorCode, ErrorCode.INVALID_REQUEST);
 });

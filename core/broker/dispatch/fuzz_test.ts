@@ -70,10 +70,10 @@ Deno.test(`a broker survives ${FRAME_COUNT} damaged frames of every API (seed ${
     const fuzzer = new Fuzzer(sim, broker);
     await fuzzer.run();
     ok(fuzzer.seenKeys.size === servedApis.length, "not every API was met");
-    ok(fuzzer.answeredCount > FRAME_COUNT / 4, `${fuzzer.answeredCount}`);
+    ok(fuzzer.responseCount > FRAME_COUNT / 4, `${fuzzer.responseCount}`);
     ok(fuzzer.closedCount > FRAME_COUNT / 100, `${fuzzer.closedCount}`);
     console.log(
-      `${fuzzer.answeredCount} answered, ${fuzzer.closedCount} closed`,
+      `${fuzzer.responseCount} answered, ${fuzzer.closedCount} closed`,
     );
     strictEqual(await broker.stop(), true);
     // What the frames left on the disk is a broker's state like any other.
@@ -87,7 +87,7 @@ Deno.test(`a broker survives ${FRAME_COUNT} damaged frames of every API (seed ${
 
 class Fuzzer {
   readonly seenKeys = new Set<number>();
-  answeredCount = 0;
+  responseCount = 0;
   closedCount = 0;
   readonly #sim: SimHost;
   readonly #broker: TestBroker;
@@ -135,7 +135,7 @@ class Fuzzer {
     const outcome = await client.exchange(bytes);
     const apiKey = bytes.length < 2 ? -1 : bytes[0] << 8 | bytes[1];
     if (outcome === "answered") {
-      this.answeredCount += 1;
+      this.responseCount += 1;
       return;
     }
     if (outcome === "silent") {
@@ -252,17 +252,17 @@ class FuzzClient {
   async exchange(bytes: Uint8Array): Promise<Outcome> {
     await this.write(framed(bytes, bytes.length));
     await this.write(SENTINEL);
-    let answerCount = 0;
+    let responseCount = 0;
     for (;;) {
       const frame = await this.#within(PATIENCE_MS, this.#next());
       if (frame === "late") return "waiting";
       if (frame === null) return "closed";
       const view = new DataView(frame.buffer, frame.byteOffset);
       if (frame.length >= 4 && view.getInt32(0) === SENTINEL_ID) {
-        return answerCount === 0 ? "silent" : "answered";
+        return responseCount === 0 ? "silent" : "answered";
       }
-      answerCount += 1;
-      ok(answerCount <= 1, "one frame got more than one answer");
+      responseCount += 1;
+      ok(responseCount <= 1, "one frame got more than one answer");
     }
   }
 

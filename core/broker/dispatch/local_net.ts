@@ -64,7 +64,7 @@ async function respond(
   ];
   const api = apis.find(({ key }) => key === apiKey)!;
   const authorizer = new Authorizer(
-    { access: null, trace: broker.trace },
+    { access: null, logger: broker.logger },
     connection,
   );
   const context = {

@@ -49,7 +49,7 @@ export class DownConversion {
   readonly #start: number;
 
   constructor(wanted: readonly WantedPartition[], context: RequestContext) {
-    const { host, workers, answerRoomBytes } = context.broker;
+    const { host, workers, responseBudgetBytes } = context.broker;
     this.#context = context;
     let largestBytes = RESPONSE_BYTES_MAX;
     let totalBytes = 0;
@@ -58,7 +58,7 @@ export class DownConversion {
       totalBytes += maxBytes;
     }
     // Jobs in progress will need room for their responses too.
-    const roomBytes = answerRoomBytes() - workers.pendingBytes;
+    const roomBytes = responseBudgetBytes() - workers.pendingBytes;
     this.maxBytes = Math.min(largestBytes, Math.max(ROOM_BYTES_MIN, roomBytes));
     this.#start =
       context.apiVersion < WHOLE_BATCH_SINCE && totalBytes > this.maxBytes
@@ -69,12 +69,12 @@ export class DownConversion {
 
   /**
    * @param found In the order of `wanted`.
-   * @param refuse Turns an error into a partition's result.
+   * @param reject Turns an error into a partition's result.
    * @returns The results with their records, in the order of the request.
    */
   convert(
     found: readonly Found[],
-    refuse: (wanted: WantedPartition, error: unknown) => PartitionRead,
+    reject: (wanted: WantedPartition, error: unknown) => PartitionRead,
   ): Promise<Found[]> {
     const isOffloaded = this.#context.broker.workers.accepts(
       BYTE_US * found.reduce((sum, { read }) => sum + read.logBytes, 0),
@@ -90,7 +90,7 @@ export class DownConversion {
           const recordBytes = records.length;
           return { ...each, read: { ...read, recordBytes, fields } };
         } catch (error) {
-          return { ...each, read: refuse(wanted, error) };
+          return { ...each, read: reject(wanted, error) };
         }
       }),
     );

@@ -20,7 +20,7 @@ import type {
 import type { InferInput } from "../../platform/wire/kafka/schema.ts";
 import type { RequestContext } from "../api/context.ts";
 import { CurrentLeaders } from "./current_leaders.ts";
-import { refusalOf } from "../common/error_response.ts";
+import { rejectionOf } from "../common/error_response.ts";
 import { INITIAL_EPOCH } from "../../platform/wire/kafka/fetch_session_epoch.ts";
 import type {
   FollowerId,
@@ -60,7 +60,7 @@ interface Found {
 }
 
 /** Handles a follower's fetch. */
-export function answerFollower(
+export function respondToFollower(
   follower: FollowerId,
   request: FetchRequest,
   context: RequestContext,
@@ -69,7 +69,7 @@ export function answerFollower(
   const open = followerReads.open(follower, request, context.apiVersion);
   return typeof open === "number"
     ? { errorCode: open, responses: [] }
-    : new FollowerFetch(open, follower, request, context).answer();
+    : new FollowerFetch(open, follower, request, context).respond();
 }
 
 /** One request, which may look several times. */
@@ -99,20 +99,20 @@ class FollowerFetch {
     this.#isFull = request.sessionEpoch <= INITIAL_EPOCH;
     this.#maxBytes = Math.max(
       0,
-      Math.min(request.maxBytes, context.broker.answerRoomBytes()),
+      Math.min(request.maxBytes, context.broker.responseBudgetBytes()),
     );
   }
 
-  answer(): Response | Promise<Response> {
+  respond(): Response | Promise<Response> {
     if (this.#look() || this.#request.maxWaitMs <= 0) return this.#respond();
     const { connection, broker: { purgatory } } = this.#context;
     const { maxWaitMs } = this.#request;
-    return new Promise((done, refuse) => {
+    return new Promise((done, reject) => {
       const finish = () => {
         try {
           done(this.#respond());
         } catch (error) {
-          refuse(error);
+          reject(error);
         }
       };
       purgatory.add(
@@ -173,7 +173,7 @@ class FollowerFetch {
     const { throttle } = this.#context.broker.followerReads;
     const { usesTopicIds } = this.#open.session;
     if (partition === null) {
-      return refused(
+      return rejected(
         followed,
         usesTopicIds
           ? ErrorCode.UNKNOWN_TOPIC_ID
@@ -216,19 +216,19 @@ class FollowerFetch {
       }
       return foundOf(followed, partition, read);
     } catch (error) {
-      const { errorCode } = refusalOf(
+      const { errorCode } = rejectionOf(
         error,
         this.#context.broker,
         `read ${topicKey}-${index} for broker ${this.#follower.brokerId}`,
       );
-      return refused(followed, errorCode);
+      return rejected(followed, errorCode);
     }
   }
 
   #respond(): Response {
     const { session } = this.#open;
     const { broker } = this.#context;
-    broker.followerReads.answered(this.#open);
+    broker.followerReads.onResponse(this.#open);
     const leaders = new CurrentLeaders(this.#context, LEADERS_SINCE);
     const topics = new Map<string, PartitionResponse[]>();
     for (const each of this.#found) {
@@ -236,8 +236,8 @@ class FollowerFetch {
       if (each.isHeld && !this.#isFull && this.#isYoung(followed)) continue;
       if (each.isStarved && !this.#isFull) continue;
       const isNews = this.#isFull || each.isNews || each.bytes > 0 ||
-        highWatermark !== followed.toldHighWatermark ||
-        startOffset !== followed.toldStartOffset;
+        highWatermark !== followed.sentHighWatermark ||
+        startOffset !== followed.sentStartOffset;
       if (!each.isStarved) {
         session.sent(followed, { highWatermark, startOffset });
       }
@@ -276,8 +276,8 @@ class FollowerFetch {
   /** Whether it is held back for the first time: the next answer says what is wrong. */
   #isYoung(followed: Followed<Partition>): boolean {
     if (this.#isHurried) return true;
-    const isFirstTime = followed.toldHighWatermark !== HELD;
-    followed.toldHighWatermark = HELD;
+    const isFirstTime = followed.sentHighWatermark !== HELD;
+    followed.sentHighWatermark = HELD;
     return isFirstTime;
   }
 }
@@ -301,8 +301,8 @@ function foundOf(
     startOffset: read.hasDivergingEpoch ? -1 : read.logStartOffset,
     // DeleteRecords waits until the followers have advanced their log start offsets.
     isNews: read.hasDivergingEpoch ||
-      (followed.toldStartOffset >= 0 &&
-        followed.toldStartOffset < read.logStartOffset),
+      (followed.sentStartOffset >= 0 &&
+        followed.sentStartOffset < read.logStartOffset),
     isHeld: false,
     isStarved: read.logBytes === 0 && !read.hasDivergingEpoch &&
       followed.fetchOffset < (partition.log?.writtenEndOffset ?? 0),
@@ -310,7 +310,7 @@ function foundOf(
   };
 }
 
-function refused(followed: Followed<Partition>, errorCode: number): Found {
+function rejected(followed: Followed<Partition>, errorCode: number): Found {
   const isHeld = AHEAD.has(errorCode);
   return {
     followed,

@@ -15,7 +15,7 @@ import {
 } from "../../platform/wire/writer.ts";
 import type { RemoteLogs } from "../common/remote_logs.ts";
 import type {
-  AnsweredPartition,
+  ResponsePartition,
   WantedPartition,
 } from "../common/fetch_sessions.ts";
 import type { Partition } from "../../replication/replicas/partition.ts";
@@ -36,7 +36,7 @@ const ZSTD_SINCE = 10;
 export const WHOLE_BATCH_SINCE = 3;
 
 /** What was found, and the fields that say so. */
-export interface PartitionRead extends AnsweredPartition {
+export interface PartitionRead extends ResponsePartition {
   /** Size of the records as they lie in the log, which the request's limits count. */
   readonly logBytes: number;
   /** Whether waiting cannot add to them; see `LogRead`. */

@@ -20,8 +20,8 @@ export function placeOfReader(
   reader: { readonly rack: string; readonly fetchOffset: number },
   { broker, connection, apiVersion }: RequestContext,
 ): number | null {
-  const { leaderState: term } = partition;
-  if (term === null || reader.rack === "") return null;
+  const { leaderState } = partition;
+  if (leaderState === null || reader.rack === "") return null;
   if (apiVersion < ANY_REPLICA_SINCE) return null;
   if (broker.config["replica.selector.class"] !== RACK_AWARE) return null;
   const { brokers } = broker.cluster.image;
@@ -35,5 +35,5 @@ export function placeOfReader(
         ? null
         : found.rack;
     },
-  }, term.followers.values());
+  }, leaderState.followers.values());
 }

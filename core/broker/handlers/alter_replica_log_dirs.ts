@@ -12,7 +12,7 @@ import {
 } from "../../platform/wire/kafka/messages/alter_replica_log_dirs.ts";
 import type { Broker } from "../api/broker.ts";
 import { serve } from "../api/context.ts";
-import { failureOf, refusalOf } from "../common/error_response.ts";
+import { failureOf, rejectionOf } from "../common/error_response.ts";
 
 interface Wanted {
   readonly topic: string;
@@ -26,14 +26,14 @@ export const alterReplicaLogDirs = serve(
   {
     requires: [["Alter", "Cluster"]],
     handle: (request, { broker }) =>
-      answer(request, (wanted) => codeOf(broker, wanted)),
+      respond(request, (wanted) => codeOf(broker, wanted)),
     failure: ({ errorCode }, request) =>
-      request === null ? null : answer(request, () => errorCode),
+      request === null ? null : respond(request, () => errorCode),
   },
 );
 
 /** Topics come once each, however many directories name them. */
-function answer(
+function respond(
   { dirs }: AlterReplicaLogDirsRequest,
   codeOf: (wanted: Wanted) => number,
 ) {
@@ -68,7 +68,7 @@ function codeOf(broker: Broker, wanted: Wanted): number {
   } catch (error) {
     const { errorCode } = error instanceof KafkaError
       ? failureOf(error)
-      : refusalOf(error, broker, `move ${topic}-${partition}`);
+      : rejectionOf(error, broker, `move ${topic}-${partition}`);
     return errorCode;
   }
 }

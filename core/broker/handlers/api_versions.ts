@@ -44,7 +44,7 @@ export function apiVersions(served: () => readonly ServedApi[]): ServedApi {
         connection.clientSoftwareName = request.clientSoftwareName;
         connection.clientSoftwareVersion = request.clientSoftwareVersion;
       }
-      connection.login?.versionsTold();
+      connection.login?.onApiVersionsSent();
       return {
         errorCode: ErrorCode.NONE,
         apiKeys: ranges(connection.clientSoftwareName, isMixed),

@@ -62,9 +62,9 @@ function onTopic(
         broker.broker.partitions.get("t", 0).log!.logEndOffset;
       await test({ broker, client, logEnd });
       const end = logEnd();
-      const answer = await produceOne(client, "t", batchOf(["fine"]));
-      strictEqual(answer.errorCode, ErrorCode.NONE, "it takes good records");
-      strictEqual(answer.baseOffset, end);
+      const response = await produceOne(client, "t", batchOf(["fine"]));
+      strictEqual(response.errorCode, ErrorCode.NONE, "it takes good records");
+      strictEqual(response.baseOffset, end);
       ok(
         !broker.lines.some((line) => /^Failed to|stops after/.test(line)),
         broker.lines.join("\n"),
@@ -75,7 +75,7 @@ function onTopic(
 }
 
 /** Records that are refused with one of some codes, and leave nothing behind. */
-async function expectRefused(
+async function expectRejected(
   { client, logEnd }: Context,
   what: string,
   { records, codes, version }: {
@@ -85,9 +85,12 @@ async function expectRefused(
   },
 ): Promise<void> {
   const end = logEnd();
-  const answer = await produceOne(client, "t", records, { version });
-  ok(codes.includes(answer.errorCode), `${what}: answered ${answer.errorCode}`);
-  strictEqual(answer.baseOffset, -1, what);
+  const response = await produceOne(client, "t", records, { version });
+  ok(
+    codes.includes(response.errorCode),
+    `${what}: answered ${response.errorCode}`,
+  );
+  strictEqual(response.baseOffset, -1, what);
   strictEqual(logEnd(), end, `${what}: something was appended`);
 }
 
@@ -126,15 +129,15 @@ onTopic(
   "13: acks that do not exist are refused",
   async ({ client, logEnd }) => {
     for (const acks of [2, -2, 32767]) {
-      const answer = await produceOne(client, "t", batchOf(["a"]), { acks });
-      strictEqual(answer.errorCode, ErrorCode.INVALID_REQUIRED_ACKS);
+      const response = await produceOne(client, "t", batchOf(["a"]), { acks });
+      strictEqual(response.errorCode, ErrorCode.INVALID_REQUIRED_ACKS);
     }
     strictEqual(logEnd(), 0);
   },
 );
 
 onTopic("13: two batches for one partition are refused", async (context) => {
-  await expectRefused(context, "two batches", {
+  await expectRejected(context, "two batches", {
     records: joined(batchOf(["a"]), batchOf(["b"])),
     codes: [ErrorCode.INVALID_RECORD],
   });
@@ -144,7 +147,7 @@ onTopic(
   "14: batch lengths that are negative, too small or past the end are corrupt",
   async (context) => {
     for (const length of [-1, -(2 ** 31), 0, 48, 1000, 2 ** 31 - 1]) {
-      await expectRefused(context, `length ${length}`, {
+      await expectRejected(context, `length ${length}`, {
         records: changed(
           (_, view) => view.setInt32(BATCH_LENGTH_POSITION, length),
           { isSealed: false },
@@ -153,7 +156,7 @@ onTopic(
       });
     }
     for (const byteCount of [1, 16, 17, 60]) {
-      await expectRefused(context, `${byteCount} bytes`, {
+      await expectRejected(context, `${byteCount} bytes`, {
         records: batchOf(["a"]).slice(0, byteCount),
         codes: byteCount < 17
           ? [ErrorCode.INVALID_RECORD] // There is no batch at all.
@@ -164,7 +167,7 @@ onTopic(
 );
 
 onTopic("15: wrong checksums and magics are refused", async (context) => {
-  await expectRefused(context, "checksum", {
+  await expectRejected(context, "checksum", {
     records: changed((bytes) => bytes[70] ^= 1, { isSealed: false }),
     codes: [ErrorCode.CORRUPT_MESSAGE],
   });
@@ -179,7 +182,7 @@ onTopic("15: wrong checksums and magics are refused", async (context) => {
       [0x80, corrupt],
     ] as const
   ) {
-    await expectRefused(context, `magic ${magic}`, {
+    await expectRejected(context, `magic ${magic}`, {
       records: changed((bytes) => bytes[MAGIC_POSITION] = magic),
       codes,
     });
@@ -191,13 +194,13 @@ onTopic(
   async (context) => {
     const codes = [ErrorCode.INVALID_RECORD];
     for (const count of [-1, 0, 2, 4, 2 ** 31 - 1]) {
-      await expectRefused(context, `count ${count}`, {
+      await expectRejected(context, `count ${count}`, {
         records: changed((_, view) =>
           view.setInt32(RECORD_COUNT_POSITION, count)
         ),
         codes,
       });
-      await expectRefused(context, `count and last offset ${count}`, {
+      await expectRejected(context, `count and last offset ${count}`, {
         records: changed((_, view) => {
           view.setInt32(RECORD_COUNT_POSITION, count);
           view.setInt32(LAST_OFFSET_DELTA_POSITION, count - 1);
@@ -206,7 +209,7 @@ onTopic(
       });
     }
     for (const delta of [-1, 1, 3, 2 ** 31 - 1]) {
-      await expectRefused(context, `last offset delta ${delta}`, {
+      await expectRejected(context, `last offset delta ${delta}`, {
         records: changed((_, view) =>
           view.setInt32(LAST_OFFSET_DELTA_POSITION, delta)
         ),
@@ -216,12 +219,12 @@ onTopic(
     // Records start with: length, attributes, timestamp delta, offset delta.
     const offsetDelta = BATCH_HEADER_BYTES + 3;
     for (const zigzag of [2, 4, 1]) {
-      await expectRefused(context, `offset delta ${zigzag}`, {
+      await expectRejected(context, `offset delta ${zigzag}`, {
         records: changed((bytes) => bytes[offsetDelta] = zigzag),
         codes,
       });
     }
-    await expectRefused(context, "base offset 5", {
+    await expectRejected(context, "base offset 5", {
       records: changed((_, view) => view.setBigInt64(0, 5n)),
       codes,
     });
@@ -253,11 +256,11 @@ onTopic(
     ];
     for (const [what, record] of wrong) {
       const content = Uint8Array.from(record);
-      await expectRefused(context, what, {
+      await expectRejected(context, what, {
         records: batchAround(content),
         codes: [ErrorCode.INVALID_RECORD],
       });
-      await expectRefused(context, `${what}, compressed`, {
+      await expectRejected(context, `${what}, compressed`, {
         records: batchAround(gzipSync(content), { compressionId: 1 }),
         codes: [ErrorCode.INVALID_RECORD],
       });
@@ -269,7 +272,7 @@ onTopic(
   "18: unknown compressions, and data that does not decompress, are refused",
   async (context) => {
     for (const compressionId of [5, 6, 7]) {
-      await expectRefused(context, `compression ${compressionId}`, {
+      await expectRejected(context, `compression ${compressionId}`, {
         records: batchAround(Uint8Array.of(14, 0, 0, 0, 1, 2, 0x61, 0), {
           compressionId,
         }),
@@ -279,14 +282,14 @@ onTopic(
     const noise = new Uint8Array(200).map((_, i) => (i * 151 + 87) & 0xff);
     for (const compressionId of [1, 2, 3, 4]) {
       for (const content of [noise, new Uint8Array(0), new Uint8Array(30)]) {
-        await expectRefused(context, `compression ${compressionId} of noise`, {
+        await expectRejected(context, `compression ${compressionId} of noise`, {
           records: batchAround(content, { compressionId }),
           codes: [ErrorCode.CORRUPT_MESSAGE],
         });
       }
     }
     const cut = gzipSync(new Uint8Array(1000)).subarray(0, 20);
-    await expectRefused(context, "a gzip stream that ends early", {
+    await expectRejected(context, "a gzip stream that ends early", {
       records: batchAround(cut, { compressionId: 1 }),
       codes: [ErrorCode.CORRUPT_MESSAGE],
     });
@@ -306,7 +309,7 @@ onTopic(
     for (const [what, compressionId, data] of bombs) {
       const before = ownBytes();
       ok(data.length < MIB, `${what} bomb of ${data.length} bytes`);
-      await expectRefused(context, what, {
+      await expectRejected(context, what, {
         records: batchAround(data, { compressionId }),
         codes: [ErrorCode.MESSAGE_TOO_LARGE],
       });
@@ -344,7 +347,7 @@ onTopic(
     ];
     const before = ownBytes();
     for (const [what, compressionId, data] of claims) {
-      await expectRefused(context, what, {
+      await expectRejected(context, what, {
         records: batchAround(Uint8Array.from(data), { compressionId }),
         codes: [
           ErrorCode.CORRUPT_MESSAGE,
@@ -387,7 +390,7 @@ onTopic(
       version: 2,
     });
     strictEqual(isOpaque.errorCode, ErrorCode.NONE, "a value may be anything");
-    await expectRefused(context, "a wrapper in a wrapper", {
+    await expectRejected(context, "a wrapper in a wrapper", {
       records: wrapped(inner),
       version: 2,
       codes: [
@@ -427,12 +430,12 @@ onTopic(
 onTopic(
   "20: batches over the limit, and times far away, are refused",
   async (context) => {
-    await expectRefused(context, "5,000 bytes", {
+    await expectRejected(context, "5,000 bytes", {
       records: batchOf(["x".repeat(5000)]),
       codes: [ErrorCode.MESSAGE_TOO_LARGE],
     });
     const nowMs = context.broker.broker.host.clock.wallMs();
-    await expectRefused(context, "in two days", {
+    await expectRejected(context, "in two days", {
       records: batchOf(["a"], { timestampMs: nowMs + 2 * 86_400_000 }),
       codes: [ErrorCode.INVALID_TIMESTAMP],
     });
@@ -458,13 +461,13 @@ onTopic(
 onTopic(
   "21: control batches and transactions from nowhere are refused",
   async (context) => {
-    await expectRefused(context, "a control batch", {
+    await expectRejected(context, "a control batch", {
       records: changed((bytes) =>
         bytes[ATTRIBUTES_POSITION + 1] = CONTROL_FLAG
       ),
       codes: [ErrorCode.INVALID_RECORD],
     });
-    await expectRefused(context, "a transaction", {
+    await expectRejected(context, "a transaction", {
       records: batchOf(["a"], {
         producerId: 1,
         producerEpoch: 0,
@@ -473,7 +476,7 @@ onTopic(
       }),
       codes: [ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED],
     });
-    await expectRefused(context, "a transaction without a producer", {
+    await expectRejected(context, "a transaction without a producer", {
       records: changed((bytes) =>
         bytes[ATTRIBUTES_POSITION + 1] = TRANSACTIONAL_FLAG
       ),
@@ -492,7 +495,7 @@ onTopic("22: every batch is looked at, not only the first", async (context) => {
     baseSequence: 0,
     isTransactional: true,
   });
-  await expectRefused(context, "a second batch", {
+  await expectRejected(context, "a second batch", {
     records: joined(batchOf(["a"]), transactional),
     codes: [ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED],
   });
@@ -530,8 +533,8 @@ onTopic(
         producerEpoch: 0,
         baseSequence,
       });
-      const answer = await produceOne(context.client, "t", batch);
-      return [answer.errorCode, answer.baseOffset];
+      const response = await produceOne(context.client, "t", batch);
+      return [response.errorCode, response.baseOffset];
     };
     strictEqual(await producerIds.next(), 0);
     deepStrictEqual(await send(1, 10), [ErrorCode.NONE, 0]);
@@ -553,8 +556,8 @@ onTopic(
     const numbered = (baseSequence: number, producerEpoch = 3) =>
       batchOf(["a", "b"], { producerId: 40, producerEpoch, baseSequence });
     const send = async (batch: Uint8Array) => {
-      const answer = await produceOne(client, "t", batch);
-      return [answer.errorCode, answer.baseOffset];
+      const response = await produceOne(client, "t", batch);
+      return [response.errorCode, response.baseOffset];
     };
     for (let i = 0; i < 7; i++) {
       deepStrictEqual(await send(numbered(2 * i)), [ErrorCode.NONE, 2 * i]);
@@ -584,12 +587,12 @@ onTopic(
       const batch = numbered(0);
       writeInt32(batch, BASE_SEQUENCE_POSITION, sequence);
       sealBatch(batch);
-      await expectRefused(context, `sequence ${sequence}`, {
+      await expectRejected(context, `sequence ${sequence}`, {
         records: batch,
         codes: [ErrorCode.INVALID_RECORD],
       });
     }
-    await expectRefused(context, "epoch -1", {
+    await expectRejected(context, "epoch -1", {
       records: numbered(14, -1),
       codes: [ErrorCode.INVALID_PRODUCER_EPOCH, ErrorCode.INVALID_RECORD],
     });

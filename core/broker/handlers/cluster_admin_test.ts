@@ -125,7 +125,7 @@ Deno.test("AlterPartitionReassignments takes what is so already, and says why it
   await withBroker(async (client, { broker }) => {
     const { brokerId } = broker;
     const move = async (partitionIndex: number, replicas: number[] | null) => {
-      const { responses: [{ partitions: [answer] }] } = await client.call(
+      const { responses: [{ partitions: [response] }] } = await client.call(
         MOVE,
         0,
         {
@@ -133,10 +133,10 @@ Deno.test("AlterPartitionReassignments takes what is so already, and says why it
           topics: [{ name: "t", partitions: [{ partitionIndex, replicas }] }],
         },
       );
-      return answer;
+      return response;
     };
     strictEqual((await move(1, [brokerId])).errorCode, ErrorCode.NONE);
-    const refusals: [number, number[] | null, ErrorName][] = [
+    const rejections: [number, number[] | null, ErrorName][] = [
       [2, [brokerId], "UNKNOWN_TOPIC_OR_PARTITION"],
       [0, null, "NO_REASSIGNMENT_IN_PROGRESS"],
       [0, [], "INVALID_REPLICA_ASSIGNMENT"],
@@ -144,7 +144,7 @@ Deno.test("AlterPartitionReassignments takes what is so already, and says why it
       [0, [-2], "INVALID_REPLICA_ASSIGNMENT"],
       [0, [brokerId + 1], "INVALID_REPLICA_ASSIGNMENT"],
     ];
-    for (const [index, replicas, name] of refusals) {
+    for (const [index, replicas, name] of rejections) {
       strictEqual((await move(index, replicas)).errorCode, code(name));
     }
     match((await move(0, [77])).errorMessage ?? "", /not alive.*77/);
@@ -217,14 +217,14 @@ Deno.test("SCRAM credentials are kept, described without their keys, and deleted
       code("RESOURCE_NOT_FOUND"),
     ]]);
     deepStrictEqual(await describe("ann"), [["ann", 0, "1/4096"]]);
-    const refusals: [Upsertion[], ErrorName][] = [
+    const rejections: [Upsertion[], ErrorName][] = [
       [[upsertion({ name: "" })], "UNACCEPTABLE_CREDENTIAL"],
       [[upsertion({ iterations: 4095 })], "UNACCEPTABLE_CREDENTIAL"],
       [[upsertion({ iterations: 16_385 })], "UNACCEPTABLE_CREDENTIAL"],
       [[upsertion({ mechanism: 3 })], "UNSUPPORTED_SASL_MECHANISM"],
       [[upsertion(), upsertion()], "DUPLICATE_RESOURCE"],
     ];
-    for (const [upsertions, name] of refusals) {
+    for (const [upsertions, name] of rejections) {
       const [[, errorCode]] = await alter(upsertions);
       strictEqual(errorCode, code(name));
     }
@@ -296,7 +296,7 @@ Deno.test("quotas of clients are kept, found by filters, and removed", async () 
     deepStrictEqual(await find([["host", 2, null]]), null);
     strictEqual(await set([["user", "u"]], "request_percentage", null), 0);
     deepStrictEqual(await find([["user", 2, null]]), [v]);
-    const refusals: [Parts, string, number][] = [
+    const rejections: [Parts, string, number][] = [
       [[], "producer_byte_rate", 1],
       [[["host", "c"]], "producer_byte_rate", 1],
       [[["user", ""]], "producer_byte_rate", 1],
@@ -307,7 +307,7 @@ Deno.test("quotas of clients are kept, found by filters, and removed", async () 
       [[["ip", "::1"], ["user", "u"]], "connection_creation_rate", 1],
       [[["ip", "no address"]], "connection_creation_rate", 1],
     ];
-    for (const [parts, key, value] of refusals) {
+    for (const [parts, key, value] of rejections) {
       strictEqual(await set(parts, key, value), code("INVALID_REQUEST"), key);
     }
   });

@@ -10,7 +10,7 @@ import {
 } from "../../platform/wire/kafka/messages/compact_partitions.ts";
 import type { InferInput } from "../../platform/wire/kafka/schema.ts";
 import { type RequestContext, serve } from "../api/context.ts";
-import { refusalOf } from "../common/error_response.ts";
+import { rejectionOf } from "../common/error_response.ts";
 import { eachPartition, ledLog } from "./each_partition.ts";
 
 type PartitionResponse = InferInput<
@@ -63,6 +63,6 @@ function compactOne(
     };
   } catch (error) {
     const action = `compact ${topic}-${partitionIndex}`;
-    return { partitionIndex, ...refusalOf(error, broker, action) };
+    return { partitionIndex, ...rejectionOf(error, broker, action) };
   }
 }

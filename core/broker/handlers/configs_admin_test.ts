@@ -188,10 +188,10 @@ Deno.test("DescribeConfigs tells defaults from others in version 0, and the sour
         }],
       });
       const [own, byDefault] = results[0].configs;
-      const told = version === 0
+      const reported = version === 0
         ? [own.isDefault, byDefault.isDefault]
         : [own.configSource, byDefault.configSource];
-      deepStrictEqual(told, version === 0 ? [false, true] : [1, 5]);
+      deepStrictEqual(reported, version === 0 ? [false, true] : [1, 5]);
       deepStrictEqual(own.synonyms, []);
     }
   });
@@ -210,10 +210,13 @@ Deno.test("DescribeConfigs refuses what has no configuration", async () => {
   ];
   await withBroker(async (client) => {
     for (const [type, name, error, text] of cases) {
-      const answer = await describe(client, [type, name]);
-      strictEqual(answer.errorCode, ErrorCode[error]);
-      ok(text.test(answer.errorMessage!), answer.errorMessage!);
-      deepStrictEqual([answer.resourceType, answer.resourceName], [type, name]);
+      const response = await describe(client, [type, name]);
+      strictEqual(response.errorCode, ErrorCode[error]);
+      ok(text.test(response.errorMessage!), response.errorMessage!);
+      deepStrictEqual([response.resourceType, response.resourceName], [
+        type,
+        name,
+      ]);
     }
   });
 });
@@ -261,10 +264,14 @@ Deno.test("IncrementalAlterConfigs sets, unsets, appends and subtracts", async (
       }],
     ];
     for (const [operation, key, value, expected] of steps) {
-      const answer = await change(client, [TOPIC, "t"], {
+      const response = await change(client, [TOPIC, "t"], {
         configs: [[operation, key, value]],
       });
-      strictEqual(answer.errorCode, ErrorCode.NONE, answer.errorMessage ?? "");
+      strictEqual(
+        response.errorCode,
+        ErrorCode.NONE,
+        response.errorMessage ?? "",
+      );
       deepStrictEqual(overrides(), expected);
     }
   });
@@ -345,11 +352,11 @@ Deno.test("what cannot be set is refused, by both ways of altering", async () =>
   ];
   await withBroker(async (client, { broker }) => {
     for (const [resource, key, value, error, text] of cases) {
-      const answers = [
+      const responses = [
         await alter(client, resource, { configs: [[key, value]] }),
         await change(client, resource, { configs: [[SET, key, value]] }),
       ];
-      for (const { errorCode, errorMessage } of answers) {
+      for (const { errorCode, errorMessage } of responses) {
         const label = `${resource} ${key}: ${errorMessage}`;
         strictEqual(errorCode, ErrorCode[error], label);
         ok(text.test(errorMessage!), label);
@@ -365,7 +372,7 @@ Deno.test("what cannot be set is refused, by both ways of altering", async () =>
 Deno.test("lists alone are appended to, and a key or resource is named once", async () => {
   await withBroker(async (client) => {
     const target: [number, string] = [TOPIC, "t"];
-    const refusals: [
+    const rejections: [
       configs: [number, string, string | null][],
       error: ErrorName,
     ][] = [
@@ -376,9 +383,9 @@ Deno.test("lists alone are appended to, and a key or resource is named once", as
       [[[7, "retention.ms", "1"]], "INVALID_REQUEST"],
       [[[SET, "flush.ms", "1"], [SET, "flush.ms", "2"]], "INVALID_REQUEST"],
     ];
-    for (const [configs, error] of refusals) {
-      const answer = await change(client, target, { configs });
-      strictEqual(answer.errorCode, ErrorCode[error], String(configs));
+    for (const [configs, error] of rejections) {
+      const response = await change(client, target, { configs });
+      strictEqual(response.errorCode, ErrorCode[error], String(configs));
     }
     const resource = { resourceType: TOPIC, resourceName: "t", configs: [] };
     const { responses } = await client.call(INCREMENTAL, 0, {
@@ -399,10 +406,14 @@ Deno.test("a broker's dynamic configuration takes effect and survives", async ()
     await broker.createTopic("t");
     const client = await broker.connect();
     const limit = async (resource: [number, string], value: string) => {
-      const answer = await change(client, resource, {
+      const response = await change(client, resource, {
         configs: [[SET, "message.max.bytes", value]],
       });
-      strictEqual(answer.errorCode, ErrorCode.NONE, answer.errorMessage ?? "");
+      strictEqual(
+        response.errorCode,
+        ErrorCode.NONE,
+        response.errorMessage ?? "",
+      );
     };
     await limit([BROKER, ""], "5000");
     strictEqual(broker.broker.config["message.max.bytes"], 5000);
@@ -419,8 +430,8 @@ Deno.test("a broker's dynamic configuration takes effect and survives", async ()
     const forAll = await describe(client, [BROKER, ""]);
     deepStrictEqual([...forAll.configs.keys()], ["message.max.bytes"]);
     const large = batchOf(["x".repeat(200)]);
-    const refused = await produceOne(client, "t", large);
-    strictEqual(refused.errorCode, ErrorCode.MESSAGE_TOO_LARGE);
+    const rejected = await produceOne(client, "t", large);
+    strictEqual(rejected.errorCode, ErrorCode.MESSAGE_TOO_LARGE);
     ok(await broker.stop());
   });
   await sim.run(async () => {
@@ -433,30 +444,30 @@ Deno.test("a broker's dynamic configuration takes effect and survives", async ()
 Deno.test("DescribeCluster names the cluster, its brokers and its controller", async () => {
   await withBroker(async (client, { broker }) => {
     for (const version of [0, 1]) {
-      const answer = await client.call(CLUSTER, version, {
+      const response = await client.call(CLUSTER, version, {
         includeClusterAuthorizedOperations: version === 1,
       });
-      strictEqual(answer.errorCode, ErrorCode.NONE);
-      strictEqual(answer.clusterId, broker.clusterId);
-      strictEqual(answer.controllerId, 1);
+      strictEqual(response.errorCode, ErrorCode.NONE);
+      strictEqual(response.clusterId, broker.clusterId);
+      strictEqual(response.controllerId, 1);
       deepStrictEqual(
-        answer.brokers.map(({ brokerId, host, port, rack }) => {
+        response.brokers.map(({ brokerId, host, port, rack }) => {
           return [brokerId, host, port, rack];
         }),
         [[1, "127.0.0.1", 9092, null]],
       );
       strictEqual(
-        answer.clusterAuthorizedOperations,
+        response.clusterAuthorizedOperations,
         version === 1 ? 8096 : -2147483648,
       );
     }
     for (const [endpointType, errorCode] of [[2, 114], [3, 115]]) {
-      const answer = await client.call(CLUSTER, 1, {
+      const response = await client.call(CLUSTER, 1, {
         includeClusterAuthorizedOperations: false,
         endpointType,
       });
-      strictEqual(answer.errorCode, errorCode);
-      deepStrictEqual(answer.brokers, []);
+      strictEqual(response.errorCode, errorCode);
+      deepStrictEqual(response.brokers, []);
     }
   });
 });

@@ -99,12 +99,12 @@ function leaderAndIsr(
   });
 }
 
-type LeaderAndIsrAnswer = Awaited<ReturnType<typeof leaderAndIsr>>;
+type LeaderAndIsrResponse = Awaited<ReturnType<typeof leaderAndIsr>>;
 
-const codes = (answer: LeaderAndIsrAnswer) => [
-  answer.errorCode,
-  ...answer.partitionErrors.map((each) => each.errorCode),
-  ...answer.topics.flatMap((topic) =>
+const codes = (response: LeaderAndIsrResponse) => [
+  response.errorCode,
+  ...response.partitionErrors.map((each) => each.errorCode),
+  ...response.topics.flatMap((topic) =>
     topic.partitionErrors.map((each) => each.errorCode)
   ),
 ];
@@ -112,9 +112,9 @@ const codes = (answer: LeaderAndIsrAnswer) => [
 Deno.test("LeaderAndIsr says in every version that a replica can be used", () =>
   withTopic(async (world) => {
     for (let version = 0; version <= 7; version++) {
-      const answer = await leaderAndIsr(world, version);
-      deepStrictEqual(codes(answer), [0, 0], `v${version}`);
-      if (version >= 5) strictEqual(answer.topics[0].topicId, world.topicId);
+      const response = await leaderAndIsr(world, version);
+      deepStrictEqual(codes(response), [0, 0], `v${version}`);
+      if (version >= 5) strictEqual(response.topics[0].topicId, world.topicId);
     }
   }));
 
@@ -176,7 +176,7 @@ Deno.test("StopReplica deletes a replica that is to go by the znodes, unless it 
         -1,
       );
     const stop = async (version: number, leaderEpoch: number) => {
-      const answer = await client.call(STOP_REPLICA, version, {
+      const response = await client.call(STOP_REPLICA, version, {
         controllerId: 1,
         controllerEpoch,
         ...(version >= 3
@@ -198,7 +198,7 @@ Deno.test("StopReplica deletes a replica that is to go by the znodes, unless it 
           topics: [{ name: "t", partitionIndexes: [0] }],
         }),
       });
-      return [answer.errorCode, answer.partitionErrors[0].errorCode];
+      return [response.errorCode, response.partitionErrors[0].errorCode];
     };
     await leaderAndIsr(world, 7, { leaderEpoch: 2, partitionEpoch: 2 });
     const { logDirs } = broker.broker;

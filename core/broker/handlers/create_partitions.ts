@@ -12,7 +12,7 @@ import type { InferInput } from "../../platform/wire/kafka/schema.ts";
 import { repeated } from "./configs/config_changes.ts";
 import { type RequestContext, serve } from "../api/context.ts";
 import { countMutations } from "../quotas/client_throttle.ts";
-import { refusalOf } from "../common/error_response.ts";
+import { rejectionOf } from "../common/error_response.ts";
 import { PARTITION_COUNT_MAX } from "./create_topics.ts";
 
 /** First version whose clients know THROTTLING_QUOTA_EXCEEDED. */
@@ -57,7 +57,7 @@ async function addOne(
   { name, count, assignments }: TopicRequest,
   { request, context, isRepeated }: Call,
 ): Promise<TopicResponse> {
-  const { broker, authorizer: rights } = context;
+  const { broker, authorizer } = context;
   try {
     if (isRepeated) {
       throw new KafkaError(
@@ -65,7 +65,7 @@ async function addOne(
         "Each topic may be named once only.",
       );
     }
-    rights.need("Alter", "Topic", name);
+    authorizer.need("Alter", "Topic", name);
     if (count > PARTITION_COUNT_MAX) {
       throw new KafkaError(
         "INVALID_PARTITIONS",
@@ -86,7 +86,7 @@ async function addOne(
     await broker.partitions.creation;
     return { name, errorCode: ErrorCode.NONE, errorMessage: null };
   } catch (error) {
-    const failure = refusalOf(error, broker, `add partitions to "${name}"`);
+    const failure = rejectionOf(error, broker, `add partitions to "${name}"`);
     return { name, ...failure };
   }
 }

@@ -28,7 +28,7 @@ import { checkTopicConfig, repeated } from "./configs/config_changes.ts";
 import { type RequestContext, serve } from "../api/context.ts";
 import { countMutations } from "../quotas/client_throttle.ts";
 import { type Failure } from "../common/error_response.ts";
-import { refusalOf } from "../common/error_response.ts";
+import { rejectionOf } from "../common/error_response.ts";
 
 type TopicRequest = CreateTopicsRequest["topics"][number];
 type TopicResponse = InferInput<typeof createTopicsResponse>["topics"][number];
@@ -52,7 +52,7 @@ export const createTopics = serve(createTopicsRequest, createTopicsResponse, {
       distinctTopics(request),
       (topic) =>
         twice.has(topic.name)
-          ? refused(topic, {
+          ? rejected(topic, {
             errorCode: ErrorCode.INVALID_REQUEST,
             errorMessage: "Each topic may be named once only.",
           })
@@ -62,7 +62,7 @@ export const createTopics = serve(createTopicsRequest, createTopicsResponse, {
   },
   failure: (failure, request) =>
     request === null ? null : {
-      topics: distinctTopics(request).map((topic) => refused(topic, failure)),
+      topics: distinctTopics(request).map((topic) => rejected(topic, failure)),
     },
 });
 
@@ -77,7 +77,7 @@ interface Call {
   readonly taken: Set<string>;
 }
 
-function refused({ name }: TopicRequest, failure: Failure): TopicResponse {
+function rejected({ name }: TopicRequest, failure: Failure): TopicResponse {
   return { name, ...failure, configs: [] };
 }
 
@@ -85,10 +85,10 @@ async function createOne(
   topic: TopicRequest,
   { request, context, taken }: Call,
 ): Promise<TopicResponse> {
-  const { broker, authorizer: rights, apiVersion } = context;
+  const { broker, authorizer, apiVersion } = context;
   try {
-    if (!rights.sees("Create", "Cluster", CLUSTER_NAME)) {
-      rights.need("Create", "Topic", topic.name);
+    if (!authorizer.sees("Create", "Cluster", CLUSTER_NAME)) {
+      authorizer.need("Create", "Topic", topic.name);
     }
     checkName(topic.name, context, taken);
     const config = configOf(topic, broker);
@@ -109,17 +109,17 @@ async function createOne(
     });
     await broker.partitions.creation;
     const { name, topicId } = created;
-    const answer = { name, topicId, errorCode: ErrorCode.NONE };
-    if (apiVersion < DETAILS_SINCE) return { ...answer, errorMessage: null };
-    if (!rights.sees("DescribeConfigs", "Topic", name)) {
+    const response = { name, topicId, errorCode: ErrorCode.NONE };
+    if (apiVersion < DETAILS_SINCE) return { ...response, errorMessage: null };
+    if (!authorizer.sees("DescribeConfigs", "Topic", name)) {
       return {
-        ...answer,
+        ...response,
         errorMessage: null,
         topicConfigErrorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED,
       };
     }
     return {
-      ...answer,
+      ...response,
       errorMessage: null,
       numPartitions: created.partitionCount,
       replicationFactor: created.replicationFactor,
@@ -135,12 +135,12 @@ async function createOne(
     };
   } catch (error) {
     const action = `create the topic "${topic.name}"`;
-    const failure = refusalOf(error, broker, action);
+    const failure = rejectionOf(error, broker, action);
     const isHidden =
       failure.errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED &&
-      !rights.sees("DescribeConfigs", "Topic", topic.name);
+      !authorizer.sees("DescribeConfigs", "Topic", topic.name);
     return {
-      ...refused(topic, failure),
+      ...rejected(topic, failure),
       ...isHidden && { topicConfigErrorCode: failure.errorCode },
     };
   }

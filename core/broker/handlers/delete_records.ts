@@ -13,7 +13,7 @@ import {
 import type { InferInput } from "../../platform/wire/kafka/schema.ts";
 import { type RequestContext, serve } from "../api/context.ts";
 import { deleteOnReplicas } from "../../replication/replicas/leader/delete_records.ts";
-import { refusalOf } from "../common/error_response.ts";
+import { rejectionOf } from "../common/error_response.ts";
 
 type PartitionRequest =
   DeleteRecordsRequest["topics"][number]["partitions"][number];
@@ -59,10 +59,10 @@ async function deleteOne(
   topic: string,
   { partitionIndex, offset }: PartitionRequest,
   timeoutMs: number,
-  { broker, authorizer: rights }: RequestContext,
+  { broker, authorizer }: RequestContext,
 ): Promise<PartitionResponse> {
   try {
-    rights.need("Delete", "Topic", topic);
+    authorizer.need("Delete", "Topic", topic);
     const partition = broker.partitions.get(topic, partitionIndex);
     if (isInternalTopic(topic)) {
       throw new KafkaError(
@@ -93,7 +93,7 @@ async function deleteOne(
     return {
       partitionIndex,
       lowWatermark: -1,
-      errorCode: refusalOf(error, broker, action).errorCode,
+      errorCode: rejectionOf(error, broker, action).errorCode,
     };
   }
 }

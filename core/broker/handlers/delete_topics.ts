@@ -18,7 +18,7 @@ import { repeated } from "./configs/config_changes.ts";
 import { type RequestContext, serve } from "../api/context.ts";
 import { countMutations } from "../quotas/client_throttle.ts";
 import { type Failure } from "../common/error_response.ts";
-import { refusalOf } from "../common/error_response.ts";
+import { rejectionOf } from "../common/error_response.ts";
 
 type Response = InferInput<typeof deleteTopicsResponse>;
 type TopicResponse = Response["responses"][number];
@@ -38,7 +38,7 @@ const DELETION_DISABLED_SINCE = 3;
 export const deleteTopics = serve(deleteTopicsRequest, deleteTopicsResponse, {
   requires: "each",
   handle: async (request, context) => {
-    refuseWhereDisabled(context);
+    rejectWhereDisabled(context);
     const all = wantedOf(request, context.apiVersion);
     const names = all.map((each) => nameOf(each, context));
     const twice = repeated(names.filter((name) => name !== null));
@@ -53,13 +53,13 @@ export const deleteTopics = serve(deleteTopicsRequest, deleteTopicsResponse, {
   failure: (failure, request, { apiVersion }) =>
     request === null ? null : {
       responses: distinct(wantedOf(request, apiVersion)).map((wanted) =>
-        refused(wanted, failure)
+        rejected(wanted, failure)
       ),
     },
 });
 
 /** @throws {KafkaError} TOPIC_DELETION_DISABLED, or INVALID_REQUEST for older clients. */
-function refuseWhereDisabled({ broker, apiVersion }: RequestContext): void {
+function rejectWhereDisabled({ broker, apiVersion }: RequestContext): void {
   if (broker.config["delete.topic.enable"]) return;
   throw new KafkaError(
     apiVersion < DELETION_DISABLED_SINCE
@@ -86,7 +86,7 @@ function nameOf({ name, topicId }: Wanted, { broker }: RequestContext) {
   return name ?? broker.cluster.image.topicsById.get(topicId)?.name ?? null;
 }
 
-function refused({ name, topicId }: Wanted, failure: Failure): TopicResponse {
+function rejected({ name, topicId }: Wanted, failure: Failure): TopicResponse {
   return { name, topicId, ...failure };
 }
 
@@ -100,14 +100,14 @@ async function deleteOne(
   wanted: Wanted,
   { context, twice, timeoutMs }: Call,
 ): Promise<TopicResponse> {
-  const { broker, authorizer: rights } = context;
+  const { broker, authorizer } = context;
   const name = nameOf(wanted, context);
   try {
     checkWanted(wanted);
     if (name !== null) {
       // The response would tell the name of what was named by its id.
-      if (wanted.name === null) rights.need("Describe", "Topic", name);
-      rights.need("Delete", "Topic", name);
+      if (wanted.name === null) authorizer.need("Describe", "Topic", name);
+      authorizer.need("Delete", "Topic", name);
     }
     if (name !== null && twice.has(name)) {
       throw new KafkaError(
@@ -129,10 +129,11 @@ async function deleteOne(
     return { name, topicId, errorCode: ErrorCode.NONE, errorMessage: null };
   } catch (error) {
     // Who named it by its id hears the name where it is none to hide.
-    const isTold = name !== null && rights.sees("Describe", "Topic", name);
-    return refused(
-      isTold ? { ...wanted, name } : wanted,
-      refusalOf(error, broker, `delete the topic "${name}"`),
+    const isVisible = name !== null &&
+      authorizer.sees("Describe", "Topic", name);
+    return rejected(
+      isVisible ? { ...wanted, name } : wanted,
+      rejectionOf(error, broker, `delete the topic "${name}"`),
     );
   }
 }

@@ -12,7 +12,7 @@ import {
 import type { InferInput } from "../../platform/wire/kafka/schema.ts";
 import { type RequestContext, serve } from "../api/context.ts";
 import { type Failure } from "../common/error_response.ts";
-import { refusalOf } from "../common/error_response.ts";
+import { rejectionOf } from "../common/error_response.ts";
 import { eachPartition, ledLog } from "./each_partition.ts";
 
 type PartitionResponse = InferInput<
@@ -34,7 +34,7 @@ export const describeCompaction = serve(
       request === null
         ? null
         : eachPartition(request.topics, (_topic, index) =>
-          refused(index, failure)),
+          rejected(index, failure)),
   },
 );
 
@@ -64,7 +64,7 @@ function describeOne(
     };
   } catch (error) {
     const action = `describe the compaction of ${topic}-${partitionIndex}`;
-    return refused(partitionIndex, refusalOf(error, broker, action));
+    return rejected(partitionIndex, rejectionOf(error, broker, action));
   }
 }
 
@@ -91,7 +91,7 @@ function codeOf(error: Error): number {
     : ErrorCode.UNKNOWN_SERVER_ERROR;
 }
 
-function refused(partitionIndex: number, failure: Failure): PartitionResponse {
+function rejected(partitionIndex: number, failure: Failure): PartitionResponse {
   return { ...NOTHING, partitionIndex, ...failure };
 }
 

@@ -29,7 +29,7 @@ import {
 } from "./configs/config_changes.ts";
 import { type RequestContext, serve } from "../api/context.ts";
 import { type Failure } from "../common/error_response.ts";
-import { refusalOf } from "../common/error_response.ts";
+import { rejectionOf } from "../common/error_response.ts";
 import { describeLoggers } from "../monitor/loggers.ts";
 
 type ResourceRequest = DescribeConfigsRequest["resources"][number];
@@ -54,12 +54,12 @@ export const describeConfigs = serve(
     failure: (failure, request) =>
       request === null ? null : {
         throttleTimeMs: 0,
-        results: request.resources.map((each) => refused(each, failure)),
+        results: request.resources.map((each) => rejected(each, failure)),
       },
   },
 );
 
-function refused(
+function rejected(
   { resourceType, resourceName }: ResourceRequest,
   failure: Failure,
 ): ResourceResponse {
@@ -69,11 +69,11 @@ function refused(
 function describeOne(
   resource: ResourceRequest,
   request: DescribeConfigsRequest,
-  { broker, authorizer: rights, apiVersion }: RequestContext,
+  { broker, authorizer, apiVersion }: RequestContext,
 ): ResourceResponse {
   const { resourceType, resourceName, configurationKeys } = resource;
   try {
-    needConfigRight(rights, "DescribeConfigs", resource);
+    needConfigRight(authorizer, "DescribeConfigs", resource);
     const keys = new Set(configurationKeys ?? []);
     const isWanted = (name: string) => keys.size === 0 || keys.has(name);
     const entries = entriesOf(broker, resource, isWanted).filter(({ name }) =>
@@ -88,7 +88,7 @@ function describeOne(
     };
   } catch (error) {
     const action = `describe the configuration of "${resourceName}"`;
-    return refused(resource, refusalOf(error, broker, action));
+    return rejected(resource, rejectionOf(error, broker, action));
   }
 }
 

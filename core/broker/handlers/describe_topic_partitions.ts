@@ -45,11 +45,11 @@ export const describeTopicPartitions = serve(
     requires: "each",
     handle: (request, context) => {
       const { cursor } = request;
-      const { authorizer: rights } = context;
-      const sees = (name: string) => rights.sees("Describe", "Topic", name);
+      const { authorizer } = context;
+      const sees = (name: string) => authorizer.sees("Describe", "Topic", name);
       const all = wantedNames(request, context.broker);
       const names = all.filter(sees);
-      const refused = request.topics.length === 0
+      const rejected = request.topics.length === 0
         ? []
         : all.filter((name) => !sees(name));
       const limit = Math.max(
@@ -71,7 +71,7 @@ export const describeTopicPartitions = serve(
         throttleTimeMs: 0,
         topics: [
           ...topics,
-          ...refused.map((name) =>
+          ...rejected.map((name) =>
             missing(name, ErrorCode.TOPIC_AUTHORIZATION_FAILED)
           ),
         ],
@@ -128,7 +128,7 @@ function page(
   names: readonly string[],
   { startIndex, limit, context }: PageOptions,
 ): Pick<Response, "topics" | "nextCursor"> {
-  const { broker, connection, authorizer: rights } = context;
+  const { broker, connection, authorizer } = context;
   const reachable = new Set(
     brokersFor(broker, connection.listenerName).map(({ nodeId }) => nodeId),
   );
@@ -152,7 +152,7 @@ function page(
       return { topics, nextCursor: { topicName: name, partitionIndex: start } };
     }
     const partitions = topic.partitions.slice(start, start + left);
-    topics.push(show(topic, partitions, { broker, rights, reachable }));
+    topics.push(show(topic, partitions, { broker, authorizer, reachable }));
     left -= partitions.length;
     const end = start + partitions.length;
     if (end < topic.partitions.length) {
@@ -181,7 +181,7 @@ function missing(name: string, errorCode: number): TopicResponse {
 
 interface View {
   readonly broker: Broker;
-  readonly rights: Authorizer;
+  readonly authorizer: Authorizer;
   /** Brokers that have the client's listener. */
   readonly reachable: ReadonlySet<number>;
 }
@@ -199,7 +199,11 @@ function show(
     partitions: partitions.map((partition) =>
       showPartition(topic.name, partition, view)
     ),
-    topicAuthorizedOperations: operationsOn(view.rights, "Topic", topic.name),
+    topicAuthorizedOperations: operationsOn(
+      view.authorizer,
+      "Topic",
+      topic.name,
+    ),
   };
 }
 

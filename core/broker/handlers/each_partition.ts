@@ -16,13 +16,13 @@ interface NamedPartitions {
 /** The response that holds one for each partition, in the order of the request. */
 export function eachPartition<P>(
   topics: readonly NamedPartitions[],
-  answer: (topic: string, partitionIndex: number) => P,
+  respond: (topic: string, partitionIndex: number) => P,
 ) {
   return {
     throttleTimeMs: 0,
     topics: topics.map(({ name, partitionIndexes }) => ({
       name,
-      partitions: partitionIndexes.map((index) => answer(name, index)),
+      partitions: partitionIndexes.map((index) => respond(name, index)),
     })),
   };
 }
@@ -51,13 +51,13 @@ export function ledLog(
 export function authorizedPartition(
   topic: string,
   partitionIndex: number,
-  { broker, authorizer: rights }: RequestContext,
+  { broker, authorizer }: RequestContext,
   operation: Operation,
 ): Partition {
   const problem = topicNameProblem(topic);
   if (problem !== null) {
     throw new KafkaError("INVALID_TOPIC_EXCEPTION", problem);
   }
-  rights.need(operation, "Topic", topic);
+  authorizer.need(operation, "Topic", topic);
   return broker.partitions.get(topic, partitionIndex);
 }

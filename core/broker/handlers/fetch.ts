@@ -33,10 +33,10 @@ import { type RequestContext, serve } from "../api/context.ts";
 import { countRead } from "../monitor/traffic.ts";
 import { quotaUserOf, waitBeforeFetch } from "../quotas/client_throttle.ts";
 import { CurrentLeaders } from "../fetch/current_leaders.ts";
-import { refusalOf } from "../common/error_response.ts";
+import { rejectionOf } from "../common/error_response.ts";
 import type { FetchPlan, WantedPartition } from "../common/fetch_sessions.ts";
 import { ANY_REPLICA_SINCE, placeOfReader } from "../fetch/replica_selector.ts";
-import { answerFollower } from "../fetch/follower_fetch.ts";
+import { respondToFollower } from "../fetch/follower_fetch.ts";
 import type { FollowerId } from "../../replication/replicas/leader/follower_reads.ts";
 import type { Partition } from "../../replication/replicas/partition.ts";
 import {
@@ -75,8 +75,8 @@ export const fetch = serve(fetchRequest, fetchResponse, {
     const follower = followerOf(request, apiVersion);
     if (follower !== null) {
       return context.authorizer.may("ClusterAction", "Cluster", CLUSTER_NAME)
-        ? answerFollower(follower, request, context)
-        : refuseFollower(request);
+        ? respondToFollower(follower, request, context)
+        : rejectFollower(request);
     }
     const plan = broker.fetchSessions.plan(
       request,
@@ -91,7 +91,7 @@ export const fetch = serve(fetchRequest, fetchResponse, {
   failure: ({ errorCode }, request, { apiVersion }) =>
     // Before sessions an error can only be said of each partition.
     apiVersion >= 7 ? { errorCode, responses: [] } : request === null ? null : {
-      responses: request.topics.map((topic) => refuseTopic(topic, errorCode)),
+      responses: request.topics.map((topic) => rejectTopic(topic, errorCode)),
     },
 });
 
@@ -126,13 +126,13 @@ class Fetch {
     this.#conversion = context.apiVersion < MAGIC_2_SINCE
       ? new DownConversion(plan.wanted, context)
       : null;
-    const { config, answerRoomBytes, quotas } = context.broker;
+    const { config, responseBudgetBytes, quotas } = context.broker;
     this.#maxBytes = Math.max(
       0,
       Math.min(
         request.maxBytes,
         config["fetch.max.bytes"],
-        answerRoomBytes(),
+        responseBudgetBytes(),
         this.#conversion?.maxBytes ?? Infinity,
         quotas.has("consumer_byte_rate")
           ? Math.ceil(quotas.fetchMaxBytes(quotaUserOf(context)))
@@ -183,7 +183,7 @@ class Fetch {
       if (!isUnknown) knownCount++;
       const isGone = isUnknown && this.#found[index]?.partition !== undefined;
       hasNews ||= isGone || read.hasDivergingEpoch || read.isInOlderSegment ||
-        read.isSentAway === true ||
+        read.isRedirected === true ||
         (!isUnknown && read.errorCode !== ErrorCode.NONE);
     }
     this.#found = found;
@@ -198,12 +198,12 @@ class Fetch {
     const lists = this.#found.flatMap(({ partition }) =>
       partition === undefined ? [] : [partition.readers]
     );
-    return new Promise((done, refuse) => {
+    return new Promise((done, reject) => {
       const finish = () => {
         try {
           done(this.respond());
         } catch (error) {
-          refuse(error);
+          reject(error);
         }
       };
       broker.purgatory.add(
@@ -225,27 +225,27 @@ class Fetch {
   }
 
   respond(): Response | Promise<Response> {
-    if (this.#conversion === null) return this.#answerWithinQuota();
+    if (this.#conversion === null) return this.#respondWithinQuota();
     return this.#conversion
-      .convert(this.#found, (wanted, error) => this.#refuse(wanted, error))
+      .convert(this.#found, (wanted, error) => this.#reject(wanted, error))
       .then((found) => {
         this.#found = found;
-        return this.#answerWithinQuota();
+        return this.#respondWithinQuota();
       });
   }
 
-  #answerWithinQuota(): Response {
+  #respondWithinQuota(): Response {
     const throttleTimeMs = waitBeforeFetch(
       this.#context,
       this.#found.reduce((sum, { read }) => sum + read.recordBytes, 0),
     );
     return throttleTimeMs > 0
-      ? this.#emptyAnswer(throttleTimeMs)
-      : this.#answer();
+      ? this.#emptyResponse(throttleTimeMs)
+      : this.#respond();
   }
 
   /** For a reader over its quota: a session goes on, and none begins. */
-  #emptyAnswer(throttleTimeMs: number): Response {
+  #emptyResponse(throttleTimeMs: number): Response {
     let { sessionId } = this.#plan;
     if (this.#request.sessionEpoch <= 0) {
       this.#context.broker.fetchSessions.close(sessionId);
@@ -259,7 +259,7 @@ class Fetch {
     };
   }
 
-  #answer(): Response {
+  #respond(): Response {
     const leaders = new CurrentLeaders(this.#context, LEADERS_SINCE);
     const topics = new Map<string, TopicBuilder>();
     const usesTopicIds = this.#context.apiVersion >= TOPIC_IDS_SINCE;
@@ -296,10 +296,10 @@ class Fetch {
     limits: { readonly maxBytes: number; readonly minOneBatch: boolean },
     onCold: ReadOptions["onCold"],
   ): { partition: Partition | undefined; read: PartitionRead } {
-    const { broker, authorizer: rights, apiVersion } = this.#context;
+    const { broker, authorizer, apiVersion } = this.#context;
     let partition: Partition | undefined;
     try {
-      rights.need("Read", "Topic", topicNameOf(broker, wanted, apiVersion));
+      authorizer.need("Read", "Topic", topicNameOf(broker, wanted, apiVersion));
       partition = apiVersion >= TOPIC_IDS_SINCE
         ? findById(broker, wanted)
         : broker.partitions.get(wanted.topicKey, wanted.partition);
@@ -320,20 +320,20 @@ class Fetch {
       });
       return {
         partition,
-        read: place === null ? read : sentAway(read, place),
+        read: place === null ? read : redirected(read, place),
       };
     } catch (error) {
-      return { partition, read: this.#refuse(wanted, error) };
+      return { partition, read: this.#reject(wanted, error) };
     }
   }
 
-  #refuse(wanted: WantedPartition, error: unknown): PartitionRead {
-    const { errorCode } = refusalOf(
+  #reject(wanted: WantedPartition, error: unknown): PartitionRead {
+    const { errorCode } = rejectionOf(
       error,
       this.#context.broker,
       `read ${wanted.topicKey}-${wanted.partition}`,
     );
-    return refusedRead(wanted.partition, errorCode);
+    return rejectedRead(wanted.partition, errorCode);
   }
 }
 
@@ -341,14 +341,14 @@ class Fetch {
  * A session that was begun with the right is not gone on with, so that each partition
  * gets its response.
  */
-function refuseFollower({ sessionEpoch, topics }: FetchRequest): Response {
+function rejectFollower({ sessionEpoch, topics }: FetchRequest): Response {
   if (sessionEpoch > 0) {
     return { errorCode: ErrorCode.FETCH_SESSION_ID_NOT_FOUND, responses: [] };
   }
   return {
     errorCode: ErrorCode.NONE,
     responses: topics.map((topic) =>
-      refuseTopic(topic, ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+      rejectTopic(topic, ErrorCode.TOPIC_AUTHORIZATION_FAILED)
     ),
   };
 }
@@ -397,17 +397,20 @@ function findById({ partitions }: Broker, wanted: WantedPartition): Partition {
 /** Limits of a read that only looks whether one could be made. */
 const NOTHING = { maxBytes: 0, minOneBatch: false };
 
-function sentAway(read: PartitionRead, replicaId: number): PartitionRead {
+function redirected(read: PartitionRead, replicaId: number): PartitionRead {
   return {
     ...read,
-    isSentAway: true,
+    isRedirected: true,
     fields: { ...read.fields, preferredReadReplica: replicaId },
   };
 }
 
 const NO_RECORDS = new Uint8Array(0);
 
-function refusedRead(partitionIndex: number, errorCode: number): PartitionRead {
+function rejectedRead(
+  partitionIndex: number,
+  errorCode: number,
+): PartitionRead {
   return {
     errorCode,
     highWatermark: -1,
@@ -426,7 +429,7 @@ function refusedRead(partitionIndex: number, errorCode: number): PartitionRead {
   };
 }
 
-function refuseTopic(
+function rejectTopic(
   topic: FetchRequest["topics"][number],
   errorCode: number,
 ): TopicResponse {

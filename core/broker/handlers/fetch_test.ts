@@ -9,7 +9,7 @@ import {
 } from "../../platform/record/record_stream.ts";
 import {
   batchOf,
-  beginTerm,
+  beginLeaderEpoch,
   produceOne,
   TestBroker,
   type TestClient,
@@ -294,13 +294,17 @@ Deno.test("Fetch in a session says that a topic is gone, and that it was made an
     };
     await broker.broker.cluster.deleteTopic({ name: "t" });
     strictEqual(await next(), ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
-    const anew = await broker.createTopic("t");
+    const recreated = await broker.createTopic("t");
     strictEqual(await next(), ErrorCode.INCONSISTENT_TOPIC_ID);
     const found = partitionsOf(
       await client.call(FETCH, 13, body([{}], { topicId })),
     );
     strictEqual(found[0].errorCode, ErrorCode.UNKNOWN_TOPIC_ID);
-    const fine = await client.call(FETCH, 13, body([{}], { topicId: anew }));
+    const fine = await client.call(
+      FETCH,
+      13,
+      body([{}], { topicId: recreated }),
+    );
     strictEqual(partitionsOf(fine)[0].errorCode, ErrorCode.NONE);
   });
 });
@@ -572,7 +576,7 @@ Deno.test("Fetch refuses old clients what has no old form", async () => {
 Deno.test("Fetch tells a reader where its log has parted from the leader's", async () => {
   await withBroker(async ({ broker, client }) => {
     await produceOne(client, "t", batchOf(["a", "b"]));
-    const leaderEpoch = beginTerm(broker, "t") - 1;
+    const leaderEpoch = beginLeaderEpoch(broker, "t") - 1;
     await produceOne(client, "t", batchOf(["c", "d"]));
     const none = { epoch: -1, endOffset: -1 };
     const cases: [offset: number, epoch: number, diverging: typeof none][] = [
@@ -610,7 +614,7 @@ Deno.test("Fetch ends its wait when another term begins", async () => {
       body([{ currentLeaderEpoch: leaderEpoch }], { maxWaitMs: 60_000 }),
     );
     await sleep(host.clock, 50);
-    beginTerm(broker, "t");
+    beginLeaderEpoch(broker, "t");
     const [partition] = partitionsOf(await waiting);
     strictEqual(partition.errorCode, ErrorCode.FENCED_LEADER_EPOCH);
   });

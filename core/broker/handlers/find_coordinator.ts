@@ -21,7 +21,7 @@ import type { Broker } from "../api/broker.ts";
 import { brokersFor } from "../api/broker_endpoints.ts";
 import { type RequestContext, serve } from "../api/context.ts";
 import { type Failure } from "../common/error_response.ts";
-import { refusalOf } from "../common/error_response.ts";
+import { rejectionOf } from "../common/error_response.ts";
 
 type Response = InferInput<typeof findCoordinatorResponse>;
 
@@ -44,7 +44,7 @@ export const findCoordinator = serve(
   {
     requires: "each",
     handle: async (request, context) => {
-      const { apiVersion, broker, authorizer: rights } = context;
+      const { apiVersion, broker, authorizer } = context;
       if (request.keyType === GROUP) await broker.offsetsTopic.ensure();
       if (request.keyType === TRANSACTION) {
         await broker.transactionsTopic.ensure();
@@ -52,17 +52,19 @@ export const findCoordinator = serve(
       const isShare = request.keyType === SHARE && apiVersion >= SHARE_SINCE;
       if (
         isShare && !broker.cluster.isMixed &&
-        rights.sees("ClusterAction", "Cluster", CLUSTER_NAME)
+        authorizer.sees("ClusterAction", "Cluster", CLUSTER_NAME)
       ) {
         await broker.shares.stateTopic.ensure();
       }
       const find = (key: string) => {
         try {
-          if (request.keyType === GROUP) rights.need("Describe", "Group", key);
-          if (request.keyType === TRANSACTION) {
-            rights.need("Describe", "TransactionalId", key);
+          if (request.keyType === GROUP) {
+            authorizer.need("Describe", "Group", key);
           }
-          if (isShare) rights.needCluster("ClusterAction");
+          if (request.keyType === TRANSACTION) {
+            authorizer.need("Describe", "TransactionalId", key);
+          }
+          if (isShare) authorizer.needCluster("ClusterAction");
           return {
             key,
             ...coordinatorOf(request.keyType, key, context),
@@ -71,7 +73,7 @@ export const findCoordinator = serve(
           };
         } catch (error) {
           const action = `find the coordinator of "${key}"`;
-          return { key, ...NOWHERE, ...refusalOf(error, broker, action) };
+          return { key, ...NOWHERE, ...rejectionOf(error, broker, action) };
         }
       };
       return apiVersion >= BATCHED_SINCE
@@ -81,7 +83,7 @@ export const findCoordinator = serve(
     failure: (failure, request, { apiVersion }) =>
       request === null && apiVersion >= BATCHED_SINCE
         ? null
-        : refuse(failure, request, apiVersion),
+        : reject(failure, request, apiVersion),
   },
 );
 
@@ -123,7 +125,7 @@ function coordinatorsOf(
   );
 }
 
-function refuse(
+function reject(
   failure: Failure,
   request: FindCoordinatorRequest | null,
   apiVersion: number,

@@ -148,8 +148,8 @@ async function committed(
   const body = version < 8 ? { groupId, topics: null } : {
     groups: [{ groupId, topics: null }],
   };
-  const answer = await client.call(FETCH, version, body);
-  const { errorCode, topics } = version < 8 ? answer : answer.groups[0];
+  const response = await client.call(FETCH, version, body);
+  const { errorCode, topics } = version < 8 ? response : response.groups[0];
   strictEqual(errorCode, ErrorCode.NONE);
   const offsets: number[] = [];
   for (
@@ -394,7 +394,7 @@ Deno.test("offsets that members use are not deleted, others are", async () => {
     const member = await joinAlone(client, "g");
     await commit(client, "g", [1, 2], member);
     const remove = async (groupId: string) => {
-      const answer = await client.call(DELETE_OFFSETS, 0, {
+      const response = await client.call(DELETE_OFFSETS, 0, {
         groupId,
         topics: [
           { name: "t", partitions: [{ partitionIndex: 0 }] },
@@ -405,8 +405,8 @@ Deno.test("offsets that members use are not deleted, others are", async () => {
         ],
       });
       return [
-        answer.errorCode,
-        ...answer.topics.flatMap(({ partitions }) =>
+        response.errorCode,
+        ...response.topics.flatMap(({ partitions }) =>
           partitions.map(({ errorCode }) => errorCode)
         ),
       ];
@@ -491,13 +491,13 @@ Deno.test("while groups load, callers are told so and get no empty answer", asyn
     const client = await broker.connect();
     const codes = new Set<number>();
     while (shard.isLoading) {
-      const answer = await client.call(FETCH, 7, {
+      const response = await client.call(FETCH, 7, {
         groupId: "g",
         topics: null,
       });
-      codes.add(answer.errorCode);
-      if (answer.errorCode === ErrorCode.NONE) {
-        strictEqual(answer.topics[0].partitions[0].committedOffset, 19);
+      codes.add(response.errorCode);
+      if (response.errorCode === ErrorCode.NONE) {
+        strictEqual(response.topics[0].partitions[0].committedOffset, 19);
       }
     }
     deepStrictEqual(await committed(client, "g"), [19]);

@@ -26,7 +26,7 @@ import {
 } from "../../platform/wire/kafka/messages/list_offsets.ts";
 import type { InferInput } from "../../platform/wire/kafka/schema.ts";
 import { type RequestContext, serve } from "../api/context.ts";
-import { refusalOf } from "../common/error_response.ts";
+import { rejectionOf } from "../common/error_response.ts";
 import { isTiered } from "../common/remote_logs.ts";
 import type { Broker } from "../api/broker.ts";
 import type { Partition } from "../../replication/replicas/partition.ts";
@@ -75,11 +75,11 @@ export const listOffsets = serve(listOffsetsRequest, listOffsetsResponse, {
       const { name, partitions } = topics[topicAt];
       const { partitionIndex } = wanted;
       const response = repeated.has(`${partitionIndex} ${name}`)
-        ? refused(partitionIndex, ErrorCode.INVALID_REQUEST)
-        : answerOne(request, name, wanted, context);
+        ? rejected(partitionIndex, ErrorCode.INVALID_REQUEST)
+        : respondToOne(request, name, wanted, context);
       if (!(response instanceof Promise)) return void partitions.push(response);
       const at = partitions.length;
-      partitions.push(refused(partitionIndex, ErrorCode.REQUEST_TIMED_OUT));
+      partitions.push(rejected(partitionIndex, ErrorCode.REQUEST_TIMED_OUT));
       remote.push(response.then((found) => partitions[at] = found));
     };
     const respond = () =>
@@ -99,7 +99,7 @@ export const listOffsets = serve(listOffsetsRequest, listOffsetsResponse, {
       topics: request.topics.map(({ name, partitions }) => ({
         name,
         partitions: partitions.map(({ partitionIndex }) =>
-          refused(partitionIndex, errorCode)
+          rejected(partitionIndex, errorCode)
         ),
       })),
     },
@@ -154,7 +154,10 @@ function awaitRemote(
   });
 }
 
-function refused(partitionIndex: number, errorCode: number): PartitionResponse {
+function rejected(
+  partitionIndex: number,
+  errorCode: number,
+): PartitionResponse {
   return { partitionIndex, errorCode };
 }
 
@@ -173,11 +176,11 @@ function repeatedPartitions(topics: readonly TopicRequest[]): Set<string> {
   return repeated;
 }
 
-function answerOne(
+function respondToOne(
   request: ListOffsetsRequest,
   topic: string,
   wanted: PartitionRequest,
-  { broker, authorizer: rights, apiVersion }: RequestContext,
+  { broker, authorizer, apiVersion }: RequestContext,
 ): PartitionResponse | Promise<PartitionResponse> {
   const { partitionIndex } = wanted;
   const respond = (found: Found): PartitionResponse => ({
@@ -191,10 +194,13 @@ function answerOne(
   });
   const reject = (error: unknown) => {
     const action = `list offsets of ${topic}-${partitionIndex}`;
-    return refused(partitionIndex, refusalOf(error, broker, action).errorCode);
+    return rejected(
+      partitionIndex,
+      rejectionOf(error, broker, action).errorCode,
+    );
   };
   try {
-    rights.need("Describe", "Topic", topic);
+    authorizer.need("Describe", "Topic", topic);
     const partition = broker.partitions.get(topic, partitionIndex);
     if (apiVersion === 0) {
       return {
@@ -209,7 +215,7 @@ function answerOne(
     }
     const since = SPECIAL_SINCE.get(wanted.timestamp);
     if (wanted.timestamp < 0 && (since === undefined || apiVersion < since)) {
-      return refused(partitionIndex, ErrorCode.UNSUPPORTED_VERSION);
+      return rejected(partitionIndex, ErrorCode.UNSUPPORTED_VERSION);
     }
     const found = lookUp(broker, partition, wanted, {
       seesAll: request.replicaId >= 0 || request.replicaId === ANY_REPLICA,
@@ -242,12 +248,14 @@ const NOT_AVAILABLE_SINCE = 5;
  *
  * @throws {KafkaError} OFFSET_NOT_AVAILABLE, LEADER_NOT_AVAILABLE.
  */
-function checkTermIsVisible(
-  { leaderState: term }: Partition,
+function checkEpochIsVisible(
+  { leaderState }: Partition,
   highWatermark: number,
   apiVersion: number,
 ): void {
-  if (term === null || highWatermark >= term.termStart) return;
+  if (leaderState === null || highWatermark >= leaderState.epochStartOffset) {
+    return;
+  }
   throw new KafkaError(
     apiVersion >= NOT_AVAILABLE_SINCE
       ? "OFFSET_NOT_AVAILABLE"
@@ -272,7 +280,7 @@ function lookUp(
     ? partition.leaderLog(wanted.currentLeaderEpoch)
     : partition.replicaLog(wanted.currentLeaderEpoch);
   if (!reader.seesAll && wanted.timestamp !== EARLIEST) {
-    checkTermIsVisible(partition, log.highWatermark, reader.apiVersion);
+    checkEpochIsVisible(partition, log.highWatermark, reader.apiVersion);
   }
   const endOffset = reader.seesAll
     ? log.logEndOffset

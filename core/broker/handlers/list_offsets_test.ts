@@ -1,7 +1,7 @@
 import { deepStrictEqual, strictEqual } from "node:assert/strict";
 import {
   batchOf,
-  beginTerm,
+  beginLeaderEpoch,
   produceOne,
   TestBroker,
   type TestClient,
@@ -89,14 +89,14 @@ Deno.test("ListOffsets finds ends and times, from version 1 on", async () => {
     for (const [timestamp, offset, found, since] of cases) {
       for (let version = 1; version <= 9; version++) {
         const what = `timestamp ${timestamp}, version ${version}`;
-        const answer = await listOne(client, version, timestamp);
+        const response = await listOne(client, version, timestamp);
         if (version < since) {
-          strictEqual(answer.errorCode, ErrorCode.UNSUPPORTED_VERSION, what);
+          strictEqual(response.errorCode, ErrorCode.UNSUPPORTED_VERSION, what);
           continue;
         }
-        strictEqual(answer.errorCode, ErrorCode.NONE, what);
-        strictEqual(answer.offset, offset, what);
-        strictEqual(answer.timestamp, found, what);
+        strictEqual(response.errorCode, ErrorCode.NONE, what);
+        strictEqual(response.offset, offset, what);
+        strictEqual(response.timestamp, found, what);
       }
     }
     const unknown = await listOne(client, 9, -6);
@@ -205,8 +205,8 @@ Deno.test("a leader epoch below -1 is an old one", async () => {
 Deno.test("OffsetForLeaderEpoch gives the end of each term, in every version", async () => {
   await withRecords(async (client, broker) => {
     const first = broker.broker.partitions.get("t", 0).leadership.leaderEpoch;
-    for (let term = 0; term < 2; term++) {
-      beginTerm(broker, "t");
+    for (let epoch = 0; epoch < 2; epoch++) {
+      beginLeaderEpoch(broker, "t");
       await produceOne(client, "t", batchOf(["a", "b"]));
     }
     const asked = [first, first + 1, first + 2, 99];

@@ -64,7 +64,7 @@ export const metadata = serve(metadataRequest, metadataResponse, {
         context.authorizer.sees("Describe", "Topic", topic.name)
       )
         .map((topic) => describe(topic, view))
-      : wantedTopics(request).map((wanted) => answerOne(wanted, view));
+      : wantedTopics(request).map((wanted) => respondToOne(wanted, view));
     return {
       brokers,
       clusterId: image.clusterId,
@@ -128,15 +128,15 @@ function wantedTopics({ topics }: MetadataRequest): TopicRequest[] {
   return [...(byId.size > 0 ? byId : byName).values()];
 }
 
-function answerOne(wanted: TopicRequest, view: View): TopicResponse {
-  const { broker, authorizer: rights } = view.context;
+function respondToOne(wanted: TopicRequest, view: View): TopicResponse {
+  const { broker, authorizer } = view.context;
   const { image } = broker.cluster;
   if (wanted.topicId !== ZERO_UUID) {
     const topic = image.topicsById.get(wanted.topicId);
     if (topic === undefined || !isReady(topic)) {
       return missing({ ...wanted, name: null }, ErrorCode.UNKNOWN_TOPIC_ID);
     }
-    return rights.may("Describe", "Topic", topic.name)
+    return authorizer.may("Describe", "Topic", topic.name)
       ? describe(topic, view)
       : missing(
         { ...wanted, name: null },
@@ -144,7 +144,7 @@ function answerOne(wanted: TopicRequest, view: View): TopicResponse {
       );
   }
   const name = wanted.name ?? "";
-  if (!rights.may("Describe", "Topic", name)) {
+  if (!authorizer.may("Describe", "Topic", name)) {
     return {
       ...missing(wanted, ErrorCode.TOPIC_AUTHORIZATION_FAILED),
       isInternal: false,
@@ -162,8 +162,8 @@ function answerOne(wanted: TopicRequest, view: View): TopicResponse {
   const { autoCreation, config } = broker;
   if (
     mayCreate && config["auto.create.topics.enable"] &&
-    !rights.sees("Create", "Cluster", CLUSTER_NAME) &&
-    !rights.may("Create", "Topic", name)
+    !authorizer.sees("Create", "Cluster", CLUSTER_NAME) &&
+    !authorizer.may("Create", "Topic", name)
   ) return missing(wanted, ErrorCode.TOPIC_AUTHORIZATION_FAILED);
   return {
     ...missing(wanted, autoCreation.start(name, mayCreate)),

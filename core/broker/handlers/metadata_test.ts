@@ -232,11 +232,11 @@ Deno.test("Metadata shows a new topic with its leaders, not before", async () =>
     broker.cluster.onChange(() => {
       for (const name of [null, "t"]) {
         const topics = name === null ? null : [{ name, topicId: ZERO_UUID }];
-        const answer = metadata.handle(
+        const response = metadata.handle(
           { topics, allowAutoTopicCreation: true },
           context,
         ) as MetadataResponse;
-        for (const { errorCode, partitions } of answer.topics) {
+        for (const { errorCode, partitions } of response.topics) {
           const leaders = partitions.map(({ leaderId }) => leaderId);
           seen.add(`${name} ${errorCode} ${leaders}`);
         }

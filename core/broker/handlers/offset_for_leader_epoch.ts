@@ -12,7 +12,7 @@ import {
 } from "../../platform/wire/kafka/messages/offset_for_leader_epoch.ts";
 import type { InferInput } from "../../platform/wire/kafka/schema.ts";
 import { type RequestContext, serve } from "../api/context.ts";
-import { refusalOf } from "../common/error_response.ts";
+import { rejectionOf } from "../common/error_response.ts";
 
 type PartitionRequest =
   OffsetForLeaderEpochRequest["topics"][number]["partitions"][number];
@@ -29,7 +29,7 @@ export const offsetForLeaderEpoch = serve(
       topics: request.topics.map(({ topic, partitions }) => ({
         topic,
         partitions: partitions.map((wanted) =>
-          answerOne(topic, wanted, context)
+          respondToOne(topic, wanted, context)
         ),
       })),
     }),
@@ -46,15 +46,15 @@ export const offsetForLeaderEpoch = serve(
   },
 );
 
-function answerOne(
+function respondToOne(
   topic: string,
   wanted: PartitionRequest,
-  { broker, authorizer: rights }: RequestContext,
+  { broker, authorizer }: RequestContext,
 ): PartitionResponse {
   const { partition, currentLeaderEpoch, leaderEpoch } = wanted;
   try {
-    if (!rights.sees("ClusterAction", "Cluster", CLUSTER_NAME)) {
-      rights.need("Describe", "Topic", topic);
+    if (!authorizer.sees("ClusterAction", "Cluster", CLUSTER_NAME)) {
+      authorizer.need("Describe", "Topic", topic);
     }
     const log = broker.partitions.get(topic, partition)
       .leaderLog(currentLeaderEpoch);
@@ -68,7 +68,7 @@ function answerOne(
   } catch (error) {
     const action = `find an epoch of ${topic}-${partition}`;
     return {
-      errorCode: refusalOf(error, broker, action).errorCode,
+      errorCode: rejectionOf(error, broker, action).errorCode,
       partition,
     };
   }

@@ -26,8 +26,8 @@ import type { InferInput } from "../../platform/wire/kafka/schema.ts";
 import { type RequestContext, serve } from "../api/context.ts";
 import { dropDuplicatePartitions } from "./produce_duplicates.ts";
 import { CurrentLeaders } from "../fetch/current_leaders.ts";
-import { failureOf, refusalOf } from "../common/error_response.ts";
-import { countAppended, countRefused } from "../monitor/traffic.ts";
+import { failureOf, rejectionOf } from "../common/error_response.ts";
+import { countAppended, countRejected } from "../monitor/traffic.ts";
 import type {
   Appended,
   Partition,
@@ -93,13 +93,13 @@ export const produce = serve(produceRequest, produceResponse, {
     return produceOrder.pass(
       context.connection,
       () => isValid ? prepare(request, context, inspections) : UNCHECKED,
-      (checks) => appendAndAnswer(request, context, checks),
+      (checks) => appendAndRespond(request, context, checks),
     );
   },
   failure: (failure, request, context) => {
     if (request === null || request.acks === ACKS_NONE) return null;
     const error = KafkaError.ofCode(failure.errorCode, failure.errorMessage);
-    return respond(context, refuseAll(request, error));
+    return respond(context, rejectAll(request, error));
   },
 });
 
@@ -158,13 +158,13 @@ function areAcksValid({ acks }: ProduceRequest): boolean {
   return acks >= ACKS_ALL && acks <= 1;
 }
 
-function appendAndAnswer(
+function appendAndRespond(
   request: ProduceRequest,
   context: RequestContext,
   checks: Checks,
 ): Response | null | Promise<Response | null> {
   const results = appendAll(request, context, checks);
-  if (request.acks === ACKS_NONE) return endWithoutAnswer(results);
+  if (request.acks === ACKS_NONE) return endWithoutResponse(results);
   if (results.length === 1) {
     // The usual request of a small producer needs only one promise.
     const stored = whenStored(request, context, results[0]);
@@ -208,7 +208,7 @@ function appendAll(
   checks: Checks,
 ): PartitionResult[] {
   if (!areAcksValid(request)) {
-    return refuseAll(
+    return rejectAll(
       request,
       new KafkaError(
         "INVALID_REQUIRED_ACKS",
@@ -298,7 +298,7 @@ function appendOne(
     return { kind: "appended", partition, appended };
   } catch (error) {
     if (broker.partitions.find(topic, index) !== undefined) {
-      countRefused(broker.metrics, topic, records ?? NO_RECORDS, error);
+      countRejected(broker.metrics, topic, records ?? NO_RECORDS, error);
     }
     return { kind: "refused", error };
   }
@@ -306,7 +306,7 @@ function appendOne(
 
 const NO_RECORDS = new Uint8Array(0);
 
-function refuseAll(request: ProduceRequest, error: unknown): PartitionResult[] {
+function rejectAll(request: ProduceRequest, error: unknown): PartitionResult[] {
   const outcome: Outcome = { kind: "refused", error };
   return request.topicData.flatMap(({ name, partitionData }) =>
     partitionData.map(({ index }) => ({ topic: name, index, outcome }))
@@ -314,7 +314,7 @@ function refuseAll(request: ProduceRequest, error: unknown): PartitionResult[] {
 }
 
 /** @throws {FrameError} If a record was rejected: nothing else reaches the producer. */
-function endWithoutAnswer(results: readonly PartitionResult[]): null {
+function endWithoutResponse(results: readonly PartitionResult[]): null {
   for (const { topic, index, outcome } of results) {
     if (outcome.kind === "appended") continue;
     const { errorMessage } = failureOf(outcome.error);
@@ -380,24 +380,24 @@ function responseOf(
   leaders: CurrentLeaders,
 ): PartitionResponse {
   if (outcome.kind === "refused") {
-    return refusal(context, { topic, index, error: outcome.error }, leaders);
+    return rejection(context, { topic, index, error: outcome.error }, leaders);
   }
   const { baseOffset, logAppendTimeMs, logStartOffset } = outcome.appended;
   const errorCode = ErrorCode.NONE;
   return { index, errorCode, baseOffset, logAppendTimeMs, logStartOffset };
 }
 
-function refusal(
+function rejection(
   context: RequestContext,
-  refused: {
+  rejected: {
     readonly topic: string;
     readonly index: number;
     readonly error: unknown;
   },
   leaders: CurrentLeaders,
 ): PartitionResponse {
-  const { topic, index, error } = refused;
-  const { errorCode, errorMessage } = refusalOf(
+  const { topic, index, error } = rejected;
+  const { errorCode, errorMessage } = rejectionOf(
     error,
     context.broker,
     `append to ${topic}-${index}`,

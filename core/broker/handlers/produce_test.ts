@@ -49,11 +49,11 @@ Deno.test("Produce gives each partition its own offsets, in every version", asyn
             ],
           }],
         });
-        const [answer] = responses[0].partitionResponses;
-        strictEqual(answer.errorCode, ErrorCode.NONE);
-        strictEqual(answer.baseOffset, first, `version ${version}`);
-        strictEqual(answer.logAppendTimeMs, -1);
-        strictEqual(answer.logStartOffset, version >= 5 ? 0 : -1);
+        const [response] = responses[0].partitionResponses;
+        strictEqual(response.errorCode, ErrorCode.NONE);
+        strictEqual(response.baseOffset, first, `version ${version}`);
+        strictEqual(response.logAppendTimeMs, -1);
+        strictEqual(response.logStartOffset, version >= 5 ? 0 : -1);
       }
     }
   });
@@ -73,9 +73,9 @@ Deno.test("Produce takes the message sets of old clients", async () => {
           headers: [],
         })),
       });
-      const answer = await produceOne(client, "t", records, { version });
-      strictEqual(answer.errorCode, ErrorCode.NONE, `version ${version}`);
-      strictEqual(answer.baseOffset, version * 2);
+      const response = await produceOne(client, "t", records, { version });
+      strictEqual(response.errorCode, ErrorCode.NONE, `version ${version}`);
+      strictEqual(response.baseOffset, version * 2);
     }
     strictEqual(broker.broker.partitions.get("t", 0).log!.logEndOffset, 6);
   });
@@ -84,8 +84,8 @@ Deno.test("Produce takes the message sets of old clients", async () => {
 Deno.test("Produce stamps the time of the append where the topic asks for it", async () => {
   await withBroker(async ({ broker, client }) => {
     const nowMs = broker.broker.host.clock.wallMs();
-    const answer = await produceOne(client, "t", batchOf(["a"]));
-    ok(answer.logAppendTimeMs >= nowMs);
+    const response = await produceOne(client, "t", batchOf(["a"]));
+    ok(response.logAppendTimeMs >= nowMs);
   }, { "log.message.timestamp.type": "LogAppendTime" });
 });
 
@@ -136,10 +136,10 @@ Deno.test("Produce refuses what is wrong with records, one partition at a time",
           ],
         }],
       });
-      const [refused, taken] = responses[0].partitionResponses;
-      strictEqual(refused.errorCode, code, what);
-      strictEqual(refused.baseOffset, -1);
-      ok(refused.errorMessage, what);
+      const [rejected, taken] = responses[0].partitionResponses;
+      strictEqual(rejected.errorCode, code, what);
+      strictEqual(rejected.baseOffset, -1);
+      ok(rejected.errorMessage, what);
       strictEqual(taken.errorCode, ErrorCode.NONE, what);
     }
     strictEqual(broker.broker.partitions.get("t", 0).log!.logEndOffset, 0);
@@ -152,13 +152,13 @@ Deno.test("Produce names the records that made a batch fail", async () => {
     await broker.createTopic("keyed", {
       config: { "cleanup.policy": "compact" },
     });
-    const answer = await produceOne(client, "keyed", batchOf(["a", "b"]));
-    strictEqual(answer.errorCode, ErrorCode.INVALID_RECORD);
+    const response = await produceOne(client, "keyed", batchOf(["a", "b"]));
+    strictEqual(response.errorCode, ErrorCode.INVALID_RECORD);
     deepStrictEqual(
-      answer.recordErrors.map(({ batchIndex }) => batchIndex),
+      response.recordErrors.map(({ batchIndex }) => batchIndex),
       [0, 1],
     );
-    match(answer.recordErrors[0].batchIndexErrorMessage ?? "", /key/i);
+    match(response.recordErrors[0].batchIndexErrorMessage ?? "", /key/i);
   });
 });
 
@@ -178,11 +178,15 @@ Deno.test("Produce refuses unknown partitions, and acks that do not exist", asyn
       ["t", 0, -2, ErrorCode.INVALID_REQUIRED_ACKS],
     ];
     for (const [topic, partition, acks, code] of cases) {
-      const answer = await produceOne(client, topic, records, {
+      const response = await produceOne(client, topic, records, {
         partition,
         acks,
       });
-      strictEqual(answer.errorCode, code, `${topic}-${partition} acks=${acks}`);
+      strictEqual(
+        response.errorCode,
+        code,
+        `${topic}-${partition} acks=${acks}`,
+      );
     }
   });
 });
@@ -216,9 +220,9 @@ Deno.test("Produce lets an old client send nothing", async () => {
   await withBroker(async ({ client }) => {
     await produceOne(client, "t", batchOf(["a"]));
     const nothing = new Uint8Array(0);
-    const answer = await produceOne(client, "t", nothing, { version: 2 });
-    strictEqual(answer.errorCode, ErrorCode.NONE);
-    strictEqual(answer.baseOffset, -1);
+    const response = await produceOne(client, "t", nothing, { version: 2 });
+    strictEqual(response.errorCode, ErrorCode.NONE);
+    strictEqual(response.baseOffset, -1);
     const newer = await produceOne(client, "t", nothing, { version: 3 });
     strictEqual(newer.errorCode, ErrorCode.INVALID_RECORD);
   });
@@ -229,8 +233,8 @@ Deno.test("Produce says where the log starts that has refused records", async ()
     const options = { producerId: 4, producerEpoch: 0 };
     await produceOne(client, "t", batchOf(["a"], options));
     const gap = batchOf(["b"], { ...options, baseSequence: 7 });
-    const refused = await produceOne(client, "t", gap);
-    strictEqual(refused.logStartOffset, 0);
+    const rejected = await produceOne(client, "t", gap);
+    strictEqual(rejected.logStartOffset, 0);
     const corrupt = batchOf(["c"]).with(20, 0).with(19, 0);
     strictEqual((await produceOne(client, "t", corrupt)).logStartOffset, -1);
   });
@@ -239,12 +243,12 @@ Deno.test("Produce says where the log starts that has refused records", async ()
 Deno.test("Produce refuses clients that write into internal topics", async () => {
   await withBroker(async ({ broker, client }) => {
     await broker.createTopic("__transaction_state");
-    const answer = await produceOne(
+    const response = await produceOne(
       client,
       "__transaction_state",
       batchOf(["a"]),
     );
-    strictEqual(answer.errorCode, ErrorCode.INVALID_TOPIC_EXCEPTION);
+    strictEqual(response.errorCode, ErrorCode.INVALID_TOPIC_EXCEPTION);
   });
 });
 
@@ -258,8 +262,8 @@ Deno.test("Produce with acks=all is refused where too few replicas are in sync",
       replicas: [1, 2],
       isr: [1],
     }, partition.log);
-    const refused = await produceOne(client, "t", batchOf(["b"]));
-    strictEqual(refused.errorCode, ErrorCode.NOT_ENOUGH_REPLICAS);
+    const rejected = await produceOne(client, "t", batchOf(["b"]));
+    strictEqual(rejected.errorCode, ErrorCode.NOT_ENOUGH_REPLICAS);
     const taken = await produceOne(client, "t", batchOf(["c"]), { acks: 1 });
     strictEqual(taken.errorCode, ErrorCode.NONE);
     strictEqual(partition.log!.logEndOffset, 2);
@@ -306,9 +310,9 @@ Deno.test("Produce takes a repeated batch once, and refuses a gap", async () => 
       [4, ErrorCode.NONE, 4],
     ];
     for (const [sequence, code, offset] of cases) {
-      const answer = await produceOne(client, "t", numbered(sequence));
-      strictEqual(answer.errorCode, code, `sequence ${sequence}`);
-      strictEqual(answer.baseOffset, offset, `sequence ${sequence}`);
+      const response = await produceOne(client, "t", numbered(sequence));
+      strictEqual(response.errorCode, code, `sequence ${sequence}`);
+      strictEqual(response.baseOffset, offset, `sequence ${sequence}`);
     }
     const newEpoch = await produceOne(client, "t", numbered(0, 1));
     strictEqual(newEpoch.errorCode, ErrorCode.NONE);
@@ -334,7 +338,7 @@ Deno.test("Produce answers many requests at once in order, and appends them in o
       );
     }
     for (const [i, id] of ids.entries()) {
-      const { responses } = await client.answer(response, 7, id);
+      const { responses } = await client.respond(response, 7, id);
       strictEqual(responses[0].partitionResponses[0].baseOffset, i);
     }
   }, { "log.flush.interval.messages": 1 });
@@ -355,8 +359,8 @@ Deno.test("Produce with flush.messages=1 survives a power cut, batch for batch, 
     await broker.createTopic("t");
     const client = await broker.connect();
     for (let i = 0; i < count; i++) {
-      const answer = await produceOne(client, "t", numbered(i));
-      strictEqual(answer.baseOffset, i);
+      const response = await produceOne(client, "t", numbered(i));
+      strictEqual(response.baseOffset, i);
     }
   });
   sim.restart();
@@ -385,8 +389,8 @@ Deno.test("Produce is refused where the disk is full, and taken again when it is
     strictEqual((await produceOne(client, "t", large)).errorCode, 0);
     const capacityBytes = sim.disk.capacityBytes;
     sim.disk.capacityBytes = sim.disk.usedBytes + 1000;
-    const refused = await produceOne(client, "t", large);
-    strictEqual(refused.errorCode, ErrorCode.KAFKA_STORAGE_ERROR);
+    const rejected = await produceOne(client, "t", large);
+    strictEqual(rejected.errorCode, ErrorCode.KAFKA_STORAGE_ERROR);
     sim.disk.capacityBytes = capacityBytes;
     const taken = await produceOne(client, "t", large);
     strictEqual(taken.errorCode, ErrorCode.NONE);

@@ -59,7 +59,7 @@ Deno.test("InitProducerId never gives an id twice, not even after a crash", asyn
       const broker = await TestBroker.start(sim.host);
       const clients = [await broker.connect(), await broker.connect()];
       for (let version = 0; version <= 5; version++) {
-        const answers = await Promise.all(
+        const responses = await Promise.all(
           clients.map((client) =>
             client.call(INIT_PRODUCER_ID, version, {
               transactionalId: null,
@@ -67,7 +67,7 @@ Deno.test("InitProducerId never gives an id twice, not even after a crash", asyn
             })
           ),
         );
-        for (const { errorCode, producerId, producerEpoch } of answers) {
+        for (const { errorCode, producerId, producerEpoch } of responses) {
           strictEqual(errorCode, ErrorCode.NONE);
           strictEqual(producerEpoch, 0);
           ok(producerId >= 0 && !seen.has(producerId), `${producerId}`);
@@ -94,13 +94,13 @@ Deno.test("InitProducerId refuses what it cannot do", async () => {
       [null, 5, 3, ErrorCode.NONE],
     ];
     for (const [transactionalId, producerId, producerEpoch, code] of cases) {
-      const answer = await client.call(INIT_PRODUCER_ID, 4, {
+      const response = await client.call(INIT_PRODUCER_ID, 4, {
         transactionalId,
         transactionTimeoutMs: 1000,
         producerId,
         producerEpoch,
       });
-      strictEqual(answer.errorCode, code, `${transactionalId} ${producerId}`);
+      strictEqual(response.errorCode, code, `${transactionalId} ${producerId}`);
     }
   });
 });
@@ -109,10 +109,10 @@ Deno.test("FindCoordinator names the broker that leads a group, in every version
   await withBroker(async (_, client) => {
     for (let version = 0; version <= 6; version++) {
       const body = version < 4 ? { key: "g" } : { coordinatorKeys: ["g", "h"] };
-      const answer = await client.call(FIND_COORDINATOR, version, body);
+      const response = await client.call(FIND_COORDINATOR, version, body);
       const found = version < 4
-        ? [[answer.nodeId, answer.errorCode]]
-        : answer.coordinators.map((
+        ? [[response.nodeId, response.errorCode]]
+        : response.coordinators.map((
           { nodeId, errorCode },
         ) => [nodeId, errorCode]);
       deepStrictEqual(

@@ -182,11 +182,11 @@ Deno.test("CreateTopics refuses what no topic can be", async () => {
     await create(client, [topic("there"), topic("a.b")]);
     for (const validateOnly of [false, true]) {
       for (const [wrong, error, text] of cases) {
-        const [answer] = await create(client, [wrong], { validateOnly });
-        const label = `${JSON.stringify(wrong)}: ${answer.errorMessage}`;
-        strictEqual(answer.errorCode, ErrorCode[error], label);
-        ok(text.test(answer.errorMessage ?? ""), label);
-        strictEqual(answer.topicId, ZERO_UUID);
+        const [response] = await create(client, [wrong], { validateOnly });
+        const label = `${JSON.stringify(wrong)}: ${response.errorMessage}`;
+        strictEqual(response.errorCode, ErrorCode[error], label);
+        ok(text.test(response.errorMessage ?? ""), label);
+        strictEqual(response.topicId, ZERO_UUID);
       }
     }
     deepStrictEqual([...broker.cluster.image.topics.keys()].sort(), [
@@ -198,14 +198,14 @@ Deno.test("CreateTopics refuses what no topic can be", async () => {
 
 Deno.test("CreateTopics lets every topic stand for itself", async () => {
   await withBroker(async (client, { broker }) => {
-    const answers = await create(client, [
+    const responses = await create(client, [
       topic("good"),
       topic("twice"),
       topic("twice"),
       topic("x.y"),
       topic("x_y"),
     ]);
-    deepStrictEqual(answers.map(({ name, errorCode }) => [name, errorCode]), [
+    deepStrictEqual(responses.map(({ name, errorCode }) => [name, errorCode]), [
       ["good", ErrorCode.NONE],
       ["twice", ErrorCode.INVALID_REQUEST],
       ["x.y", ErrorCode.NONE],
@@ -217,20 +217,20 @@ Deno.test("CreateTopics lets every topic stand for itself", async () => {
 
 Deno.test("CreateTopics changes nothing where it only validates", async () => {
   await withBroker(async (client, { broker }) => {
-    const [answer] = await create(client, [
+    const [response] = await create(client, [
       topic("v", { numPartitions: 4 }),
     ], { validateOnly: true });
-    strictEqual(answer.errorCode, ErrorCode.NONE);
-    strictEqual(answer.numPartitions, 4);
-    strictEqual(answer.topicId, ZERO_UUID);
+    strictEqual(response.errorCode, ErrorCode.NONE);
+    strictEqual(response.numPartitions, 4);
+    strictEqual(response.topicId, ZERO_UUID);
     strictEqual(broker.cluster.image.topics.size, 0);
   });
 });
 
 Deno.test("CreateTopics follows an assignment", async () => {
   await withBroker(async (client, { broker }) => {
-    const [answer] = await create(client, [assigned("a", [[1, 1], [0, 1]])]);
-    strictEqual(answer.numPartitions, 2);
+    const [response] = await create(client, [assigned("a", [[1, 1], [0, 1]])]);
+    strictEqual(response.numPartitions, 2);
     const { partitions } = broker.cluster.image.topics.get("a")!;
     deepStrictEqual(partitions.map(({ replicas }) => replicas), [[1], [1]]);
   });
@@ -254,7 +254,7 @@ Deno.test("DeleteTopics deletes by name and by id", async () => {
   await withBroker(async (client, { broker }) => {
     const [, byId] = await create(client, [topic("one"), topic("two")]);
     const unknownId = "BBBBBBBBBBBBBBBBBBBBBA";
-    const answers = await remove(client, [
+    const responses = await remove(client, [
       { name: "one" },
       { topicId: byId.topicId },
       { name: "nope" },
@@ -262,7 +262,7 @@ Deno.test("DeleteTopics deletes by name and by id", async () => {
       {},
       { name: "both", topicId: unknownId },
     ]);
-    deepStrictEqual(answers.map(({ name, errorCode }) => [name, errorCode]), [
+    deepStrictEqual(responses.map(({ name, errorCode }) => [name, errorCode]), [
       ["one", ErrorCode.NONE],
       ["two", ErrorCode.NONE],
       ["nope", ErrorCode.UNKNOWN_TOPIC_OR_PARTITION],
@@ -270,8 +270,8 @@ Deno.test("DeleteTopics deletes by name and by id", async () => {
       [null, ErrorCode.INVALID_REQUEST],
       ["both", ErrorCode.INVALID_REQUEST],
     ]);
-    strictEqual(answers[0].topicId, ZERO_UUID, "named by its name alone");
-    strictEqual(answers[1].topicId, byId.topicId);
+    strictEqual(responses[0].topicId, ZERO_UUID, "named by its name alone");
+    strictEqual(responses[1].topicId, byId.topicId);
     strictEqual(broker.cluster.image.topics.size, 0);
     // The name is free again, with another id.
     const [again] = await create(client, [topic("two")]);
@@ -332,8 +332,8 @@ Deno.test("DeleteTopics works in the versions without ids", async () => {
 Deno.test("DeleteTopics is refused where deletion is switched off", async () => {
   await withBroker(async (client, { broker }) => {
     await create(client, [topic("kept")]);
-    const [answer] = await remove(client, [{ name: "kept" }]);
-    strictEqual(answer.errorCode, ErrorCode.TOPIC_DELETION_DISABLED);
+    const [response] = await remove(client, [{ name: "kept" }]);
+    strictEqual(response.errorCode, ErrorCode.TOPIC_DELETION_DISABLED);
     const old = await client.call(DELETE, 2, {
       topicNames: ["kept"],
       timeoutMs: 5000,
@@ -372,7 +372,7 @@ Deno.test("CreatePartitions adds partitions that take records at once", async ()
       (await add(4, [{ brokerIds: [1] }])).errorCode,
       ErrorCode.NONE,
     );
-    const refusals: [Parameters<typeof add>, ErrorName, RegExp][] = [
+    const rejections: [Parameters<typeof add>, ErrorName, RegExp][] = [
       [[4], "INVALID_PARTITIONS", /already has 4/],
       [[1], "INVALID_PARTITIONS", /higher than the requested 1/],
       [[-1], "INVALID_PARTITIONS", /higher than the requested -1/],
@@ -382,10 +382,10 @@ Deno.test("CreatePartitions adds partitions that take records at once", async ()
       [[5, [{ brokerIds: [9] }]], "INVALID_REPLICA_ASSIGNMENT", /Unknown.*9/],
       [[5, [{ brokerIds: [] }]], "INVALID_REPLICA_ASSIGNMENT", /no replicas/],
     ];
-    for (const [call, error, text] of refusals) {
-      const answer = await add(...call);
-      strictEqual(answer.errorCode, ErrorCode[error], answer.errorMessage!);
-      ok(text.test(answer.errorMessage!), answer.errorMessage!);
+    for (const [call, error, text] of rejections) {
+      const response = await add(...call);
+      strictEqual(response.errorCode, ErrorCode[error], response.errorMessage!);
+      ok(text.test(response.errorMessage!), response.errorMessage!);
     }
     strictEqual(partitions(), 4);
   });
@@ -466,8 +466,8 @@ Deno.test("DescribeTopicPartitions says what it does not know", async () => {
     }
     strictEqual(nextCursor, null);
     for (const [names, index] of [[["a"], -1], [["b"], 0]] as const) {
-      const refused = await ask([...names], index);
-      deepStrictEqual(refused.topics.map((each) => each.errorCode), [
+      const rejected = await ask([...names], index);
+      deepStrictEqual(rejected.topics.map((each) => each.errorCode), [
         ErrorCode.INVALID_REQUEST,
       ]);
     }

@@ -470,13 +470,13 @@ Deno.test("transactions are listed by state, producer, duration and name", async
       }>,
       version = 2,
     ) => {
-      const answer = await client.call(LIST, version, {
+      const response = await client.call(LIST, version, {
         stateFilters: [],
         producerIdFilters: [],
         ...filter,
       });
-      strictEqual(answer.errorCode, 0);
-      return answer.transactionStates
+      strictEqual(response.errorCode, 0);
+      return response.transactionStates
         .map((each) => [each.transactionalId, each.transactionState])
         .sort();
     };
@@ -521,9 +521,9 @@ Deno.test("transactions are described one by one", async () => {
     const { transactionStates } = await client.call(DESCRIBE, 0, {
       transactionalIds: ["tx", "unknown", ""],
     });
-    const [open, ...refused] = transactionStates;
+    const [open, ...rejected] = transactionStates;
     deepStrictEqual(
-      refused.map(({ errorCode }) => errorCode),
+      rejected.map(({ errorCode }) => errorCode),
       [ErrorCode.TRANSACTIONAL_ID_NOT_FOUND, ErrorCode.INVALID_REQUEST],
     );
     ok(open.transactionStartTimeMs >= startMs);

@@ -62,7 +62,7 @@ const apiVersions = controllerApi(apiVersionsRequest, apiVersionsResponse, {
     const { config, settings: { nodeId } } = controller.context;
     const { clusterId } = controller.net;
     checkApiVersionsRequest(request, version, { nodeId, clusterId });
-    client!.login?.versionsTold();
+    client!.login?.onApiVersionsSent();
     return {
       errorCode: ErrorCode.NONE,
       apiKeys: ranges(request.clientSoftwareName),

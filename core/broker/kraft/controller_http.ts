@@ -2,11 +2,11 @@
 // its ensemble member. It authenticates no user, so an HTTPS listener serves metrics only
 // with `http.metrics.open`.
 
-import { ERROR, stackOf } from "../../platform/base/trace.ts";
+import { ERROR, stackOf } from "../../platform/base/logger.ts";
 import { ListenerTls } from "../auth/listener_tls.ts";
 import { httpListeners } from "../../platform/config/broker/http_listeners.ts";
 import { monitorRoutes } from "../../ensemble/server/monitor_routes.ts";
-import { plainAnswer } from "../../platform/http/http_answer.ts";
+import { plainReply } from "../../platform/http/http_reply.ts";
 import {
   type HttpRoute,
   type HttpServer,
@@ -21,12 +21,12 @@ import type { KraftController } from "./kraft_controller.ts";
 export async function serveControllerHttp(
   controller: KraftController,
 ): Promise<() => void> {
-  const { host, config, texts, trace } = controller.context;
+  const { host, config, texts, logger } = controller.context;
   const keys = new ListenerTls({
     host,
     config: () => config,
     texts: () => texts,
-    trace,
+    logger,
   });
   const servers: HttpServer[] = [];
   const close = () => {
@@ -36,16 +36,16 @@ export async function serveControllerHttp(
   let routes: HttpRoute | undefined;
   const routeOf = (isLocal: boolean): HttpRoute => async (request) => {
     const { path } = request;
-    if (path === "/livez") return plainAnswer(200, "alive");
+    if (path === "/livez") return plainReply(200, "alive");
     if (!controller.isReady) {
-      return plainAnswer(
+      return plainReply(
         503,
         "The controller is waiting for the quorum's leader.",
       );
     }
     const isAllowed = isLocal || path === "/readyz" ||
       (path === "/metrics" && config["http.metrics.open"]);
-    if (!isAllowed) return plainAnswer(404, "This path is not served here.");
+    if (!isAllowed) return plainReply(404, "This path is not served here.");
     return await (routes ??= monitorRoutes(controller.view!))(request);
   };
   try {
@@ -65,7 +65,7 @@ export async function serveControllerHttp(
             tls,
             hostNames: () => config["http.host.names"],
             onFault: (error) =>
-              trace(`An HTTP request failed: ${stackOf(error)}`, ERROR),
+              logger(`An HTTP request failed: ${stackOf(error)}`, ERROR),
           },
         ),
       );

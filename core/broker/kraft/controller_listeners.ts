@@ -14,16 +14,16 @@ import {
 } from "../config/bound_listeners.ts";
 import { Configuration } from "../config/configuration.ts";
 import { BrokerLimits } from "../config/limits.ts";
-import { answerBare } from "../dispatch/dispatch.ts";
-import { refusalOf } from "../common/error_response.ts";
+import { respondBare } from "../dispatch/dispatch.ts";
+import { rejectionOf } from "../common/error_response.ts";
 import type { Voter } from "../../platform/config/broker/kraft_settings.ts";
 import { BrokerMetrics } from "../../platform/metrics/broker_metrics.ts";
 import { FrameError } from "../../platform/rpc/frame_reader.ts";
 import { RpcServer } from "../../platform/rpc/server.ts";
 import {
-  type Answer,
   type Outcome,
-  PendingAnswer,
+  PendingReply,
+  type Reply,
   type ServerConnection,
 } from "../../platform/rpc/server_connection.ts";
 import { apiByKey, apiKeys } from "../../platform/wire/kafka/api_keys.ts";
@@ -56,14 +56,14 @@ export class ControllerListeners {
       readonly onFatal: (error: unknown) => void;
     },
   ) {
-    const { host, config, texts, settings, jaas, trace } = controller.context;
+    const { host, config, texts, settings, jaas, logger } = controller.context;
     const metrics = new BrokerMetrics();
     this.#controller = controller;
     this.#tls = new ListenerTls({
       host,
       config: () => config,
       texts: () => texts,
-      trace,
+      logger,
     });
     this.#sasl = new SaslListeners({
       host,
@@ -71,7 +71,7 @@ export class ControllerListeners {
       texts,
       listeners: settings.listeners,
       jaas,
-      trace,
+      logger,
       metrics,
       findAccount: options.findAccount,
       findToken: () => Promise.resolve(null),
@@ -81,7 +81,8 @@ export class ControllerListeners {
       limits: new BrokerLimits(new Configuration(texts, config)),
       counts: metrics,
       handler: (frame, connection) => this.#serve(frame, connection),
-      trace: (line) => trace(`Controller listener: ${line}`, { level: "warn" }),
+      logger: (line) =>
+        logger(`Controller listener: ${line}`, { level: "warn" }),
       onFatal: options.onFatal,
     });
   }
@@ -103,14 +104,14 @@ export class ControllerListeners {
   async self(
     name = this.#controller.context.settings.listenerName,
   ): Promise<Voter> {
-    const { host: { net }, settings, trace } = this.#controller.context;
+    const { host: { net }, settings, logger } = this.#controller.context;
     const { host, port } = this.bound.find(({ listener }) =>
       listener === name
     )!;
     return {
       id: settings.nodeId,
       host: WILDCARD_HOSTS.includes(host)
-        ? await ownNameOf(net, trace)()
+        ? await ownNameOf(net, logger)()
         : host,
       port,
     };
@@ -126,7 +127,7 @@ export class ControllerListeners {
       connection,
     )) as ControllerClient;
     const verdict = client.login?.judge(frame) ?? "serve";
-    if (verdict === "token") return answerBare(client.login!, frame);
+    if (verdict === "token") return respondBare(client.login!, frame);
     if (verdict === "refuse") {
       throw new FrameError("it sent another request during authentication");
     }
@@ -139,17 +140,17 @@ export class ControllerListeners {
       const name = apiByKey(key)?.name ?? `API ${key}`;
       throw new FrameError(`a controller listener does not serve ${name}`);
     }
-    return new PendingAnswer(this.#respond(api, frame, client), false);
+    return new PendingReply(this.#respond(api, frame, client), false);
   }
 
   async #respond(
     api: ControllerApi,
     frame: Uint8Array,
     client: ControllerClient,
-  ): Promise<Answer> {
+  ): Promise<Reply> {
     const version = readInt16(frame, 2);
     const correlationId = new Reader(frame.subarray(4)).int32();
-    const encode = (version: number, body: unknown): Answer => ({
+    const encode = (version: number, body: unknown): Reply => ({
       bytes: encodeResponseFrame(api.response, {
         version,
         correlationId,
@@ -175,7 +176,7 @@ export class ControllerListeners {
         throw error;
       }
       const action = `serve ${api.request.name}`;
-      const failure = refusalOf(error, controller.context, action);
+      const failure = rejectionOf(error, controller.context, action);
       return encode(version, api.failure(failure));
     }
   }
@@ -194,7 +195,7 @@ export class ControllerListeners {
       get access() {
         return controller.access;
       },
-      trace: controller.context.trace,
+      logger: controller.context.logger,
     }, identity);
     return { connection, login, identity, authorizer };
   }

@@ -5,7 +5,7 @@
 // Startup order: bind the listeners, find the voters, join the ensemble, wait for a
 // leader, initialize a new quorum, load the ACLs. Brokers are admitted after that.
 
-import { stackOf, WARN } from "../../platform/base/trace.ts";
+import { stackOf, WARN } from "../../platform/base/logger.ts";
 import { VERSION } from "../../platform/base/version.ts";
 import type { Access } from "../auth/authorizer.ts";
 import { ScramCredentials } from "../auth/scram_credentials.ts";
@@ -143,7 +143,7 @@ export class KraftController implements ControllerState {
    * @throws {ConfigError} If the quorum holds another cluster than the storage names.
    */
   async start(program?: Program): Promise<void> {
-    const { host, config, settings, trace, adoption } = this.context;
+    const { host, config, settings, logger, adoption } = this.context;
     await this.listeners.bind();
     await adoption?.begin();
     const members = this.#initialVoters = await this.#findVoters();
@@ -158,7 +158,7 @@ export class KraftController implements ControllerState {
       },
       release: VERSION,
       program,
-      trace,
+      logger,
     });
     this.#ensemble.failed.then(this.#fail);
     const znodes = this.#znodes = await this.#openSession();
@@ -229,7 +229,7 @@ export class KraftController implements ControllerState {
         clock: host.clock,
         open: () => connectZnodes(this.localSession),
         // The ensemble member logs the loss of its leader.
-        trace: () => {},
+        logger: () => {},
       }).catch(() => null);
       if (session !== null) return session;
     }
@@ -274,15 +274,15 @@ export class KraftController implements ControllerState {
   }
 
   async #loadAcls(): Promise<Access | null> {
-    const { host, config, trace } = this.context;
+    const { host, config, logger } = this.context;
     if (config["authorizer.class.name"].trim() === "") return null;
     return {
       store: await AclStore.open({
         znodes: this.znodes,
         clock: host.clock,
-        trace,
+        logger,
         onFailure: (error) => {
-          trace(`Cannot follow the ACLs: ${stackOf(error)}`, WARN);
+          logger(`Cannot follow the ACLs: ${stackOf(error)}`, WARN);
           this.#fail(error);
         },
       }),

@@ -5,7 +5,7 @@
 //   const znodes = await node.connect(trace);    the broker's session
 //   await node.close();                          after the broker has stopped
 
-import { INFO, type Trace, WARN } from "../../platform/base/trace.ts";
+import { INFO, type Logger, WARN } from "../../platform/base/logger.ts";
 import { isSingleNode } from "../../platform/config/broker/kraft_settings.ts";
 import { BrokerLogger, logLevels } from "../../platform/config/log_levels.ts";
 import { ConfigError } from "../../platform/config/config_error.ts";
@@ -63,16 +63,16 @@ export class KraftNode {
   static async open(given: NodeContext): Promise<KraftNode> {
     const { host, config, settings } = given;
     const levels = logLevels(config["log.level"], BrokerLogger);
-    const trace = new ServerLog(host.clock, levels, given.trace)
-      .trace(BrokerLogger.controller, "info");
-    const context = { ...given, trace };
+    const logger = new ServerLog(host.clock, levels, given.logger)
+      .loggerFor(BrokerLogger.controller, "info");
+    const context = { ...given, logger };
     if (settings.isController && !given.adoption) {
       rejectKafkaMetadata(host.disk, config);
     }
     const stored = storedClusterId(host.disk, config, settings.nodeId);
     const configured = config["cluster.id"] || null;
     if (stored !== null && configured !== null && stored !== configured) {
-      trace(
+      logger(
         `cluster.id (${configured}) is ignored, because the storage already belongs to cluster ${stored}`,
         WARN,
       );
@@ -97,9 +97,9 @@ export class KraftNode {
   }
 
   /** Starts the controller first, if there is one, then opens the broker's session. */
-  async connect(trace: Trace): Promise<ZnodeClient> {
+  async connect(logger: Logger): Promise<ZnodeClient> {
     await this.startController();
-    const znodes = await this.quorum.connect(trace);
+    const znodes = await this.quorum.connect(logger);
     try {
       await this.#context.adoption?.join(znodes);
     } catch (error) {
@@ -117,13 +117,13 @@ export class KraftNode {
     const { controller } = this;
     if (controller === null) return;
     await controller.start(program);
-    const { config, settings: { nodeId }, trace } = this.#context;
+    const { config, settings: { nodeId }, logger } = this.#context;
     if (controller.voters!.some(({ id }) => id === nodeId)) return;
     const problem = config["controller.quorum.auto.join.enable"]
       ? await this.#joinVoters(controller)
       : "add it with kafka-metadata-quorum add-controller";
-    if (problem === null) trace(`Controller ${nodeId} is now a voter`, INFO);
-    else trace(`Controller ${nodeId} is not a voter: ${problem}`, WARN);
+    if (problem === null) logger(`Controller ${nodeId} is now a voter`, INFO);
+    else logger(`Controller ${nodeId} is not a voter: ${problem}`, WARN);
   }
 
   /** @returns Why that failed; `null` if it did not. */

@@ -1,6 +1,6 @@
 // The settings and services that every part of a KRaft-style node is given.
 
-import type { Trace } from "../../platform/base/trace.ts";
+import type { Logger } from "../../platform/base/logger.ts";
 import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
 import type { KraftSettings } from "../../platform/config/broker/kraft_settings.ts";
 import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
@@ -16,7 +16,7 @@ export interface NodeContext {
   readonly settings: KraftSettings;
   /** The sections of the JAAS file. */
   readonly jaas: JaasSections;
-  readonly trace: Trace;
+  readonly logger: Logger;
   /** Ends a start that still waits for the quorum. */
   readonly signal: AbortSignal;
   /** Without it, a controller rejects storage on which Apache Kafka has run. */

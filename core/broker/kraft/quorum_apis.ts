@@ -12,8 +12,8 @@ import {
 } from "../common/metadata_quorum.ts";
 import { registrationPath } from "../common/fenced_brokers.ts";
 import { connectZooKeeper } from "../../client/zookeeper/zookeeper_client.ts";
-import type { LeaderTerm } from "../../ensemble/quorum/leader_term.ts";
-import { leaderTermOf, roleOf } from "../../ensemble/server/server_view.ts";
+import type { LeaderRole } from "../../ensemble/quorum/leader_role.ts";
+import { leaderRoleOf, roleOf } from "../../ensemble/server/server_view.ts";
 import { sleep } from "../../platform/host/host.ts";
 import {
   BROKER_IDS,
@@ -57,7 +57,7 @@ const describeQuorum = controllerApi(
   {
     requires: "Describe",
     handle: (request, { controller, version }) => {
-      const term = leaderTerm(controller);
+      const role = leaderRole(controller);
       const { host: { clock }, settings } = controller.context;
       const { store, peer } = controller.view!;
       const nowMs = clock.wallMs();
@@ -79,9 +79,9 @@ const describeQuorum = controllerApi(
         if (peer!.configs.active.isVoter(Number(name))) continue;
         replicas.set(Number(name), current(Number(name), store.tree.lastZxid));
       }
-      for (const link of term.learners()) {
+      for (const link of role.learners()) {
         if (
-          !peer!.configs.active.isVoter(link.id) && !isLinked(term, link.id)
+          !peer!.configs.active.isVoter(link.id) && !isLinked(role, link.id)
         ) {
           continue;
         }
@@ -128,7 +128,7 @@ const addRaftVoter = controllerApi(addRaftVoterRequest, addRaftVoterResponse, {
       throw new KafkaError("DUPLICATE_VOTER", `Node ${id} is already a voter.`);
     }
     const deadlineMs = clock.monotonicMs() + Math.min(timeoutMs, 20_000);
-    while (!isLinked(leaderTerm(controller), id)) {
+    while (!isLinked(leaderRole(controller), id)) {
       if (clock.monotonicMs() >= deadlineMs) {
         throw new KafkaError(
           "REQUEST_TIMED_OUT",
@@ -177,7 +177,7 @@ const unregisterBroker = controllerApi(
   {
     requires: "Alter",
     handle: async ({ brokerId }, { controller }) => {
-      leaderTerm(controller);
+      leaderRole(controller);
       const { znodes } = controller;
       if (await znodes.exists(brokerPath(brokerId)) !== null) {
         throw new KafkaError(
@@ -207,7 +207,7 @@ const unregisterController = controllerApi(
   {
     requires: "Alter",
     handle: ({ controllerId }, { controller }) => {
-      leaderTerm(controller);
+      leaderRole(controller);
       if (isVoter(controller, controllerId)) {
         throw new KafkaError(
           "INVALID_REQUEST",
@@ -232,8 +232,8 @@ export const quorumApis = [
 ];
 
 /** @throws {KafkaError} NOT_CONTROLLER unless this controller leads an established quorum. */
-function leaderTerm({ view, isReady, context }: ControllerState): LeaderTerm {
-  if (isReady && roleOf(view!) === "leader") return leaderTermOf(view!)!;
+function leaderRole({ view, isReady, context }: ControllerState): LeaderRole {
+  if (isReady && roleOf(view!) === "leader") return leaderRoleOf(view!)!;
   throw new KafkaError(
     "NOT_CONTROLLER",
     `Controller ${context.settings.nodeId} is not the quorum's leader.`,
@@ -245,8 +245,8 @@ function isVoter({ voters }: ControllerState, nodeId: number): boolean {
 }
 
 /** Whether a controller is connected to the leader and has its history. */
-function isLinked(term: LeaderTerm, nodeId: number): boolean {
-  return [...term.links()].some(({ id, isSynced }) =>
+function isLinked(role: LeaderRole, nodeId: number): boolean {
+  return [...role.links()].some(({ id, isSynced }) =>
     id === nodeId && isSynced
   );
 }
@@ -255,7 +255,7 @@ function checkVoterChange(
   controller: ControllerState,
   clusterId: string | null,
 ) {
-  leaderTerm(controller);
+  leaderRole(controller);
   if (clusterId !== null && clusterId !== controller.net.clusterId) {
     throw new KafkaError(
       "INCONSISTENT_CLUSTER_ID",

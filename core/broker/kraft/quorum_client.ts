@@ -1,7 +1,7 @@
 // A node's client of the controller quorum: the broker's session, and requests for the
 // quorum's leader. It starts with the configured controllers and learns the current voters.
 
-import type { Trace } from "../../platform/base/trace.ts";
+import type { Logger } from "../../platform/base/logger.ts";
 import { failureOf } from "../common/error_response.ts";
 import type { ControllerQuorum } from "../common/metadata_quorum.ts";
 import { lastingZnodes } from "../../client/zookeeper/lasting_znodes.ts";
@@ -75,14 +75,14 @@ export class QuorumClient implements ControllerQuorum {
    *
    * @throws {ConfigError} If every controller rejects this node.
    */
-  async connect(trace: Trace): Promise<ZnodeClient> {
+  async connect(logger: Logger): Promise<ZnodeClient> {
     const { host, signal } = this.#context;
     const log = new WaitLog(this.#context, "Waiting for the controllers");
     for (;;) {
       signal.throwIfAborted();
       try {
         const open = () => this.#openSession();
-        return await lastingZnodes({ clock: host.clock, open, trace });
+        return await lastingZnodes({ clock: host.clock, open, logger });
       } catch (error) {
         if (!(error instanceof HostError)) throw error;
       }

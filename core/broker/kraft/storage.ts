@@ -131,7 +131,7 @@ function votersFiles(disk: Disk, directory: string): ConfigFiles {
     path: `${directory}/zoo.cfg`,
     isThere: false,
     selfId: -1,
-    trace: (line) => {
+    logger: (line) => {
       throw new ConfigError(line, { key: "metadata.log.dir" });
     },
   });

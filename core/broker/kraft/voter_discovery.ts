@@ -5,7 +5,7 @@
 // of them have responded and all have found the same set. So a controller that lost its
 // disk cannot form a second quorum while another bootstrap server has the first.
 
-import { INFO } from "../../platform/base/trace.ts";
+import { INFO } from "../../platform/base/logger.ts";
 import {
   formatAddress,
   type Voter,
@@ -68,7 +68,7 @@ export async function discoverVoters(
     readonly onCandidates: (ids: number[] | null) => void;
   },
 ): Promise<readonly Voter[]> {
-  const { host, settings, trace, signal } = context;
+  const { host, settings, logger, signal } = context;
   const log = new WaitLog(context, "Waiting to learn the quorum's voters");
   for (;;) {
     signal.throwIfAborted();
@@ -88,7 +88,7 @@ export async function discoverVoters(
       const names = step.voters.map((each) =>
         `${each.id}@${formatAddress(each)}`
       );
-      trace(`The quorum's voters are ${names.join(", ")}`, INFO);
+      logger(`The quorum's voters are ${names.join(", ")}`, INFO);
       return step.voters;
     }
     options.onCandidates(step.candidateIds);

@@ -1,13 +1,13 @@
 // Logs why a start is waiting, without a line for each retry.
 
-import { WARN } from "../../platform/base/trace.ts";
+import { WARN } from "../../platform/base/logger.ts";
 import type { NodeContext } from "./node_context.ts";
 
 /** Nodes that start together wait this long for each other without a warning. */
 const FIRST_LINE_MS = 3000;
 const NEXT_LINE_MS = 30_000;
 
-type WaitContext = Pick<NodeContext, "host" | "trace">;
+type WaitContext = Pick<NodeContext, "host" | "logger">;
 
 export class WaitLog {
   readonly #context: WaitContext;
@@ -24,6 +24,6 @@ export class WaitLog {
     const nowMs = this.#context.host.clock.monotonicMs();
     if (nowMs < this.#nextMs) return;
     this.#nextMs = nowMs + NEXT_LINE_MS;
-    this.#context.trace(`${this.#subject}: ${reason()}`, WARN);
+    this.#context.logger(`${this.#subject}: ${reason()}`, WARN);
   }
 }

@@ -1,10 +1,10 @@
 // One run of a broker: the parts that exist before its startup, and its state. Each phase of
 // the startup returns its own parts, and registers here how to close them.
 
-import { ERROR, stackOf } from "../../platform/base/trace.ts";
+import { ERROR, stackOf } from "../../platform/base/logger.ts";
 import { ListenerTls } from "../auth/listener_tls.ts";
 import { type OwnName, ownNameOf } from "../config/bound_listeners.ts";
-import type { Broker, Trace } from "../api/broker.ts";
+import type { Broker, Logger } from "../api/broker.ts";
 import type { BrokerServices } from "./broker_services.ts";
 import { Configuration } from "../config/configuration.ts";
 import { BrokerLimits } from "../config/limits.ts";
@@ -23,7 +23,7 @@ import { ServerLog } from "../../platform/monitor/server_log.ts";
 import { RpcServer } from "../../platform/rpc/server.ts";
 import {
   type FrameHandler,
-  PendingAnswer,
+  PendingReply,
 } from "../../platform/rpc/server_connection.ts";
 import { ClientQuotas } from "../../platform/security/quotas/client_quotas.ts";
 
@@ -69,14 +69,14 @@ export class BrokerInstance {
   constructor(given: BrokerOptions) {
     const { clock } = given.host;
     const levels = logLevels(given.config["log.level"], BrokerLogger);
-    this.log = new ServerLog(clock, levels, given.trace);
+    this.log = new ServerLog(clock, levels, given.logger);
     this.monitoring = new Monitoring({
       program: given.program ?? null,
       connections: () => this.rpcServer.connections,
       bufferedBytes: () => this.rpcServer.pool.lentBytes,
     });
-    const trace = this.traceOf("server");
-    const options = this.options = { ...given, trace };
+    const logger = this.loggerOf("server");
+    const options = this.options = { ...given, logger };
     this.configuration = new Configuration(options.overrides, options.config);
     this.quotas = new ClientQuotas({
       nowMs: () => options.host.clock.monotonicMs(),
@@ -84,13 +84,13 @@ export class BrokerInstance {
       mutationWindows: () =>
         windowsOf(this.configuration.config, "controller.quota"),
     });
-    this.http = new MonitorServer(options.host, trace);
-    this.ownName = ownNameOf(options.host.net, options.trace);
+    this.http = new MonitorServer(options.host, logger);
+    this.ownName = ownNameOf(options.host.net, options.logger);
     this.listenerTls = new ListenerTls({
       host: options.host,
       config: () => this.configuration.config,
       texts: () => this.configuration.texts,
-      trace: options.trace,
+      logger: options.logger,
     });
     this.failed = new Promise((fail) => this.#resolveFailed = fail);
     const shared = sharedFiles(
@@ -111,7 +111,7 @@ export class BrokerInstance {
       ),
       counts: this.metrics,
       handler: (frame, connection) => this.#serve(frame, connection),
-      trace: this.traceOf("network"),
+      logger: this.loggerOf("network"),
       onFatal: (error) => this.fail("an internal error", error),
     });
   }
@@ -129,8 +129,8 @@ export class BrokerInstance {
   }
 
   /** The log of one component. Lines that name no level are warnings. */
-  traceOf(part: keyof typeof BrokerLogger): Trace {
-    return this.log.trace(BrokerLogger[part], "warn");
+  loggerOf(part: keyof typeof BrokerLogger): Logger {
+    return this.log.loggerFor(BrokerLogger[part], "warn");
   }
 
   /** Handles requests from now on, including those that have been waiting. */
@@ -177,7 +177,7 @@ export class BrokerInstance {
   restart(reason: string): void {
     if (this.#isRestarting || this.stopped !== null) return;
     this.#isRestarting = true;
-    this.options.trace(
+    this.options.logger(
       `${reason}: the broker restarts to take part in the recovery`,
     );
     this.#resolveFailed(new RestartForRecovery(reason));
@@ -188,7 +188,7 @@ export class BrokerInstance {
   fail(reason: string, error: unknown): void {
     if (this.#hasFailed || this.#isAborted || this.stopped !== null) return;
     this.#hasFailed = true;
-    this.options.trace(
+    this.options.logger(
       `The broker stops after ${reason}: ${stackOf(error)}`,
       ERROR,
     );
@@ -198,11 +198,11 @@ export class BrokerInstance {
 
   #serve(frame: Uint8Array, connection: Parameters<FrameHandler>[1]) {
     if (this.#handler !== null) return this.#handler(frame, connection);
-    const answer = this.#serving.then(() => {
+    const reply = this.#serving.then(() => {
       const outcome = this.#handler!(frame, connection);
-      return outcome instanceof PendingAnswer ? outcome.answer() : outcome;
+      return outcome instanceof PendingReply ? outcome.respond() : outcome;
     });
-    return new PendingAnswer(answer, false);
+    return new PendingReply(reply, false);
   }
 }
 

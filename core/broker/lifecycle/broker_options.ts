@@ -1,7 +1,7 @@
 // What a broker is started with, and what its owner gets back.
 
 import type { BoundListener } from "../config/bound_listeners.ts";
-import type { Broker, Trace } from "../api/broker.ts";
+import type { Broker, Logger } from "../api/broker.ts";
 import type { MetadataQuorum } from "../common/metadata_quorum.ts";
 import { MonitorServer } from "../monitor/monitor_server.ts";
 import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
@@ -22,10 +22,10 @@ export interface BrokerOptions extends FeatureOptions {
   /** The sections of a JAAS file, by name. */
   readonly jaas?: JaasSections;
   /** Opens the broker's session with the coordinator. */
-  readonly connectZnodes: (trace: Trace) => Promise<ZnodeClient>;
+  readonly connectZnodes: (logger: Logger) => Promise<ZnodeClient>;
   /** Omitted with `zookeeper.connect`. */
   readonly quorum?: MetadataQuorum;
-  readonly trace: Trace;
+  readonly logger: Logger;
   /** The process, as monitoring reports it. */
   readonly program?: Program;
   /** Used if `jmx.port` is not set. */

@@ -9,7 +9,7 @@ import type { LinkSecurity } from "../../platform/rpc/client.ts";
 import { TRANSACTIONS_TOPIC } from "../../coordinators/transactions/transaction_coordinator.ts";
 import { startAdvertising } from "../config/advertised_listeners.ts";
 import type { BoundListener, OwnName } from "../config/bound_listeners.ts";
-import type { BrokerParts, Trace } from "../api/broker.ts";
+import type { BrokerParts, Logger } from "../api/broker.ts";
 import { ClusterMarkers } from "../transactions/cluster_markers.ts";
 import type { Configuration } from "../config/configuration.ts";
 import { followDeletedTopics } from "../deleted_topics/group_offsets.ts";
@@ -51,14 +51,14 @@ import type { RemoteLogs } from "../common/remote_logs.ts";
 export interface ServingOptions extends
   Pick<
     BrokerParts,
-    "host" | "cluster" | "logDirs" | "metrics" | "listenerTls" | "trace"
+    "host" | "cluster" | "logDirs" | "metrics" | "listenerTls" | "logger"
   > {
   readonly znodes: ZnodeClient;
   readonly keeper: MetadataKeeper;
   readonly links: LinkSecurity;
   /** Available once the features have started. */
   readonly remoteLogs: () => RemoteLogs;
-  readonly traceOf: (part: keyof typeof BrokerLogger) => Trace;
+  readonly loggerOf: (part: keyof typeof BrokerLogger) => Logger;
 }
 
 /**
@@ -82,7 +82,7 @@ export class BrokerServices {
 
   constructor(configuration: Configuration, options: ServingOptions) {
     const { host, cluster, logDirs, metrics, listenerTls } = options;
-    const { znodes, links, trace, traceOf } = this.#options = options;
+    const { znodes, links, logger, loggerOf } = this.#options = options;
     const config = this.#config = () => configuration.config;
     const partitions = new Partitions(() => cluster.image);
     const purgatory = new Purgatory(host.clock);
@@ -106,13 +106,13 @@ export class BrokerServices {
       security: links,
       metrics: metrics.replication,
       onSilent: (brokerId) => this.peers.disconnect(brokerId),
-      trace: traceOf("replication"),
+      logger: loggerOf("replication"),
     });
     const delegationTokens = new DelegationTokens({
       host,
       znodes,
       config,
-      trace,
+      logger,
     });
     const producerIds = new ProducerIds({
       allocateProducerIds: async () => {
@@ -145,12 +145,12 @@ export class BrokerServices {
         peers,
       }),
       metrics: metrics.share,
-      trace: traceOf("groups"),
+      logger: loggerOf("groups"),
     });
     const groups = newGroupCoordinator({
       ...asCoordinator,
       shareState: shares.persister,
-      trace: traceOf("groups"),
+      logger: loggerOf("groups"),
     }, {
       saveOffsets: (partition, offsets) =>
         deleted.saveOffsets(partition, offsets),
@@ -178,13 +178,13 @@ export class BrokerServices {
       addressOf: (broker) => endpointBetweenBrokers(broker, config()),
       isTrusted: () => config()["controller.fast.failover.enable"],
       onEnded: ({ id, epoch }) => {
-        trace(`The process of broker ${id} has exited, according to its host`);
+        logger(`The process of broker ${id} has exited, according to its host`);
         cluster.brokerEnded(id, epoch);
       },
     });
     const transactions = newTransactionCoordinator({
       ...asCoordinator,
-      trace: traceOf("transactions"),
+      logger: loggerOf("transactions"),
       producerIds,
       markers: new ClusterMarkers({
         cluster,
@@ -202,7 +202,7 @@ export class BrokerServices {
       peers,
       formerNameOf: (topicId) => deleted.formerNameOf(topicId),
       losses: metrics.replication.losses,
-      trace: traceOf("transactions"),
+      logger: loggerOf("transactions"),
     });
     const follower = this.#follower = new MetadataPublisher({
       clock: host.clock,
@@ -222,14 +222,14 @@ export class BrokerServices {
       wasRecovered: options.keeper.wasRecovered,
       deleted,
       onAdded: () => followerReads.partitionsAdded(),
-      trace,
+      logger,
     });
     this.parts = {
       forwarding: new PeerBrokers(peerOptions),
       admission,
       partitions,
       purgatory,
-      workers: newRecordWorkers(host, config, trace),
+      workers: newRecordWorkers(host, config, logger),
       followerReads,
       producerIds,
       delegationTokens,
@@ -252,7 +252,7 @@ export class BrokerServices {
   }
 
   start(bound: readonly BoundListener[], ownName: OwnName): void {
-    const { cluster, logDirs, trace } = this.#options;
+    const { cluster, logDirs, logger } = this.#options;
     const { partitions, purgatory, groups, transactions } = this.parts;
     const [config, follower] = [this.#config, this.#follower];
     // The follower sets corrupt logs aside that another broker leads already.
@@ -299,7 +299,7 @@ export class BrokerServices {
       bound,
       ownName,
       config,
-      trace,
+      logger,
     });
     this.#stopFollowing = () => {
       stopAdvertising();

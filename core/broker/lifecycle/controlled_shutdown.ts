@@ -35,12 +35,12 @@ export interface ControlledShutdownOptions {
   readonly partitions: Partitions;
   readonly peers: Pick<PeerBrokers, "ask">;
   readonly config: BrokerConfig;
-  readonly trace: (line: string) => void;
+  readonly logger: (line: string) => void;
 }
 
 /** Resolves when others lead all that they can, or when that was tried often enough. */
 export async function controlledShutdown(
-  { clock, cluster, partitions, peers, config, trace }:
+  { clock, cluster, partitions, peers, config, logger }:
     ControlledShutdownOptions,
 ): Promise<void> {
   const handed = [...partitions].filter(isLedForOthers);
@@ -59,7 +59,9 @@ export async function controlledShutdown(
     } catch (error) {
       if (tries >= triesMax || clock.monotonicMs() >= untilMs) {
         const why = error instanceof Error ? error.message : String(error);
-        trace(`Controlled shutdown may not have moved all leaderships: ${why}`);
+        logger(
+          `Controlled shutdown may not have moved all leaderships: ${why}`,
+        );
         return;
       }
       await sleep(
@@ -104,14 +106,14 @@ async function ask(
   if (cluster.isController) {
     return (await cluster.controlledShutdown(brokerId, brokerEpoch)).length;
   }
-  const answer = await peers.ask(image.controllerId, CONTROLLED_SHUTDOWN, {
+  const response = await peers.ask(image.controllerId, CONTROLLED_SHUTDOWN, {
     brokerId,
     brokerEpoch,
   });
-  if (answer.errorCode !== ErrorCode.NONE) {
-    throw KafkaError.ofCode(answer.errorCode);
+  if (response.errorCode !== ErrorCode.NONE) {
+    throw KafkaError.ofCode(response.errorCode);
   }
-  return answer.remainingPartitions.length;
+  return response.remainingPartitions.length;
 }
 
 function isLedForOthers({ isLeader, leadership }: Partition): boolean {

@@ -20,12 +20,12 @@ export interface CoordinatorOptions {
   readonly host: Host;
   readonly cluster: ClusterMembership;
   readonly config: () => BrokerConfig;
-  readonly trace: (line: string) => void;
+  readonly logger: (line: string) => void;
 }
 
 /** Looks after groups and their offsets. */
 export function newGroupCoordinator(
-  { host, cluster, config, trace, shareState }:
+  { host, cluster, config, logger, shareState }:
     & CoordinatorOptions
     & Pick<GroupCoordinatorOptions, "shareState">,
   trash: Pick<
@@ -43,16 +43,18 @@ export function newGroupCoordinator(
         config()["offsets.topic.num.partitions"],
     topics: () => cluster.image,
     groupOverrides: () => cluster.image,
-    trace,
+    logger,
   });
 }
 
 /** Looks after transactional ids and their transactions. */
 export function newTransactionCoordinator(
-  { host, cluster, config, trace, producerIds, markers }: CoordinatorOptions & {
-    readonly producerIds: ProducerIds;
-    readonly markers: MarkerWriter;
-  },
+  { host, cluster, config, logger, producerIds, markers }:
+    & CoordinatorOptions
+    & {
+      readonly producerIds: ProducerIds;
+      readonly markers: MarkerWriter;
+    },
 ): TransactionCoordinator {
   return new TransactionCoordinator({
     host,
@@ -64,6 +66,6 @@ export function newTransactionCoordinator(
     markers,
     isDeleted: ({ topic, partition }) =>
       cluster.image.topics.get(topic)?.partitions[partition] === undefined,
-    trace,
+    logger,
   });
 }

@@ -8,7 +8,7 @@ import {
   partitionOf,
 } from "../../replication/metadata/cluster_image.ts";
 import type { LogDirs } from "../../log/directories/log_dirs.ts";
-import type { Trace } from "../api/broker.ts";
+import type { Logger } from "../api/broker.ts";
 
 /** Takes corrupt replicas offline before other brokers learn of this one. */
 export function withholdCorrupt(
@@ -17,7 +17,7 @@ export function withholdCorrupt(
     readonly image: ClusterImage;
     readonly brokerId: number;
   },
-  trace: Trace,
+  logger: Logger,
 ): void {
   for (const log of [...logDirs.logs()]) {
     if (!log.isCorrupt) continue;
@@ -28,7 +28,7 @@ export function withholdCorrupt(
       continue;
     }
     logDirs.withhold(log);
-    trace(
+    logger(
       `The log of ${log.name} is corrupt: it will be replicated again from ` +
         "the leader",
     );

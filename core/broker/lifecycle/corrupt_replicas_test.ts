@@ -21,8 +21,8 @@ for (const wasLeader of [true, false]) {
           brokers[0].broker.partitions.get("t", 0).leadership;
         const leader = await brokers[leaderId - 1].connect();
         const produce = async (value: string) => {
-          const answer = await produceOne(leader, "t", batchOf([value]));
-          equal(answer.errorCode, ErrorCode.NONE);
+          const response = await produceOne(leader, "t", batchOf([value]));
+          equal(response.errorCode, ErrorCode.NONE);
         };
         for (const value of ["a", "b", "c"]) await produce(value);
         await sleep(world.zk.host.clock, CHECKPOINT_MS);

@@ -151,9 +151,9 @@ Deno.test("each broker leads the partitions whose only replica it holds", () =>
       const find = [findCoordinatorRequest, findCoordinatorResponse] as const;
       let nodeId = -1;
       await until(world.host(1), async () => {
-        const answer = await client.call(find, 3, { key: "g", keyType: 0 });
-        nodeId = answer.nodeId;
-        return answer.errorCode === ErrorCode.NONE;
+        const reply = await client.call(find, 3, { key: "g", keyType: 0 });
+        nodeId = reply.nodeId;
+        return reply.errorCode === ErrorCode.NONE;
       });
       client.io.close();
       return nodeId;

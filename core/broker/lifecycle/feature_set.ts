@@ -1,7 +1,7 @@
 // The features of one run of a broker: opens and starts them in order, and stops them in reverse.
 
 import { assert } from "../../platform/base/assert.ts";
-import type { HttpAnswer } from "../../platform/http/http_answer.ts";
+import type { HttpReply } from "../../platform/http/http_reply.ts";
 import type { MbeanRow } from "../../platform/monitor/mbean.ts";
 import type { FeatureRoute, Features } from "../api/broker.ts";
 import type { ServedApi } from "../api/context.ts";
@@ -65,7 +65,7 @@ export class FeatureSet implements Features {
     return this.#running.flatMap((each) => each.mbeans?.() ?? []);
   }
 
-  route(...call: Parameters<FeatureRoute>): Promise<HttpAnswer> | null {
+  route(...call: Parameters<FeatureRoute>): Promise<HttpReply> | null {
     for (const { route } of this.#running) {
       const response = route?.(...call);
       if (response) return response;

@@ -56,13 +56,13 @@ Deno.test("A nearly full disk refuses producers and nobody else, until there is 
     await sleep(sim.host.clock, 1500);
     const records = batchOf(["x".repeat(100_000)]);
     let acknowledgedCount = 0;
-    let refused = await produceOne(client, "t", records);
-    for (; refused.errorCode === ErrorCode.NONE; acknowledgedCount++) {
-      refused = await produceOne(client, "t", records);
+    let rejected = await produceOne(client, "t", records);
+    for (; rejected.errorCode === ErrorCode.NONE; acknowledgedCount++) {
+      rejected = await produceOne(client, "t", records);
     }
     ok(acknowledgedCount >= 35 && acknowledgedCount <= 52);
-    strictEqual(refused.errorCode, ErrorCode.KAFKA_STORAGE_ERROR);
-    match(refused.errorMessage!, /nearly full/);
+    strictEqual(rejected.errorCode, ErrorCode.KAFKA_STORAGE_ERROR);
+    match(rejected.errorMessage!, /nearly full/);
     strictEqual(await commit(), ErrorCode.NONE, "groups commit all the same");
     strictEqual((await broker.createTopic("u")).length, 22);
     const { log } = broker.broker.partitions.get("t", 0);

@@ -1,7 +1,7 @@
 // The middle of a broker's startup: it compares the coordinator's metadata with its own copy,
 // recovers its logs, and registers.
 
-import { ERROR } from "../../platform/base/trace.ts";
+import { ERROR } from "../../platform/base/logger.ts";
 import type { BoundListener } from "../config/bound_listeners.ts";
 import {
   balanceSettings,
@@ -64,13 +64,13 @@ export async function joinCluster(
   instance: BrokerInstance,
   { listeners, links, znodes, jmxPort }: Connected,
 ): Promise<Registered> {
-  const { host, config, trace } = instance.options;
+  const { host, config, logger } = instance.options;
   const identity = knownIdentity(host, config);
   // `openCluster` calls back before it returns; `beforeJoining` sets these.
   let member: ClusterMembership | undefined;
   let recovered: LogDirs | undefined;
   let storage: StorageReport | null = null;
-  const recovery = { host, znodes, trace };
+  const recovery = { host, znodes, logger };
   const joined = await joinCoordinator(
     recovery,
     config,
@@ -92,7 +92,7 @@ export async function joinCluster(
       instance.configuration.config["controller.socket.timeout.ms"],
     rack: config["broker.rack"],
     jmxPort,
-    trace: instance.traceOf("controller"),
+    logger: instance.loggerOf("controller"),
     uncleanElectionDefault: () =>
       instance.configuration.config["unclean.leader.election.enable"],
     // A broker with an embedded coordinator is the only replica of everything.
@@ -131,7 +131,7 @@ export async function joinCluster(
       const logDirs = recovered = await recoverLogs(instance, cluster);
       const newer = findNewerLog(logDirs.logs(), cluster.image);
       if (newer !== undefined && !joined.wasRecovered) {
-        trace(
+        logger(
           `The coordinator's metadata is older than the log of ${newer.name}: starting a metadata recovery`,
         );
         await beginRecovery(recovery, cluster.clusterId, [cluster.brokerId]);
@@ -146,9 +146,9 @@ export async function joinCluster(
         brokerId: cluster.brokerId,
         image: cluster.image,
         losses: instance.metrics.replication.losses,
-        trace,
+        logger,
       });
-      return withholdCorrupt(logDirs, cluster, trace);
+      return withholdCorrupt(logDirs, cluster, logger);
     },
   });
   trackRegistration(instance, cluster);
@@ -195,7 +195,7 @@ async function recoverLogs(
         cluster.image.topics.get(topic)?.config ?? KEEP_EVERYTHING,
       ),
     topicId: (topic) => cluster.image.topics.get(topic)?.topicId,
-    report: instance.traceOf("logs"),
+    report: instance.loggerOf("logs"),
     onLoading: instance.options.onLoading,
     onLogMoved: () => instance.serving?.services.refresh(),
     onDirectoryFailure: (path, error) =>
@@ -227,8 +227,8 @@ function loseDirectory(
   path: string,
   error: Error,
 ): void {
-  const { trace } = instance.options;
-  trace(`The log directory "${path}" has failed: ${error.message}`, ERROR);
+  const { logger } = instance.options;
+  logger(`The log directory "${path}" has failed: ${error.message}`, ERROR);
   instance.serving?.services.refresh();
   cluster.replicasLost();
   const isAnyOnline = logDirs?.directories.some(({ state }) => state.isOnline);

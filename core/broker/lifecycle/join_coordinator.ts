@@ -1,7 +1,7 @@
 // What a broker does before it registers: it compares the coordinator's metadata with
 // its own copy, and begins or joins a metadata recovery if that is older.
 
-import type { Trace } from "../../platform/base/trace.ts";
+import type { Logger } from "../../platform/base/logger.ts";
 import { dataDirectories } from "../../platform/config/broker/broker_checks.ts";
 import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
 import {
@@ -40,12 +40,17 @@ export class RestartForRecovery extends Error {}
 export function readParticipant(
   host: Host,
   config: BrokerConfig,
-  trace: Trace,
+  logger: Logger,
 ): Participant | null {
   const { brokerId, clusterId } = knownIdentity(host, config);
   if (clusterId === null || brokerId < 0) return null;
   const directories = dataDirectories(config);
-  const copy = readCopy(host.disk, directories, { brokerId, clusterId }, trace);
+  const copy = readCopy(
+    host.disk,
+    directories,
+    { brokerId, clusterId },
+    logger,
+  );
   const logs = scanLogs(host.disk, directories);
   const { snapshot = null, mark = null } = copy ?? {};
   return { brokerId, clusterId, logs, copy: snapshot, mark };
@@ -96,10 +101,15 @@ async function compareAndRecover(
   config: BrokerConfig,
   state: CoordinatorState,
 ): Promise<Joined> {
-  const { host, trace } = options;
+  const { host, logger } = options;
   const { brokerId, clusterId } = knownIdentity(host, config);
   const directories = dataDirectories(config);
-  const copy = readCopy(host.disk, directories, { brokerId, clusterId }, trace);
+  const copy = readCopy(
+    host.disk,
+    directories,
+    { brokerId, clusterId },
+    logger,
+  );
   // Deleting or editing meta.properties is the usual advice for a cluster id mismatch.
   const foreign = copy === null &&
     findForeignCopy(host.disk, directories, clusterId ?? state.clusterId);
@@ -138,7 +148,7 @@ async function compareAndRecover(
     (verdict === "empty" && copy !== null &&
       (copy.isEmbedded || hasControllers));
   if (mustBegin) {
-    trace(
+    logger(
       `The coordinator's metadata is ${
         verdict === "empty" ? "missing" : "older than this broker's copy"
       }: starting a metadata recovery`,

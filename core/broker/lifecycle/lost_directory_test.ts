@@ -137,11 +137,11 @@ Deno.test("The partitions of a failed directory answer KAFKA_STORAGE_ERROR and h
       "io",
       ({ action, path }) => action === "sync" && path.startsWith("/data/one/"),
     );
-    const refused = await produceOne(client, "t", batchOf(["lost"]), {
+    const rejected = await produceOne(client, "t", batchOf(["lost"]), {
       partition: 0,
     });
-    strictEqual(refused.errorCode, KAFKA_STORAGE_ERROR);
-    match(refused.errorMessage!, /\/data\/one\/t-0\/0+\.log/);
+    strictEqual(rejected.errorCode, KAFKA_STORAGE_ERROR);
+    match(rejected.errorMessage!, /\/data\/one\/t-0\/0+\.log/);
     await leadersAre(sim.host, broker, (index) => isLost(index) ? -1 : 1);
     for (const index of PARTITIONS) {
       const wanted = isLost(index) ? KAFKA_STORAGE_ERROR : NONE;

@@ -5,7 +5,7 @@
 // replica was reassigned. Every other log without a replica is set aside; the trash
 // decides what becomes of it, and it is restored if the replica comes back.
 
-import { ERROR, INFO, stackOf } from "../../platform/base/trace.ts";
+import { ERROR, INFO, stackOf } from "../../platform/base/logger.ts";
 import type { TopicConfig } from "../../platform/config/topic/topic_config.ts";
 import { topicConfigFromBroker } from "../../platform/config/topic/topic_defaults.ts";
 import type { ClusterMembership } from "../../replication/controller/cluster.ts";
@@ -23,7 +23,7 @@ import { ZERO_UUID } from "../../replication/metadata/uuid.ts";
 import { lineageOf } from "../../replication/metadata/tombstones.ts";
 import type { LogDirs } from "../../log/directories/log_dirs.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
-import type { Trace } from "../api/broker.ts";
+import type { Logger } from "../api/broker.ts";
 import type { Configuration } from "../config/configuration.ts";
 import {
   type LeaderContext,
@@ -50,7 +50,7 @@ export interface MetadataPublisherOptions {
   /** Whether the metadata was recovered since the last run; its epochs then prove nothing. */
   readonly wasRecovered: boolean;
   readonly deleted: Pick<DeletedTopics, "hasTombstone" | "findRetired">;
-  readonly trace: Trace;
+  readonly logger: Logger;
 }
 
 /** Before a log is made that could not be made. */
@@ -113,7 +113,7 @@ export class MetadataPublisher {
 
   /** Takes over the image as it is, and every one that follows; returns how to stop. */
   start(): () => void {
-    const { cluster, trace, logDirs } = this.#options;
+    const { cluster, logger, logDirs } = this.#options;
     // A topic may have been undeleted under another name while this broker was offline.
     const lineages = new Set(
       [...cluster.image.topicsById.keys()].map(lineageOf),
@@ -129,7 +129,7 @@ export class MetadataPublisher {
       !cluster.image.topics.has(topic) &&
       (topicId === null || !this.#options.deleted.hasTombstone(topicId))
     );
-    if (strangers.length > 0) trace(ofNoTopic(strangers));
+    if (strangers.length > 0) logger(ofNoTopic(strangers));
     this.#isStarting = false;
     const stopFollowing = cluster.onChange((image, before) =>
       this.#apply(image, before)
@@ -424,7 +424,7 @@ export class MetadataPublisher {
    * place for it.
    */
   #logFor(topic: TopicImage, image: PartitionImage): PartitionLog | null {
-    const { cluster, logDirs, trace } = this.#options;
+    const { cluster, logDirs, logger } = this.#options;
     const existing = logDirs.log(topic.name, image.index);
     const isOfAnother = existing !== undefined && existing.topicId !== null &&
       existing.topicId !== topic.topicId;
@@ -458,13 +458,13 @@ export class MetadataPublisher {
         image.index,
       );
       if (retired === undefined) return logDirs.createLog(wanted);
-      trace(
+      logger(
         `Restoring ${topic.name}-${image.index} from "${retired.place.path}"`,
         INFO,
       );
       return logDirs.restore(retired, wanted);
     } catch (error) {
-      trace(
+      logger(
         `No log for ${topic.name}-${image.index}: ${stackOf(error)}`,
         ERROR,
       );
@@ -475,20 +475,20 @@ export class MetadataPublisher {
 
   /** Makes room for a whole copy, once another broker leads and this one is not in sync. */
   #replaceCorrupt({ name }: TopicImage, image: PartitionImage): void {
-    const { cluster: { brokerId }, logDirs, trace } = this.#options;
+    const { cluster: { brokerId }, logDirs, logger } = this.#options;
     const damaged = logDirs.withheld(name, image.index);
     const isFollower = image.leader >= 0 && image.leader !== brokerId &&
       !image.isr.includes(brokerId);
     if (damaged === undefined || !isFollower) return;
     try {
       const path = logDirs.setAside(damaged);
-      trace(
+      logger(
         `${damaged.name} is replicated from broker ${image.leader}; the ` +
           `corrupt log is kept in "${path}": remove it when it is no longer ` +
           "needed",
       );
     } catch (error) {
-      trace(`Cannot rename ${damaged.name}: ${stackOf(error)}`);
+      logger(`Cannot rename ${damaged.name}: ${stackOf(error)}`);
     }
   }
 
@@ -530,12 +530,12 @@ export class MetadataPublisher {
     image: PartitionImage,
     isOfAnother: boolean,
   ): void {
-    const { wasRecovered, trace } = this.#options;
+    const { wasRecovered, logger } = this.#options;
     const isProven = !isOfAnother && !(this.#isStarting && wasRecovered) &&
       image.replicas.length > 0 &&
       image.leaderEpoch >= log.leaderEpochs.latestEpoch;
     if (!isProven) return this.#retireLog(log.topic, log.partition);
-    trace(
+    logger(
       `Deleting the log of ${log.name}: it was reassigned to brokers ${
         image.replicas.join(", ")
       }`,
@@ -548,7 +548,7 @@ export class MetadataPublisher {
     try {
       this.#options.logDirs.retire(topic, partition);
     } catch (error) {
-      this.#options.trace(
+      this.#options.logger(
         `Cannot set the log of ${topic}-${partition} aside: ${stackOf(error)}`,
       );
     }
@@ -558,7 +558,7 @@ export class MetadataPublisher {
     try {
       this.#options.logDirs.deleteLog(topic, partition);
     } catch (error) {
-      this.#options.trace(
+      this.#options.logger(
         `Cannot delete the log of ${topic}-${partition}: ${stackOf(error)}`,
       );
     }

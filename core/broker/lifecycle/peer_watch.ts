@@ -85,7 +85,7 @@ export class PeerWatch {
     const { host, isTrusted, onEnded } = this.#options;
     let wasReached = false;
     let wasReported = false;
-    let refusals = 0;
+    let rejections = 0;
     while (!life.aborted) {
       const outcome = await this.#dial(broker);
       if (life.aborted) {
@@ -96,19 +96,19 @@ export class PeerWatch {
         if (wasReported) this.#options.cluster.brokerReturned(broker.id);
         wasReported = false;
         wasReached = true;
-        refusals = 0;
+        rejections = 0;
         const close = () => outcome.close();
         life.addEventListener("abort", close);
         await untilClosed(outcome);
         life.removeEventListener("abort", close);
         continue;
       }
-      refusals = outcome === "refused" && wasReached ? refusals + 1 : 0;
-      if (refusals === 2 && isTrusted()) {
+      rejections = outcome === "refused" && wasReached ? rejections + 1 : 0;
+      if (rejections === 2 && isTrusted()) {
         wasReported = true;
         onEnded(broker);
       }
-      await sleep(host.clock, refusals === 1 ? SURE_MS : REDIAL_MS);
+      await sleep(host.clock, rejections === 1 ? SURE_MS : REDIAL_MS);
     }
   }
 

@@ -59,12 +59,12 @@ async function move(
   brokerId = controllerOf(world),
 ): Promise<number> {
   const client = await world.broker(brokerId).connect();
-  const answer = await client.call(MOVE, 0, {
+  const response = await client.call(MOVE, 0, {
     timeoutMs: 1000,
     topics: [{ name: "t", partitions: [{ partitionIndex: 0, replicas }] }],
   });
   client.io.close();
-  return answer.errorCode || answer.responses[0].partitions[0].errorCode;
+  return response.errorCode || response.responses[0].partitions[0].errorCode;
 }
 
 Deno.test("a partition moves to other brokers with all it has, while it is written", () =>
@@ -72,10 +72,10 @@ Deno.test("a partition moves to other brokers with all it has, while it is writt
     await world.createTopic("t", [1]);
     const write = async (value: string) => {
       const client = await world.broker(partitionOf(world).leader).connect();
-      const answer = await produceOne(client, "t", batchOf([value]));
+      const response = await produceOne(client, "t", batchOf([value]));
       client.io.close();
-      equal(answer.errorCode, ErrorCode.NONE);
-      return answer.baseOffset;
+      equal(response.errorCode, ErrorCode.NONE);
+      return response.baseOffset;
     };
     equal(await write("a"), 0);
     equal(await move(world, [2, 3]), ErrorCode.NONE);

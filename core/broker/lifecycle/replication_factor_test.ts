@@ -95,8 +95,8 @@ Deno.test("replicas on their way do not count for min.insync.replicas", () =>
       world.host(1),
       () => partition.leadership.adding?.length === 0,
     );
-    const refused = await produceOne(client, "t", batchOf(["b"]));
-    equal(refused.errorCode, ErrorCode.NOT_ENOUGH_REPLICAS);
+    const rejected = await produceOne(client, "t", batchOf(["b"]));
+    equal(rejected.errorCode, ErrorCode.NOT_ENOUGH_REPLICAS);
     ok(partition.isLeader);
     await znodes.close();
   }));

@@ -141,8 +141,8 @@ Deno.test("A deleted topic takes its logs along; one of the same name is another
     strictEqual(broker.broker.logDirs.log("t", 0), undefined);
     const secondId = await broker.createTopic("t");
     ok(secondId !== firstId);
-    const answer = await produceOne(client, "t", batchOf(["b"]));
-    strictEqual(answer.baseOffset, 0);
+    const response = await produceOne(client, "t", batchOf(["b"]));
+    strictEqual(response.baseOffset, 0);
     await broker.stop();
   });
 });
@@ -157,8 +157,8 @@ Deno.test("A topic's partitions and configuration change while it is served", as
     strictEqual(partitions.get("t", 2).isLeader, true);
     await cluster.setTopicConfig("t", new Map([["max.message.bytes", "100"]]));
     const client = await broker.connect();
-    const answer = await produceOne(client, "t", batchOf(["x".repeat(200)]));
-    match(answer.errorMessage ?? "", /100/);
+    const response = await produceOne(client, "t", batchOf(["x".repeat(200)]));
+    match(response.errorMessage ?? "", /100/);
     await cluster.setBrokerConfig(
       null,
       new Map([["message.max.bytes", "150"]]),
@@ -265,7 +265,7 @@ Deno.test("A thousand pipelined requests are answered in order, in bounded memor
     })();
     for (let i = 0; i < 1000; i++) {
       while (ids.length <= i) await sleep(sim.host.clock, 1);
-      const { responses } = await client.answer(PRODUCE[1], 7, ids[i]);
+      const { responses } = await client.respond(PRODUCE[1], 7, ids[i]);
       strictEqual(responses[0].partitionResponses[0].baseOffset, i);
     }
     await sending;
@@ -282,8 +282,8 @@ Deno.test("A frame of many megabytes is taken, and its memory comes back", async
     await broker.createTopic("t");
     const client = await broker.connect();
     const batch = batchOf(["0123456789abcdef".repeat(MIB / 2)]);
-    const answer = await produceOne(client, "t", batch);
-    strictEqual(answer.errorCode, 0);
+    const response = await produceOne(client, "t", batch);
+    strictEqual(response.errorCode, 0);
     const { topics } = await client.call(METADATA, 9, {
       topics: [{ name: "t" }],
     });
@@ -306,8 +306,8 @@ Deno.test("A failed fsync is never acknowledged, and ends a broker with one dire
       "io",
       ({ action, path }) => action === "sync" && path.endsWith(".log"),
     );
-    const refused = await produceOne(client, "t", batchOf(["b"]));
-    strictEqual(refused.errorCode, ErrorCode.KAFKA_STORAGE_ERROR);
+    const rejected = await produceOne(client, "t", batchOf(["b"]));
+    strictEqual(rejected.errorCode, ErrorCode.KAFKA_STORAGE_ERROR);
     match((await broker.running.failed).message, /t-0/);
     const after = await produceOne(client, "t", batchOf(["c"]));
     strictEqual(after.errorCode, ErrorCode.KAFKA_STORAGE_ERROR);
@@ -332,10 +332,10 @@ Deno.test("A failed directory takes its partitions along, and leaves the others"
     const codes: number[] = [];
     for (let round = 0; round < 2; round++) {
       for (const partition of [0, 1, 2, 3]) {
-        const answer = await produceOne(client, "t", batchOf(["a"]), {
+        const response = await produceOne(client, "t", batchOf(["a"]), {
           partition,
         });
-        if (round === 1) codes.push(answer.errorCode);
+        if (round === 1) codes.push(response.errorCode);
       }
     }
     deepStrictEqual(
@@ -363,7 +363,7 @@ Deno.test("A flood of connections leaves the logs the files that they need", asy
     for (let i = 0; i < 300; i++) await broker.connect();
     await sleep(sim.host.clock, 50);
     strictEqual(broker.broker.metrics.connectionsOpen, 128);
-    strictEqual(broker.broker.metrics.connectionsRefused, 173);
+    strictEqual(broker.broker.metrics.connectionsRejected, 173);
     const { errorCode } = await produceOne(first, "t", batchOf(["a"]));
     strictEqual(errorCode, ErrorCode.NONE);
     await broker.stop();

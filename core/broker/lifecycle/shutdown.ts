@@ -1,7 +1,7 @@
 // The shutdown of a broker: hand over leaderships, accept no new work, finish in-flight
 // requests, close the logs and mark them clean, end the session.
 
-import { stackOf } from "../../platform/base/trace.ts";
+import { stackOf } from "../../platform/base/logger.ts";
 import type { BrokerInstance, Serving } from "./broker_instance.ts";
 import { controlledShutdown } from "./controlled_shutdown.ts";
 import type { ClusterMembership } from "../../replication/controller/cluster.ts";
@@ -82,7 +82,7 @@ async function leaveLeaders(
     partitions: broker.partitions,
     peers: services.peers,
     config,
-    trace: instance.options.trace,
+    logger: instance.options.logger,
   });
   services.replication.stopFetchers();
 }
@@ -127,6 +127,6 @@ async function quietly(
   try {
     await run();
   } catch (error) {
-    instance.options.trace(`Could not ${action}: ${stackOf(error)}`);
+    instance.options.logger(`Could not ${action}: ${stackOf(error)}`);
   }
 }

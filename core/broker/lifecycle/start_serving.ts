@@ -24,14 +24,14 @@ export function startServing(
   instance: BrokerInstance,
   prepared: Prepared,
 ): Serving {
-  const { host, config, trace } = instance.options;
+  const { host, config, logger } = instance.options;
   const { listeners: bound, logins, links, znodes } = prepared;
   const { cluster, logDirs, keeper, features, access } = prepared;
-  const traceOf = instance.traceOf.bind(instance);
+  const loggerOf = instance.loggerOf.bind(instance);
   const services = new BrokerServices(instance.configuration, {
     host,
     cluster,
-    trace,
+    logger,
     logDirs,
     metrics: instance.metrics,
     znodes,
@@ -39,7 +39,7 @@ export function startServing(
     links,
     remoteLogs: () => features.remoteLogs,
     listenerTls: instance.listenerTls,
-    traceOf,
+    loggerOf,
   });
   instance.onClose(() => services.close());
   const broker = makeBroker(instance.configuration, {
@@ -59,12 +59,12 @@ export function startServing(
       onEvicted: () => instance.metrics.sessionEvictions.count++,
       randomBytes: (count) => host.randomBytes(count),
     }),
-    answerRoomBytes: () => instance.rpcServer.answerRoomBytes,
+    responseBudgetBytes: () => instance.rpcServer.responseBudgetBytes,
     metrics: instance.metrics,
     monitoring: instance.monitoring,
     features,
     log: instance.log,
-    trace,
+    logger,
   });
   const serving = instance.serving = { broker, services, znodes, keeper };
   services.start(bound, instance.ownName);
@@ -79,7 +79,7 @@ export function startServing(
     apis: features.apis,
     endpoints: bound,
     texts: instance.options.overrides,
-    traceOf,
+    loggerOf,
   };
   instance.onClose(() => features.stop());
   const apis = features.start(served);

@@ -17,7 +17,7 @@ import { shutDown } from "./shutdown.ts";
 import { startServing } from "./start_serving.ts";
 import { timedZnodes } from "../monitor/timed_znodes.ts";
 import { followQuotas } from "../quotas/quota_follower.ts";
-import { ERROR } from "../../platform/base/trace.ts";
+import { ERROR } from "../../platform/base/logger.ts";
 import { superUsersOf } from "../../platform/config/broker/broker_checks.ts";
 import { httpListeners } from "../../platform/config/broker/http_listeners.ts";
 import { hasEmbeddedCoordinator } from "../../platform/config/broker/kraft_settings.ts";
@@ -37,7 +37,7 @@ import { builtInFeatures } from "../features/mod.ts";
 export async function startUp(
   instance: BrokerInstance,
 ): Promise<RunningBroker> {
-  const { trace, quorum } = instance.options;
+  const { logger, quorum } = instance.options;
   const features = await openFeatures(instance);
   const connected = await connect(instance);
   const { listeners, znodes } = connected;
@@ -47,7 +47,7 @@ export async function startUp(
   }
   const access = await openAccess(instance, znodes);
   instance.onClose(() => access?.store.close());
-  instance.onClose(await followQuotas(znodes, instance.quotas, trace));
+  instance.onClose(await followQuotas(znodes, instance.quotas, logger));
   const serving = startServing(instance, {
     ...connected,
     ...registered,
@@ -76,7 +76,7 @@ export async function startUp(
 
 /** Binds the HTTP ports first, so that they can report the progress of the startup. */
 async function openFeatures(instance: BrokerInstance): Promise<FeatureSet> {
-  const { host, config, trace, features = [] } = instance.options;
+  const { host, config, logger, features = [] } = instance.options;
   const open = (listener: BrokerListener) => openTls(instance, listener);
   await instance.http.listen(httpListeners(config), { open });
   rejectKraftData(host, config);
@@ -86,7 +86,7 @@ async function openFeatures(instance: BrokerInstance): Promise<FeatureSet> {
   ], {
     host,
     config,
-    trace,
+    logger,
     openTls: open,
     onClose: (close) => instance.onClose(close),
   });
@@ -152,7 +152,7 @@ function loginsAt(
   instance: BrokerInstance,
   listeners: readonly BrokerListener[],
 ): SaslListeners {
-  const { host, jaas = new Map(), trace } = instance.options;
+  const { host, jaas = new Map(), logger } = instance.options;
   let accounts: ScramCredentials | null = null;
   return new SaslListeners({
     host,
@@ -160,7 +160,7 @@ function loginsAt(
     texts: instance.configuration.texts,
     listeners,
     jaas,
-    trace,
+    logger,
     metrics: instance.metrics,
     findToken: (id, mechanism) =>
       instance.serving!.broker.delegationTokens.account(id, mechanism),
@@ -192,16 +192,16 @@ function tlsThreading(instance: BrokerInstance, name: string): TlsThreading {
           configuration.config[key],
       ),
     onFailure: (line) =>
-      instance.traceOf("network")(`Listener ${name}: ${line}`, ERROR),
+      instance.loggerOf("network")(`Listener ${name}: ${line}`, ERROR),
   };
 }
 
 async function startJmx(instance: BrokerInstance): Promise<Listener | null> {
-  const { host, config, jmxPort, trace } = instance.options;
+  const { host, config, jmxPort, logger } = instance.options;
   if ((config["jmx.port"] ?? jmxPort) === undefined) return null;
   const { startBrokerJmx } = await import("../monitor/broker_jmx.ts");
   return await startBrokerJmx(
-    { host, config, inheritedPort: jmxPort, trace },
+    { host, config, inheritedPort: jmxPort, logger },
     () => instance.serving?.broker ?? null,
     (listener) => openTls(instance, listener),
   );
@@ -210,7 +210,7 @@ async function startJmx(instance: BrokerInstance): Promise<Listener | null> {
 async function openSession(instance: BrokerInstance): Promise<ZnodeClient> {
   const { host, connectZnodes } = instance.options;
   const znodes = timedZnodes(
-    await connectZnodes(instance.traceOf("session")),
+    await connectZnodes(instance.loggerOf("session")),
     host.clock,
     instance.metrics.session,
   );
@@ -223,13 +223,13 @@ async function openAccess(
   instance: BrokerInstance,
   znodes: ZnodeClient,
 ): Promise<Access | null> {
-  const { host, config, trace } = instance.options;
+  const { host, config, logger } = instance.options;
   if (config["authorizer.class.name"].trim() === "") return null;
   return {
     store: await AclStore.open({
       znodes,
       clock: host.clock,
-      trace,
+      logger,
       onFailure: (error) => instance.fail("the loss of the ACLs", error),
     }),
     settings: {

@@ -1,7 +1,7 @@
 // Judges, before a broker registers, whether its log directories still hold everything
 // that it had written.
 
-import { ERROR, type Trace } from "../../platform/base/trace.ts";
+import { ERROR, type Logger } from "../../platform/base/logger.ts";
 import type { Host } from "../../platform/host/host.ts";
 import type { LogDirs } from "../../log/directories/log_dirs.ts";
 import type { StorageReport } from "../../replication/metadata/broker_start.ts";
@@ -15,7 +15,7 @@ export interface StorageCheck {
   readonly brokerId: number;
   readonly image: ClusterImage;
   readonly losses: DataLosses;
-  readonly trace: Trace;
+  readonly logger: Logger;
 }
 
 /** Call it once the logs are open, and before any is created or withheld. */
@@ -54,7 +54,7 @@ function hasCompleteLogs({ logDirs, image, brokerId }: StorageCheck): boolean {
 
 /** A partition with one replica has no other copy of what its log lost. */
 function reportLostRecords(check: StorageCheck): void {
-  const { host, logDirs, image, losses, trace } = check;
+  const { host, logDirs, image, losses, logger } = check;
   for (const log of logDirs.logs()) {
     const { topic, partition, logEndOffset, lostEndOffset } = log;
     const replicas = image.topics.get(topic)?.partitions[partition]?.replicas;
@@ -62,7 +62,7 @@ function reportLostRecords(check: StorageCheck): void {
     const message = `${log.name} lost acknowledged offsets ${logEndOffset} to ${
       lostEndOffset - 1
     }: its log ends below the checkpointed high watermark, and it has no other replica`;
-    trace(message, ERROR);
+    logger(message, ERROR);
     losses.add({
       topic,
       partition,
@@ -76,7 +76,7 @@ function reportLostRecords(check: StorageCheck): void {
 
 /** Reports the partitions whose only replica was on a disk that has been wiped. */
 function reportLostLogs(check: StorageCheck): void {
-  const { host, logDirs, image, brokerId, losses, trace } = check;
+  const { host, logDirs, image, brokerId, losses, logger } = check;
   const { directories } = logDirs;
   // On a used disk, a missing log may never have been created, or be in an offline directory.
   const isWiped = directories.some(({ wasUnused }) => wasUnused) &&
@@ -92,7 +92,7 @@ function reportLostLogs(check: StorageCheck): void {
       const message =
         `${topic}-${index} starts again empty, and any records that it had are lost: ` +
         "the broker started with an empty log directory, and the partition has no other replica";
-      trace(message, ERROR);
+      logger(message, ERROR);
       losses.add({
         topic,
         partition: index,

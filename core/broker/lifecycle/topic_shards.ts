@@ -33,14 +33,14 @@ export interface TopicShardsOptions {
 }
 
 /** What a partition was led with. */
-interface Term {
-  readonly tenure: number;
+interface Leadership {
+  readonly leadershipId: number;
   readonly log: PartitionLog;
 }
 
 export class TopicShards {
   readonly #options: TopicShardsOptions;
-  readonly #terms = new Map<number, Term>();
+  readonly #leaderships = new Map<number, Leadership>();
 
   constructor(options: TopicShardsOptions) {
     this.#options = options;
@@ -62,20 +62,22 @@ export class TopicShards {
   refresh(): void {
     const { topic, cluster, coordinator, partitions } = this.#options;
     const count = cluster.image.topics.get(topic)?.partitions.length ?? 0;
-    for (const index of [...this.#terms.keys()]) {
+    for (const index of [...this.#leaderships.keys()]) {
       const { log, isLeader } = partitions.find(topic, index) ?? {};
       if (index < count && isLeader === true && log != null) continue;
-      this.#terms.delete(index);
+      this.#leaderships.delete(index);
       coordinator.resign(index);
     }
     for (let index = 0; index < count; index++) {
       const partition = partitions.find(topic, index);
       if (partition === undefined || !partition.isLeader) continue;
-      const { log, leadershipId: tenure } = partition;
-      const term = this.#terms.get(index);
+      const { log, leadershipId } = partition;
+      const leadership = this.#leaderships.get(index);
       if (log === null) continue;
-      if (term?.log === log && term.tenure === tenure) continue;
-      this.#terms.set(index, { log, tenure });
+      if (leadership?.log === log && leadership.leadershipId === leadershipId) {
+        continue;
+      }
+      this.#leaderships.set(index, { log, leadershipId });
       // Not awaited: meanwhile, requests get the error that it is loading.
       void coordinator.lead(this.#shardLog(partition, log));
     }

@@ -5,7 +5,7 @@
 
 import { decodeUtf8Lossy, encodeUtf8 } from "../../platform/base/bytes.ts";
 import { crc32c } from "../../platform/base/crc32c.ts";
-import type { Trace } from "../../platform/base/trace.ts";
+import type { Logger } from "../../platform/base/logger.ts";
 import {
   type HistoryMark,
   isLater,
@@ -81,10 +81,10 @@ export function readCopy(
   disk: Disk,
   directories: readonly string[],
   owner: { readonly clusterId: string | null; readonly brokerId: number },
-  trace: Trace,
+  logger: Logger,
 ): MetadataCopy | null {
   let newest: MetadataCopy | null = null;
-  for (const { body } of intactCopies(disk, directories, trace)) {
+  for (const { body } of intactCopies(disk, directories, logger)) {
     const { head, snapshot } = JSON.parse(body);
     const isOwn = head.clusterId === owner.clusterId &&
       head.brokerId === owner.brokerId;
@@ -118,7 +118,7 @@ export function findForeignCopy(
 function* intactCopies(
   disk: Disk,
   directories: readonly string[],
-  trace: Trace,
+  logger: Logger,
 ): Generator<{ path: string; body: string }> {
   for (const directory of directories) {
     const path = `${directory}/${METADATA_COPY}`;
@@ -126,7 +126,7 @@ function* intactCopies(
     if (bytes === null) continue;
     const [header, body = ""] = decodeUtf8Lossy(bytes).split("\n");
     if (header === headerOf(body)) yield { path, body };
-    else trace(`Ignoring "${path}": it is corrupt or has an unknown version`);
+    else logger(`Ignoring "${path}": it is corrupt or has an unknown version`);
   }
 }
 

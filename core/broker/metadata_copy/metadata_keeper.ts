@@ -2,7 +2,7 @@
 // against it after every reconnect.
 
 import { Serial } from "../../platform/base/serial.ts";
-import { stackOf, type Trace } from "../../platform/base/trace.ts";
+import { type Logger, stackOf } from "../../platform/base/logger.ts";
 import type { ClusterMembership } from "../../replication/controller/cluster.ts";
 import {
   type HistoryMark,
@@ -55,7 +55,7 @@ export interface MetadataKeeperOptions {
   readonly isEmbedded: boolean;
   /** Called when the broker has to restart for a recovery. */
   readonly onRecovery: (reason: string) => void;
-  readonly trace: Trace;
+  readonly logger: Logger;
 }
 
 export class MetadataKeeper {
@@ -130,7 +130,7 @@ export class MetadataKeeper {
         ? error.message
         : stackOf(error);
       if (!this.#hasFailed) {
-        this.#options.trace(`Cannot save the copy of the metadata: ${reason}`);
+        this.#options.logger(`Cannot save the copy of the metadata: ${reason}`);
       }
       this.#hasFailed = true;
       this.#saveLater(RETRY_MS);

@@ -9,7 +9,7 @@ import { sleep } from "../../platform/host/host.ts";
 import { startZnodeServer } from "../../testing/fakes/znode_server.ts";
 import {
   batchOf,
-  beginTerm,
+  beginLeaderEpoch,
   produceOne,
   TestBroker,
   until,
@@ -72,7 +72,7 @@ for (const fault of ["restored", "empty"] as const) {
           () => {},
         );
         await beginRecovery(
-          { host, znodes, trace: () => {} },
+          { host, znodes, logger: () => {} },
           cluster().clusterId,
         );
         await znodes.close();
@@ -156,7 +156,7 @@ Deno.test("Without a copy, the logs show that a backup is old and which topics i
     await first.createTopic("old");
     await backUp(host, "/data/coordinator/version-2", "/backup");
     await first.createTopic("young");
-    beginTerm(first, "old");
+    beginLeaderEpoch(first, "old");
     const client = await first.connect();
     for (const topic of ["old", "young"]) {
       await produceOne(client, topic, batchOf(["a"]));

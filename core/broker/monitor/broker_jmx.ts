@@ -35,7 +35,7 @@ export function startBrokerJmx(
       tlsListening({
         server: (await keysOf(AS_LISTENER))!,
         allowsPlain: true,
-        trace: options.trace,
+        logger: options.logger,
       }),
   });
 }

@@ -66,11 +66,11 @@ async function expect(
   brokers: readonly TestBroker[],
   wanted: Record<string, number>,
 ): Promise<void> {
-  const told: typeof wanted = {};
+  const reported: typeof wanted = {};
   for (const what of Object.keys(wanted)) {
-    told[what] = await read(brokers, what);
+    reported[what] = await read(brokers, what);
   }
-  deepEqual(told, wanted);
+  deepEqual(reported, wanted);
 }
 
 async function fetchFrom(

@@ -84,7 +84,7 @@ export class EndOffsets {
     ends: Map<string, number>,
   ): Promise<void> {
     try {
-      const answer = await this.#peers.ask(leader, LIST_OFFSETS, {
+      const response = await this.#peers.ask(leader, LIST_OFFSETS, {
         replicaId: NOT_A_REPLICA,
         topics: [...topics].map(([name, partitions]) => ({
           name,
@@ -94,7 +94,7 @@ export class EndOffsets {
           })),
         })),
       });
-      for (const { name, partitions } of answer.topics) {
+      for (const { name, partitions } of response.topics) {
         for (const { partitionIndex, errorCode, offset } of partitions) {
           if (errorCode !== ErrorCode.NONE) continue;
           ends.set(`${name}:${partitionIndex}`, Number(offset));

@@ -11,9 +11,9 @@ import type { HttpListener } from "../../platform/config/broker/http_listeners.t
 import { HttpUsers, loginNeeded, type LoginWay } from "../auth/http_users.ts";
 import type { BrokerEndpoint } from "../../replication/metadata/cluster_image.ts";
 import {
-  type HttpAnswer,
-  HttpRefusal,
-} from "../../platform/http/http_answer.ts";
+  type HttpReply,
+  HttpStatusError,
+} from "../../platform/http/http_reply.ts";
 import type { HttpRequest } from "../../platform/http/http_request.ts";
 import type { HttpRoute } from "../../platform/http/http_server.ts";
 import { isOwnHost } from "../../platform/http/site_guard.ts";
@@ -29,28 +29,28 @@ export class GuardedRoutes {
 
   constructor(served: Served) {
     const { broker } = this.#served = served;
-    const { host, trace } = broker;
+    const { host, logger } = broker;
     this.#metrics = metricsRoutes(served);
     this.#users = new HttpUsers({
       host,
       ways: loginWays(served),
       failureDelayMs: () =>
         broker.config["connection.failed.authentication.delay.ms"],
-      trace,
+      logger,
     });
   }
 
-  async answer(
+  async respond(
     request: HttpRequest,
     listener: HttpListener,
-  ): Promise<HttpAnswer> {
+  ): Promise<HttpReply> {
     const { config } = this.#served.broker;
     const isScrape = request.path === "/metrics";
     if (isScrape && config["http.metrics.open"]) {
       return await this.#metrics(request);
     }
     if (listener.kind === "open") {
-      throw new HttpRefusal(
+      throw new HttpStatusError(
         403,
         "Without TLS only /metrics, /livez and /readyz are served to other " +
           "machines: add https://HOST:PORT to http.listeners.",
@@ -65,7 +65,7 @@ export class GuardedRoutes {
     const { features } = this.#served.broker;
     const response = features.route(request, this.#users, needsLogin);
     if (response === null) {
-      throw new HttpRefusal(
+      throw new HttpStatusError(
         404,
         "Available paths: /metrics, /jolokia, /livez and /readyz; " +
           "http.console is off.",
@@ -80,7 +80,7 @@ export class GuardedRoutes {
       ...this.#served.broker.config["http.host.names"],
     ];
     if (isOwnHost(request.headers.get("host") ?? null, names)) return;
-    throw new HttpRefusal(
+    throw new HttpStatusError(
       403,
       "The request's Host is not a name of this broker: use its address, or " +
         "add the name to http.host.names.",
@@ -92,9 +92,12 @@ export class GuardedRoutes {
     if (user === null) throw loginNeeded(request);
     const principal = `User:${user.name}`;
     const peerHost = request.peer.replaceAll(/^\[|\]?:\d+$/g, "");
-    const rights = new Authorizer(this.#served.broker, { principal, peerHost });
-    if (rights.may("Describe", "Cluster", CLUSTER_NAME)) return;
-    throw new HttpRefusal(
+    const authorizer = new Authorizer(this.#served.broker, {
+      principal,
+      peerHost,
+    });
+    if (authorizer.may("Describe", "Cluster", CLUSTER_NAME)) return;
+    throw new HttpStatusError(
       403,
       "Metrics require the Describe permission on the cluster: kq acl add " +
         "USER describe --cluster",

@@ -19,13 +19,15 @@ const PATTERNS_MAX = 100;
 /** @throws {KafkaError} INVALID_REQUEST. */
 export async function mbeanValues(
   patterns: readonly string[],
-  { broker, authorizer: rights }: RequestContext,
+  { broker, authorizer }: RequestContext,
 ) {
   const pace = new Pace(broker.host.clock);
   const byName = new Map<string, ReturnType<typeof valuesOf>>();
   for (const pattern of parsed(patterns)) {
     for (const mbean of await brokerMbeans(broker).query(pattern, pace)) {
-      if (isSeen(mbean.keys, rights)) byName.set(mbean.name, valuesOf(mbean));
+      if (isSeen(mbean.keys, authorizer)) {
+        byName.set(mbean.name, valuesOf(mbean));
+      }
       if (pace.isDue) await pace.rest();
     }
   }
@@ -48,10 +50,10 @@ function parsed(patterns: readonly string[]): NamePattern[] {
 }
 
 /** Names of topics and of quota entities need the same permissions as elsewhere. */
-function isSeen(keys: Keys, rights: Authorizer): boolean {
-  if ("topic" in keys) return rights.sees("Describe", "Topic", keys.topic);
+function isSeen(keys: Keys, authorizer: Authorizer): boolean {
+  if ("topic" in keys) return authorizer.sees("Describe", "Topic", keys.topic);
   return !("user" in keys || "client-id" in keys) ||
-    rights.sees("DescribeConfigs", "Cluster", CLUSTER_NAME);
+    authorizer.sees("DescribeConfigs", "Cluster", CLUSTER_NAME);
 }
 
 function valuesOf(mbean: Mbean) {

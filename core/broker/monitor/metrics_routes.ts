@@ -2,7 +2,7 @@
 //
 //   /metrics?names=strimzi|confluent|kminion &case=lower|keep|snake &partitions=some|all
 
-import { HttpRefusal } from "../../platform/http/http_answer.ts";
+import { HttpStatusError } from "../../platform/http/http_reply.ts";
 import {
   expectMethod,
   type HttpRequest,
@@ -20,7 +20,7 @@ import { Pace } from "../../platform/monitor/pace.ts";
 import { processSeries } from "../../platform/monitor/process_mbeans.ts";
 import {
   mbeanSeries,
-  metricsAnswer,
+  metricsReply,
   metricsText,
   type Series,
 } from "../../platform/monitor/prometheus.ts";
@@ -71,7 +71,7 @@ function metricsRoute({ broker, peers }: Monitored): HttpRoute {
     const pace = new Pace(broker.host.clock);
     const sample = await clusterSample(broker, ends, pace);
     if (dialect === null) {
-      return metricsAnswer(
+      return metricsReply(
         metricsText(kminionSeries(broker, sample, samplesMax)),
         pace,
       );
@@ -81,7 +81,7 @@ function metricsRoute({ broker, peers }: Monitored): HttpRoute {
       ...named.get(dialect)!,
       ...exporterSeries(broker, sample, samplesMax),
     ];
-    return metricsAnswer(metricsText(series, dialect.labelOf), pace);
+    return metricsReply(metricsText(series, dialect.labelOf), pace);
   };
 }
 
@@ -102,7 +102,7 @@ function chosen<T>(
   const words = Object.keys(choices);
   const word = query.get(key) ?? words[0];
   if (words.includes(word)) return choices[word];
-  throw new HttpRefusal(
+  throw new HttpStatusError(
     400,
     `${key}: expected one of ${words.join(", ")}, got ${JSON.stringify(word)}`,
   );

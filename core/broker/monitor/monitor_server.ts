@@ -7,14 +7,11 @@
 // is not ready. All other routes are in guarded_routes.ts, which is loaded on first
 // use.
 
-import { ERROR, stackOf, type Trace } from "../../platform/base/trace.ts";
+import { ERROR, type Logger, stackOf } from "../../platform/base/logger.ts";
 import type { HttpListener } from "../../platform/config/broker/http_listeners.ts";
 import { type Host, HostError } from "../../platform/host/host.ts";
 import { joinHostPort } from "../../platform/host/node/connection.ts";
-import {
-  type HttpAnswer,
-  plainAnswer,
-} from "../../platform/http/http_answer.ts";
+import { type HttpReply, plainReply } from "../../platform/http/http_reply.ts";
 import {
   expectMethod,
   type HttpRequest,
@@ -45,7 +42,7 @@ export class MonitorServer {
   #served: Served | null = null;
   #routes: GuardedRoutes | null = null;
 
-  constructor(private readonly host: Host, private readonly trace: Trace) {}
+  constructor(private readonly host: Host, private readonly logger: Logger) {}
 
   /**
    * @throws {HostError} If an address cannot be bound.
@@ -68,12 +65,12 @@ export class MonitorServer {
       const server = await startHttpServer(
         this.host,
         listener,
-        (request) => this.#answer(request, listener),
+        (request) => this.#respond(request, listener),
         {
           tls: kind === "https" ? tls : null,
           hostNames: () => this.#hostNames(),
           onFault: (error) =>
-            this.trace(
+            this.logger(
               `A request over HTTP has failed: ${stackOf(error)}`,
               ERROR,
             ),
@@ -99,20 +96,20 @@ export class MonitorServer {
     for (const server of this.#servers) server.close();
   }
 
-  async #answer(
+  async #respond(
     request: HttpRequest,
     listener: HttpListener,
-  ): Promise<HttpAnswer> {
+  ): Promise<HttpReply> {
     if (request.path === "/livez" || request.path === "/readyz") {
       expectMethod(request, "GET");
       return request.path === "/livez"
-        ? plainAnswer(200, "alive")
+        ? plainReply(200, "alive")
         : this.#readiness();
     }
     const { GuardedRoutes } = await import("./guarded_routes.ts");
     if (this.#served === null) return this.#readiness();
     this.#routes ??= new GuardedRoutes(this.#served);
-    return await this.#routes.answer(request, listener);
+    return await this.#routes.respond(request, listener);
   }
 
   #hostNames(): string[] {
@@ -126,9 +123,9 @@ export class MonitorServer {
     ];
   }
 
-  #readiness(): HttpAnswer {
+  #readiness(): HttpReply {
     const obstacle = OBSTACLES[this.phase] ?? obstacleOf(this.#served!);
-    return plainAnswer(obstacle === null ? 200 : 503, obstacle ?? "ready");
+    return plainReply(obstacle === null ? 200 : 503, obstacle ?? "ready");
   }
 }
 

@@ -48,7 +48,7 @@ async function withBroker(
       host,
       config,
       overrides: texts,
-      trace: () => {},
+      logger: () => {},
       connectZnodes: async () => {
         await early?.(ask);
         return session;

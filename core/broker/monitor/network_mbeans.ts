@@ -67,7 +67,7 @@ function loopRows(
         // Requests are served as they are read; only their jobs for worker threads queue.
         RequestQueueSize: () => workers.queuedCount,
         ResponseQueueSize: () =>
-          sumOf(parts.connections(), (each) => each.queuedAnswerCount),
+          sumOf(parts.connections(), (each) => each.queuedResponseCount),
       },
     }),
     ...new Rows("kq:type=WorkerPool", only(null)).plain({
@@ -80,7 +80,7 @@ function loopRows(
     }),
     ...new Rows("kq:type=Network", only(null)).plain({
       long: {
-        RefusedConnectionsTotal: () => metrics.connectionsRefused,
+        RefusedConnectionsTotal: () => metrics.connectionsRejected,
         MalformedRequestsTotal: () => metrics.malformedRequests,
       },
     }),

@@ -18,7 +18,7 @@ const REQUESTS = "kafka.network:type=RequestMetrics";
 const TOPICS = "kafka.server:type=BrokerTopicMetrics";
 
 /** Tools expect these before the first has come. */
-const ALWAYS_TOLD = [
+const ALWAYS_REPORTED = [
   "Produce",
   "Fetch",
   "FetchConsumer",
@@ -65,7 +65,7 @@ const CURRENT_SINCE: Readonly<Record<string, number>> = {
 
 export function requestRows(broker: Broker): MbeanRow[] {
   const { metrics } = broker;
-  for (const name of ALWAYS_TOLD) metrics.request(name);
+  for (const name of ALWAYS_REPORTED) metrics.request(name);
   const topics = subjects(
     () => metrics.topics.values(),
     { topic: ({ name }) => name },

@@ -31,8 +31,8 @@ export function requestTraces(
   let second = { startMs: -Infinity, count: 0 };
   return (request: EndedRequest): void => {
     const { config, brokerId } = broker;
-    const { name, receivedMs, handledMs, answeredMs, sentMs } = request;
-    const wantedMs = WAITING.has(name) ? answeredMs - handledMs : 0;
+    const { name, receivedMs, handledMs, respondedMs, sentMs } = request;
+    const wantedMs = WAITING.has(name) ? respondedMs - handledMs : 0;
     const isSlow = sentMs - receivedMs - wantedMs >= config["otel.slow.ms"];
     const every = config["otel.sample.every"];
     if (!isSlow && (every === 0 || ++requestCount % every !== 0)) return;
@@ -46,7 +46,7 @@ export function requestTraces(
 
 function spanOf(request: EndedRequest, own: Span["attributes"]): Span {
   const { name, facts } = request;
-  const told = Object.entries(facts).map((
+  const reported = Object.entries(facts).map((
     [key, value],
   ) => [`kq.${key}`, value]);
   return {
@@ -57,7 +57,7 @@ function spanOf(request: EndedRequest, own: Span["attributes"]): Span {
       "rpc.system": "kafka",
       "rpc.method": name,
       ...own,
-      ...Object.fromEntries(told),
+      ...Object.fromEntries(reported),
     },
     error: facts.error === "NONE" ? null : `${facts.error}`,
     parts: phasesOf(request).filter(([, fromMs, toMs]) => toMs > fromMs),

@@ -24,11 +24,11 @@ export class RequestWatch implements EndedRequest, SendWatch {
   readonly receivedMs: number;
   readonly beganMs: number;
   handledMs = NaN;
-  answeredMs = NaN;
+  respondedMs = NaN;
   sendingMs = NaN;
   sentMs = NaN;
   throttleMs = 0;
-  answerBytes = 0;
+  responseBytes = 0;
   /** The first in its response. */
   errorCode = 0;
   readonly #api: ServedApi;
@@ -68,7 +68,7 @@ export class RequestWatch implements EndedRequest, SendWatch {
       principal: connection.principal,
       error: errorByCode(this.errorCode).name,
       requestBytes: this.requestBytes,
-      responseBytes: this.answerBytes,
+      responseBytes: this.responseBytes,
     };
   }
 
@@ -93,10 +93,10 @@ export class RequestWatch implements EndedRequest, SendWatch {
   }
 
   /** @param response `null` where it gets none, and so is over. */
-  answered(response: unknown): void {
-    this.answeredMs = this.#nowMs();
-    if (Number.isNaN(this.handledMs)) this.handledMs = this.answeredMs;
-    if (response === null) this.#end(this.answeredMs, this.answeredMs);
+  onResponse(response: unknown): void {
+    this.respondedMs = this.#nowMs();
+    if (Number.isNaN(this.handledMs)) this.handledMs = this.respondedMs;
+    if (response === null) this.#end(this.respondedMs, this.respondedMs);
     else {
       const walk = errorWalkOf(this.#api.response);
       walk(response, (code) => this.#countError(code));
@@ -110,7 +110,7 @@ export class RequestWatch implements EndedRequest, SendWatch {
   }
 
   sent(sizeBytes: number, sendingMs: number, sentMs: number): void {
-    this.answerBytes = sizeBytes;
+    this.responseBytes = sizeBytes;
     this.#listener.responses.count++;
     this.#listener.bytesOut.count += sizeBytes;
     this.#end(sendingMs, sentMs);
@@ -140,9 +140,12 @@ function tell(request: RequestWatch): void {
       [name, fromMs, toMs],
     ) => [`${name}TimeMs`, Number((toMs - fromMs).toFixed(3))]);
   const fields = { ...request.facts, ...Object.fromEntries(times) };
-  request.context.broker.trace(`Completed request: ${JSON.stringify(fields)}`, {
-    logger: BrokerLogger.requests,
-    level: "debug",
-    fields,
-  });
+  request.context.broker.logger(
+    `Completed request: ${JSON.stringify(fields)}`,
+    {
+      logger: BrokerLogger.requests,
+      level: "debug",
+      fields,
+    },
+  );
 }

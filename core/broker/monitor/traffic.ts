@@ -41,7 +41,7 @@ export function countAppended(
   if (batchMagic(records) < 2) metrics.produceConversions.count += count;
 }
 
-export function countRefused(
+export function countRejected(
   metrics: BrokerMetrics,
   topic: string,
   records: Uint8Array,

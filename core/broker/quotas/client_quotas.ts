@@ -40,22 +40,22 @@ export function isQuotaKey(key: string): boolean {
 
 /** @throws {KafkaError} INVALID_REQUEST if the entity is invalid. */
 export function clientEntityOf(parts: readonly EntityPart[]): ClientEntity {
-  if (parts.length === 0) refuse("Invalid empty client quota entity");
+  if (parts.length === 0) reject("Invalid empty client quota entity");
   const entity: { -readonly [K in keyof ClientEntity]: ClientEntity[K] } = {};
   for (const { entityType, entityName } of parts) {
     const field = entityField(entityType);
-    if (field in entity) refuse(`Duplicate entity type: ${entityType}`);
-    if (entityName === "") refuse(`Empty ${entityType} not supported`);
+    if (field in entity) reject(`Duplicate entity type: ${entityType}`);
+    if (entityName === "") reject(`Empty ${entityType} not supported`);
     entity[field] = entityName;
   }
   if ("ip" in entity && parts.length > 1) {
-    refuse(
+    reject(
       "Invalid quota entity combination: an IP cannot be combined with other " +
         "entity types",
     );
   }
   if (typeof entity.ip === "string" && !isAddress(entity.ip)) {
-    refuse(`${entity.ip} is not a valid IP address`);
+    reject(`${entity.ip} is not a valid IP address`);
   }
   return entity;
 }
@@ -71,7 +71,7 @@ export function entityPartsOf(entity: ClientEntity): EntityPart[] {
 /** @throws {KafkaError} INVALID_REQUEST where there is no such type. */
 export function entityField(entityType: string): keyof ClientEntity {
   const field = Object.hasOwn(FIELDS, entityType) ? FIELDS[entityType] : null;
-  return field ?? refuse(`Unhandled client quota entity type: ${entityType}`);
+  return field ?? reject(`Unhandled client quota entity type: ${entityType}`);
 }
 
 /**
@@ -85,23 +85,23 @@ export function formatQuota(
   value: number,
 ): string {
   const kind = keysOf(entity).get(key) ??
-    refuse(`Invalid configuration key ${key}`);
+    reject(`Invalid configuration key ${key}`);
   if (!Number.isFinite(value) || value <= 0) {
-    refuse(`Quota ${key} must be greater than 0`);
+    reject(`Quota ${key} must be greater than 0`);
   }
   if (kind === "any") {
     return Number.isInteger(value) ? value.toFixed(1) : String(value);
   }
   const whole = Math.floor(value + EPSILON);
   if (Math.abs(whole - value) > EPSILON) {
-    refuse(`Configuration ${key} must be a whole number`);
+    reject(`Configuration ${key} must be a whole number`);
   }
   return String(whole);
 }
 
 /** @throws {KafkaError} INVALID_REQUEST where the entity has no such quota. */
 export function checkQuotaKey(entity: ClientEntity, key: string): void {
-  if (!keysOf(entity).has(key)) refuse(`Invalid configuration key ${key}`);
+  if (!keysOf(entity).has(key)) reject(`Invalid configuration key ${key}`);
 }
 
 function keysOf(entity: ClientEntity): ReadonlyMap<string, ValueKind> {
@@ -113,6 +113,6 @@ function isAddress(text: string): boolean {
     /^[0-9a-fA-F:.]*:[0-9a-fA-F:.]*$/.test(text);
 }
 
-function refuse(text: string): never {
+function reject(text: string): never {
   throw new KafkaError("INVALID_REQUEST", text);
 }

@@ -31,7 +31,7 @@ export interface RequestCost {
   /** Of its frame. */
   readonly requestBytes: number;
   /** Of the records in its response. */
-  readonly answerBytes: number;
+  readonly responseBytes: number;
   /** Of the event loop. */
   readonly busyMs: number;
   /** Its handler may have named a wait in it; `null` with acks=0, whose time is free. */
@@ -81,7 +81,7 @@ export function waitAfter(
     waits.push(quotas.use("producer_byte_rate", who, cost.requestBytes));
   }
   if (FETCHES.has(api.key)) {
-    waits.push(quotas.use("consumer_byte_rate", who, cost.answerBytes));
+    waits.push(quotas.use("consumer_byte_rate", who, cost.responseBytes));
   }
   if (MUTATIONS.has(api.key)) waits.push(quotas.mutationWaitMs(who));
   return Math.max(...waits);
@@ -118,19 +118,19 @@ export function waitBeforeFetch(
 /**
  * Counts partitions that are about to be made or deleted.
  *
- * @param refusesSince The first version whose clients know the rejection; those before
+ * @param rejectsSince The first version whose clients know the rejection; those before
  *   are served, and wait afterwards.
  * @throws {KafkaError} THROTTLING_QUOTA_EXCEEDED
  */
 export function countMutations(
   context: RequestContext,
   partitionCount: number,
-  refusesSince: number,
+  rejectsSince: number,
 ): void {
   const { quotas } = context.broker;
   if (!quotas.has("controller_mutation_rate")) return;
   const who = quotaUserOf(context);
-  if (context.apiVersion >= refusesSince && quotas.mutationWaitMs(who) > 0) {
+  if (context.apiVersion >= rejectsSince && quotas.mutationWaitMs(who) > 0) {
     throw new KafkaError("THROTTLING_QUOTA_EXCEEDED");
   }
   quotas.mutate(who, partitionCount);

@@ -17,14 +17,14 @@ const KINDS: ReadonlySet<string> = new Set(["users", "clients", "ips"]);
 /**
  * Reads the quotas, and keeps them as they are from then on.
  *
- * @param trace Logs a failure to read the quotas; the previous ones then stay in
+ * @param logger Logs a failure to read the quotas; the previous ones then stay in
  *   effect.
  * @returns How to stop.
  */
 export async function followQuotas(
   znodes: ZnodeClient,
   quotas: ClientQuotas,
-  trace: (line: string) => void,
+  logger: (line: string) => void,
 ): Promise<() => void> {
   const serial = new Serial();
   let isStopped = false;
@@ -39,7 +39,7 @@ export async function followQuotas(
   };
   const inBackground = (isNew: boolean) => {
     serial.run(() => isStopped ? undefined : read(isNew)).catch((error) => {
-      if (!isStopped) trace(`Could not read the quotas of clients: ${error}`);
+      if (!isStopped) logger(`Could not read the quotas of clients: ${error}`);
     });
   };
   const watch = () => inBackground(false);

@@ -5,7 +5,7 @@
 //
 // Source: KIP-1191.
 
-import { type Trace, WARN } from "../../platform/base/trace.ts";
+import { type Logger, WARN } from "../../platform/base/logger.ts";
 import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
 import type { GroupConfig } from "../../platform/config/group/group_config.ts";
 import type { ClusterMembership } from "../../replication/controller/cluster.ts";
@@ -34,7 +34,7 @@ export interface DeadLetterQueueOptions {
   readonly tiered: () => RemoteLogs;
   readonly producer: BrokerProducer;
   readonly metrics: ShareMetrics;
-  readonly trace: Trace;
+  readonly logger: Logger;
 }
 
 /** A partition of a dead-letter topic. */
@@ -156,7 +156,7 @@ export class DeadLetterQueue {
       value: null,
       headers,
     }]);
-    this.#options.trace(
+    this.#options.logger(
       `A dead letter of share group "${target.groupId}" is too large for topic ${target.topic.name} and was written without its content; raise the topic's max.message.bytes`,
       WARN,
     );

@@ -1,7 +1,7 @@
 // Reads a share partition's state for its new leader, and fixes the start offset of a
 // partition that the group has never fetched from.
 
-import { type Trace, WARN } from "../../platform/base/trace.ts";
+import { type Logger, WARN } from "../../platform/base/logger.ts";
 import type { GroupConfig } from "../../platform/config/group/group_config.ts";
 import { parseOffsetReset } from "../../platform/config/group/offset_reset.ts";
 import type { Clock } from "../../platform/host/host.ts";
@@ -22,7 +22,7 @@ export interface LoadOptions {
   readonly persister: StatePersister;
   readonly tiered: () => RemoteLogs;
   readonly groupConfig: (groupId: string) => GroupConfig;
-  readonly trace: Trace;
+  readonly logger: Logger;
 }
 
 /**
@@ -34,7 +34,7 @@ export async function loadSharePartition(
   key: SharePartitionKey,
   partition: Partition,
   leaderEpoch: number,
-  { clock, persister, tiered, groupConfig, trace }: LoadOptions,
+  { clock, persister, tiered, groupConfig, logger }: LoadOptions,
 ): Promise<ReadState> {
   const summary = await persister.summarize(key);
   const stored = await persister.read(key, leaderEpoch);
@@ -76,7 +76,7 @@ export async function loadSharePartition(
   );
   if (storedEnd <= endOffset) return stored;
   // The log was truncated, and new records take the offsets of acknowledged ones.
-  trace(
+  logger(
     `Share group "${key.groupId}" is at offset ${storedEnd} of ${log.name}, but the log ended at ${endOffset}; it continues from there`,
     WARN,
   );

@@ -6,7 +6,7 @@
 // memory is dropped, with its locks, and is loaded again.
 
 import { type Backoff, backoffMs } from "../../platform/base/backoff.ts";
-import { ERROR, INFO, WARN } from "../../platform/base/trace.ts";
+import { ERROR, INFO, WARN } from "../../platform/base/logger.ts";
 import { HostError, sleep } from "../../platform/host/host.ts";
 import { Meter } from "../../platform/metrics/meter.ts";
 import type { ShareMetrics } from "../../platform/metrics/share_metrics.ts";
@@ -225,7 +225,7 @@ export class SharePartitionLeader {
     if (loaded !== null) {
       const count = loaded.state.followLogStart(earliestOffset);
       if (count > 0) {
-        this.#options.trace(
+        this.#options.logger(
           `Share group "${this.key.groupId}" skips ${count} unacknowledged offsets of ${name}: records before offset ${earliestOffset} were deleted`,
           WARN,
         );
@@ -294,7 +294,7 @@ export class SharePartitionLeader {
         return new KafkaError("NOT_LEADER_OR_FOLLOWER", error.message);
       default:
         if (!this.#isClosed) {
-          this.#options.trace(
+          this.#options.logger(
             `Cannot load ${this.#name}: ${error.message}`,
             WARN,
           );
@@ -307,7 +307,7 @@ export class SharePartitionLeader {
     if (this.#loaded !== loaded) return;
     this.#unload();
     if (!isFenced(error)) {
-      this.#options.trace(
+      this.#options.logger(
         `Cannot store ${this.#name}; its locks are dropped: ${
           (error as Error).message
         }`,
@@ -357,7 +357,7 @@ export class SharePartitionLeader {
 
   /** Retries until the dead-letter topic has the records, or the group no longer has one. */
   async #writeDeadLetters(loaded: Loaded): Promise<void> {
-    const { clock, deadLetters, trace } = this.#options;
+    const { clock, deadLetters, logger } = this.#options;
     const { state, writer } = loaded;
     loaded.isWritingDeadLetters = true;
     let failureCount = 0;
@@ -374,7 +374,7 @@ export class SharePartitionLeader {
         state.deadLettered(written);
         this.#changed(loaded);
         if (failureCount > QUIET_FAILURES_MAX) {
-          trace(`The dead letters of ${this.#name} are written again`, INFO);
+          logger(`The dead letters of ${this.#name} are written again`, INFO);
         }
         failureCount = 0;
       } catch (error) {
@@ -383,7 +383,7 @@ export class SharePartitionLeader {
         }
         if (this.#current() !== loaded) break;
         if (failureCount++ === QUIET_FAILURES_MAX) {
-          trace(
+          logger(
             `Cannot write the dead letters of ${this.#name}; they are kept and retried: ${error.message}`,
             ERROR,
           );
@@ -397,7 +397,7 @@ export class SharePartitionLeader {
   #logInvalidTime(offset: number, { deliveryTimeHeader }: DeliveryRules): void {
     if (this.#hasLoggedInvalidTime) return;
     this.#hasLoggedInvalidTime = true;
-    this.#options.trace(
+    this.#options.logger(
       `Header "${deliveryTimeHeader}" at offset ${offset} of ${this.#name} is neither epoch milliseconds nor an ISO 8601 time with a zone; such records are delivered at once`,
       WARN,
     );

@@ -1,7 +1,7 @@
 // Everything that a broker runs for share groups, apart from their membership: the share
 // coordinator, the share sessions, and the share partitions that it leads.
 
-import type { Trace } from "../../platform/base/trace.ts";
+import type { Logger } from "../../platform/base/logger.ts";
 import { MINUTE_MS } from "../../platform/base/units.ts";
 import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
 import { groupConfigOf } from "../../platform/config/group/group_config.ts";
@@ -48,7 +48,7 @@ export interface ShareServiceOptions {
   readonly peers: PeerBrokers;
   readonly producer: BrokerProducer;
   readonly metrics: ShareMetrics;
-  readonly trace: Trace;
+  readonly logger: Logger;
 }
 
 interface WatchedConnection {
@@ -75,7 +75,7 @@ export class ShareService {
 
   constructor(options: ShareServiceOptions) {
     this.#options = options;
-    const { host: { clock }, cluster, config, trace } = options;
+    const { host: { clock }, cluster, config, logger } = options;
     this.peers = options.peers;
     this.coordinator = new ShareCoordinator({
       ...options,
@@ -91,7 +91,7 @@ export class ShareService {
         return config();
       },
       cluster,
-      trace,
+      logger,
     }, shareStateTopicPlan);
     const { coordinator, stateTopic } = this;
     const persister = this.persister = new StatePersister({

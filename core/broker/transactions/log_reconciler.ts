@@ -7,7 +7,12 @@
 //
 // An undeleted log lacks the markers of the transactions that ended while it was deleted.
 
-import { ERROR, stackOf, type Trace, WARN } from "../../platform/base/trace.ts";
+import {
+  ERROR,
+  type Logger,
+  stackOf,
+  WARN,
+} from "../../platform/base/logger.ts";
 import { OFFSETS_TOPIC } from "../../coordinators/groups/group_coordinator.ts";
 import { sleep } from "../../platform/host/host.ts";
 import type { LogDirs } from "../../log/directories/log_dirs.ts";
@@ -51,7 +56,7 @@ export interface LogReconcilerOptions extends Coordinators {
   /** The name under which the transaction coordinators know an undeleted topic. */
   readonly formerNameOf: (topicId: string) => Promise<string | undefined>;
   readonly losses: DataLosses;
-  readonly trace: Trace;
+  readonly logger: Logger;
 }
 
 interface HeldTransaction extends ActiveProducer {
@@ -174,26 +179,26 @@ export class LogReconciler {
   }
 
   async #run(): Promise<void> {
-    const { host, trace } = this.#options;
+    const { host, logger } = this.#options;
     this.#isRunning = true;
     for (let waitMs = RETRY_MIN_MS; this.#hasWork; waitMs *= 2) {
       await sleep(host.clock, Math.min(waitMs, RETRY_MAX_MS));
       if (!this.#hasWork) break;
       await this.#askCoordinators().catch((error) =>
-        trace(`Cannot reconcile recovered logs: ${stackOf(error)}`, ERROR)
+        logger(`Cannot reconcile recovered logs: ${stackOf(error)}`, ERROR)
       );
     }
     this.#isRunning = false;
   }
 
   async #askCoordinators(): Promise<void> {
-    const { host, cluster, peers, formerNameOf, trace } = this.#options;
+    const { host, cluster, peers, formerNameOf, logger } = this.#options;
     const [held, logEnds] = [[...this.#held], [...this.#logEnds]];
     const others = [...cluster.image.brokers.values()]
       .filter(({ id }) => id !== cluster.brokerId);
     if (others.some(({ start }) => start === undefined)) {
       for (const each of held) {
-        trace(
+        logger(
           `Cannot reconcile the open transaction of producer ${each.producerId} in ${each.log.name}: the cluster has brokers of Apache Kafka or an older kq. Check it with kq txn find-hanging`,
           WARN,
         );
@@ -283,7 +288,7 @@ export class LogReconciler {
     const cause = held.isUndeleted
       ? "when the topic was deleted"
       : "in a log that may have lost its end";
-    this.#options.trace(
+    this.#options.logger(
       `${
         isCommit ? "Committed" : "Aborted"
       } ${subject}, as its coordinator did: it was open ${cause}`,
@@ -316,8 +321,8 @@ export class LogReconciler {
     recordCount: number,
     message: string,
   ): void {
-    const { host, losses, trace } = this.#options;
-    trace(message, ERROR);
+    const { host, losses, logger } = this.#options;
+    logger(message, ERROR);
     losses.add({
       topic,
       partition,

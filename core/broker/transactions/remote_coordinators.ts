@@ -34,11 +34,11 @@ export interface AskedTransaction {
 }
 
 /** Why each partition is rejected, in order; `null` if it is not. */
-export type Refusals = readonly (KafkaError | null)[];
+export type Rejections = readonly (KafkaError | null)[];
 
 interface Question {
   readonly transaction: AskedTransaction;
-  readonly done: (refusals: Refusals) => void;
+  readonly done: (rejections: Rejections) => void;
 }
 
 export interface RemoteCoordinatorsOptions {
@@ -78,7 +78,7 @@ export class RemoteCoordinators {
    * Never rejects; COORDINATOR_NOT_AVAILABLE where the response may be another one
    * soon.
    */
-  ask(brokerId: number, transaction: AskedTransaction): Promise<Refusals> {
+  ask(brokerId: number, transaction: AskedTransaction): Promise<Rejections> {
     return new Promise((done) =>
       this.#questions.add(brokerId, { transaction, done })
     );
@@ -86,17 +86,17 @@ export class RemoteCoordinators {
 
   async #send(brokerId: number, questions: readonly Question[]): Promise<void> {
     try {
-      const answer = await this.#options.peers.ask(brokerId, ADD_PARTITIONS, {
+      const response = await this.#options.peers.ask(brokerId, ADD_PARTITIONS, {
         transactions: questions.map(({ transaction }) => ({
           ...transaction,
           topics: partitionsByTopic(transaction.partitions),
         })),
       });
-      const codes = new Answers(answer);
+      const codes = new ErrorCodes(response);
       for (const { transaction, done } of questions) {
         done(
           transaction.partitions.map((each) =>
-            refusalFor(codes.of(transaction.transactionalId, each), each)
+            rejectionFor(codes.of(transaction.transactionalId, each), each)
           ),
         );
       }
@@ -104,16 +104,16 @@ export class RemoteCoordinators {
       // Whatever the error, the producer retries, and the current coordinator is asked
       // then.
       const reason = error instanceof Error ? error.message : String(error);
-      const refusal = new KafkaError("COORDINATOR_NOT_AVAILABLE", reason);
+      const rejection = new KafkaError("COORDINATOR_NOT_AVAILABLE", reason);
       for (const { transaction, done } of questions) {
-        done(transaction.partitions.map(() => refusal));
+        done(transaction.partitions.map(() => rejection));
       }
     }
   }
 }
 
 /** The error codes of a response, to be looked up. */
-class Answers {
+class ErrorCodes {
   readonly #errorCode: number;
   readonly #codes = new Map<string, Map<string, Map<number, number>>>();
 
@@ -137,7 +137,7 @@ class Answers {
   }
 }
 
-function refusalFor(
+function rejectionFor(
   code: number,
   { topic, partition }: TopicPartition,
 ): KafkaError | null {

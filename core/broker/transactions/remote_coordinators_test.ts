@@ -42,7 +42,10 @@ function transaction(transactionalId: string, ...partitions: number[]) {
 }
 
 /** A response that has the same for each partition of a transaction. */
-function answerAll({ transactions }: AddPartitionsToTxnRequest, code: number) {
+function respondToAll(
+  { transactions }: AddPartitionsToTxnRequest,
+  code: number,
+) {
   return Promise.resolve({
     throttleTimeMs: 0,
     errorCode: 0,
@@ -60,7 +63,7 @@ function answerAll({ transactions }: AddPartitionsToTxnRequest, code: number) {
 }
 
 Deno.test("another broker is asked only where it coordinates", () => {
-  const { coordinators } = coordinatorsOf((each) => answerAll(each, 0), [
+  const { coordinators } = coordinatorsOf((each) => respondToAll(each, 0), [
     1,
     2,
     -1,
@@ -77,15 +80,15 @@ Deno.test("transactions of one turn are asked about together; each once", async 
   const asked: string[][] = [];
   const { sim, coordinators } = coordinatorsOf((request) => {
     asked.push(request.transactions.map((each) => each.transactionalId));
-    return answerAll(request, ErrorCode.NONE);
+    return respondToAll(request, ErrorCode.NONE);
   });
   await sim.run(async () => {
-    const refusals = await Promise.all([
+    const rejections = await Promise.all([
       coordinators.ask(2, transaction("a", 0, 1)),
       coordinators.ask(2, transaction("b", 0)),
       coordinators.ask(2, transaction("a", 2)),
     ]);
-    deepEqual(refusals, [[null, null], [null], [null]]);
+    deepEqual(rejections, [[null, null], [null], [null]]);
   });
   deepEqual(asked, [["a", "b"], ["a"]]);
 });
@@ -93,17 +96,20 @@ Deno.test("transactions of one turn are asked about together; each once", async 
 Deno.test("refusals are told as they are, but for those that will pass", async () => {
   const cases: [ask: Ask, expected: string][] = [
     [
-      (each) => answerAll(each, ErrorCode.TRANSACTION_ABORTABLE),
+      (each) => respondToAll(each, ErrorCode.TRANSACTION_ABORTABLE),
       "TRANSACTION_ABORTABLE",
     ],
-    [(each) => answerAll(each, ErrorCode.PRODUCER_FENCED), "PRODUCER_FENCED"],
+    [
+      (each) => respondToAll(each, ErrorCode.PRODUCER_FENCED),
+      "PRODUCER_FENCED",
+    ],
     // The coordinator's picture of the cluster is older than the leader's.
     [
-      (each) => answerAll(each, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION),
+      (each) => respondToAll(each, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION),
       "COORDINATOR_NOT_AVAILABLE",
     ],
     [
-      (each) => answerAll(each, ErrorCode.OPERATION_NOT_ATTEMPTED),
+      (each) => respondToAll(each, ErrorCode.OPERATION_NOT_ATTEMPTED),
       "COORDINATOR_NOT_AVAILABLE",
     ],
     [
@@ -122,9 +128,9 @@ Deno.test("refusals are told as they are, but for those that will pass", async (
   for (const [ask, expected] of cases) {
     const { sim, coordinators } = coordinatorsOf(ask);
     await sim.run(async () => {
-      const refusals = await coordinators.ask(2, transaction("a", 0, 1));
-      equal(refusals.length, 2);
-      for (const each of refusals) equal(each?.errorName, expected);
+      const rejections = await coordinators.ask(2, transaction("a", 0, 1));
+      equal(rejections.length, 2);
+      for (const each of rejections) equal(each?.errorName, expected);
     });
   }
 });

@@ -30,7 +30,7 @@ const EPOCH_EACH = 2;
 const SAME_EPOCH = 0;
 
 type Codes = readonly number[];
-type ProducerAnswer = WriteTxnMarkersResponse["markers"][number];
+type ProducerResult = WriteTxnMarkersResponse["markers"][number];
 
 interface Order {
   readonly marker: MarkerToWrite;
@@ -70,9 +70,9 @@ export class RemoteMarkers {
       const { markers } = await this.#peers.ask(brokerId, WRITE_TXN_MARKERS, {
         markers: orders.map(asRequested),
       });
-      const answers = new Map(markers.map((each) => [each.producerId, each]));
+      const responses = new Map(markers.map((each) => [each.producerId, each]));
       for (const { marker, partitions, done } of orders) {
-        done(codesOf(answers.get(marker.producerId), partitions));
+        done(codesOf(responses.get(marker.producerId), partitions));
       }
     } catch (error) {
       const code = error instanceof KafkaError
@@ -100,11 +100,11 @@ function asRequested({ marker, partitions }: Order) {
 }
 
 function codesOf(
-  answer: ProducerAnswer | undefined,
+  response: ProducerResult | undefined,
   partitions: readonly TopicPartition[],
 ): Codes {
   const topics = new Map(
-    answer?.topics.map(({ name, partitions }) => [
+    response?.topics.map(({ name, partitions }) => [
       name,
       new Map(
         partitions.map((each) => [each.partitionIndex, each.errorCode]),

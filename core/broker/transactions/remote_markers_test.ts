@@ -18,7 +18,7 @@ interface Asked {
   readonly request: WriteTxnMarkersRequest;
 }
 
-/** Runs a test with brokers that answer as `answer` says: a code for each partition. */
+/** Runs a test with brokers that answer as `response` says: a code for each partition. */
 async function withPeers(
   code: (asked: Asked, partition: number) => number,
   test: (markers: RemoteMarkers, asked: Asked[]) => Promise<void>,
@@ -28,7 +28,7 @@ async function withPeers(
   const ask = (brokerId: number, _api: unknown, request: unknown) => {
     const each = { brokerId, request: request as WriteTxnMarkersRequest };
     asked.push(each);
-    const answer: WriteTxnMarkersResponse = {
+    const response: WriteTxnMarkersResponse = {
       markers: each.request.markers.map(({ producerId, topics }) => ({
         producerId,
         topics: topics.map(({ name, partitionIndexes }) => ({
@@ -40,7 +40,7 @@ async function withPeers(
         })),
       })),
     };
-    return Promise.resolve(answer);
+    return Promise.resolve(response);
   };
   const peers = { ask } as unknown as Pick<PeerBrokers, "ask">;
   await sim.run(() => test(new RemoteMarkers(sim.host.clock, peers), asked));

@@ -1,6 +1,6 @@
 // A broker's pool of worker threads for record batches.
 
-import type { Trace } from "../../platform/base/trace.ts";
+import type { Logger } from "../../platform/base/logger.ts";
 import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
 import type { Host } from "../../platform/host/host.ts";
 import { WorkerPool } from "../../platform/host/worker_pool.ts";
@@ -11,7 +11,7 @@ export type RecordWorkers = WorkerPool<typeof recordJobs>;
 export function newRecordWorkers(
   { clock, threads }: Pick<Host, "clock" | "threads">,
   config: () => Pick<BrokerConfig, "num.io.threads">,
-  trace: Trace,
+  logger: Logger,
 ): RecordWorkers {
   return new WorkerPool({
     clock,
@@ -19,6 +19,6 @@ export function newRecordWorkers(
     entry: "core/broker/workers/records_thread.ts",
     jobs: recordJobs,
     threadsMax: () => config()["num.io.threads"],
-    trace,
+    logger,
   });
 }

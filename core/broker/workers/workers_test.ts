@@ -9,7 +9,7 @@ import { encodeMessageSet } from "../../platform/record/message_set.ts";
 import { decodeBatch, sealBatch } from "../../platform/record/record_batch.ts";
 import {
   batchOf,
-  beginTerm,
+  beginLeaderEpoch,
   produceOne,
   TestBroker,
   type TestClient,
@@ -189,10 +189,10 @@ Deno.test("the append uses the topic config and the leadership of its own time",
       const id = await sendProduce(client, batchOf(["no key"]));
       await queued;
       change();
-      const { responses } = await client.answer(produceResponse, 9, id);
+      const { responses } = await client.respond(produceResponse, 9, id);
       return responses[0].partitionResponses[0].errorCode;
     };
-    strictEqual(await produceDuring(() => beginTerm(broker, "t")), 0);
+    strictEqual(await produceDuring(() => beginLeaderEpoch(broker, "t")), 0);
     strictEqual(log.endOffsetForEpoch(1).epoch, 1);
     strictEqual(
       await produceDuring(() => {
@@ -231,7 +231,7 @@ Deno.test("a conversion is dropped if the leader epoch changes meanwhile", () =>
     const queued = whenQueued(scene);
     const fetched = fetchOne(scene.client, "t", 3);
     await queued;
-    beginTerm(scene.broker, "t");
+    beginLeaderEpoch(scene.broker, "t");
     strictEqual((await fetched).errorCode, ErrorCode.NOT_LEADER_OR_FOLLOWER);
   }));
 

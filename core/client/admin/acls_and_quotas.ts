@@ -65,15 +65,15 @@ export async function describeAcls(
 ): Promise<AclEntry[]> {
   const name = filter.resourceNameFilter;
   let isMatchedHere = false;
-  const answer = await cluster.callAny(DESCRIBE, (version) => {
+  const response = await cluster.callAny(DESCRIBE, (version) => {
     isMatchedHere = version === 0 && filter.patternTypeFilter === MATCH;
     return isMatchedHere
       ? { ...filter, patternTypeFilter: LITERAL, resourceNameFilter: null }
       : filterIn(version, filter);
   }, options);
-  const error = errorOfCode(answer.errorCode, answer.errorMessage);
+  const error = errorOfCode(response.errorCode, response.errorMessage);
   if (error !== null) throw error;
-  return answer.resources.filter(({ resourceName }) =>
+  return response.resources.filter(({ resourceName }) =>
     !isMatchedHere || name === null || [name, "*"].includes(resourceName)
   ).flatMap(
     ({ resourceType, resourceName, patternType, acls }) =>
@@ -138,14 +138,14 @@ export async function describeQuotas(
   cluster: Cluster,
   options: CallOptions,
 ): Promise<QuotaDescription[]> {
-  const answer = await cluster.callAny(
+  const response = await cluster.callAny(
     DESCRIBE_QUOTAS,
     { components: [], strict: false },
     options,
   );
-  const error = errorOfCode(answer.errorCode, answer.errorMessage);
+  const error = errorOfCode(response.errorCode, response.errorMessage);
   if (error !== null) throw error;
-  return (answer.entries ?? []).map(({ entity, values }) => ({
+  return (response.entries ?? []).map(({ entity, values }) => ({
     entity,
     values: Object.fromEntries(values.map(({ key, value }) => [key, value])),
   }));

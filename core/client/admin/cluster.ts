@@ -57,17 +57,17 @@ export async function describeCluster(
   },
 ): Promise<ClusterDescription> {
   try {
-    const answer = await cluster.callAny(DESCRIBE_CLUSTER, {
+    const response = await cluster.callAny(DESCRIBE_CLUSTER, {
       includeClusterAuthorizedOperations: options.includeAuthorizedOperations ??
         false,
     }, options);
-    const error = errorOfCode(answer.errorCode, answer.errorMessage);
+    const error = errorOfCode(response.errorCode, response.errorMessage);
     if (error !== null) throw error;
-    const bits = answer.clusterAuthorizedOperations;
+    const bits = response.clusterAuthorizedOperations;
     return {
-      clusterId: answer.clusterId,
-      controllerId: answer.controllerId,
-      nodes: answer.brokers
+      clusterId: response.clusterId,
+      controllerId: response.controllerId,
+      nodes: response.brokers
         .map(({ brokerId, host, port, rack }) => ({
           id: brokerId,
           host,
@@ -115,7 +115,7 @@ export async function describeLogDirs(
     }));
   const results = await Promise.all(brokers.map(async (brokerId) => {
     try {
-      const answer = await cluster.callNode(
+      const response = await cluster.callNode(
         brokerId,
         DESCRIBE_LOG_DIRS,
         { topics },
@@ -123,8 +123,8 @@ export async function describeLogDirs(
       );
       return {
         brokerId,
-        error: errorOfCode(answer.errorCode),
-        directories: answer.results.map(logDir),
+        error: errorOfCode(response.errorCode),
+        directories: response.results.map(logDir),
       };
     } catch (error) {
       return { brokerId, error: asError(error), directories: [] };
@@ -164,18 +164,23 @@ export async function alterReplicaLogDirs(
   const byBroker = groupBy(replicas, ({ brokerId }) => brokerId);
   await Promise.all([...byBroker].map(async ([brokerId, own]) => {
     try {
-      const answer = await cluster.callNode(brokerId, ALTER_REPLICA_LOG_DIRS, {
-        dirs: [...groupBy(own, ({ path }) => path)].map((
-          [path, inside],
-        ) => ({
-          path,
-          topics: [...byTopic(inside)].map(([name, partitions]) => ({
-            name,
-            partitions: partitions.map(({ partition }) => partition),
+      const response = await cluster.callNode(
+        brokerId,
+        ALTER_REPLICA_LOG_DIRS,
+        {
+          dirs: [...groupBy(own, ({ path }) => path)].map((
+            [path, inside],
+          ) => ({
+            path,
+            topics: [...byTopic(inside)].map(([name, partitions]) => ({
+              name,
+              partitions: partitions.map(({ partition }) => partition),
+            })),
           })),
-        })),
-      }, options);
-      const codes = new Map(answer.results.flatMap((
+        },
+        options,
+      );
+      const codes = new Map(response.results.flatMap((
         { topicName: topic, partitions },
       ) =>
         partitions.map(({ partitionIndex: partition, errorCode }) =>

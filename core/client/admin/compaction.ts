@@ -77,13 +77,13 @@ export function compactPartitions(
   return askLeaders(cluster, partitions, {
     deadlineMs: options.deadlineMs,
     ask: async (nodeId, asked) => {
-      const answer = await cluster.callNode(
+      const response = await cluster.callNode(
         nodeId,
         COMPACT_PARTITIONS,
         requestFor(asked),
         options,
       );
-      return answersOf(answer.topics, ({ requestId }) => requestId);
+      return resultsOf(response.topics, ({ requestId }) => requestId);
     },
   });
 }
@@ -96,13 +96,13 @@ export function describeCompaction(
   return askLeaders(cluster, partitions, {
     deadlineMs: options.deadlineMs,
     ask: async (nodeId, asked) => {
-      const answer = await cluster.callNode(
+      const response = await cluster.callNode(
         nodeId,
         DESCRIBE_COMPACTION,
         requestFor(asked),
         options,
       );
-      return answersOf(answer.topics, descriptionOf);
+      return resultsOf(response.topics, descriptionOf);
     },
   });
 }
@@ -122,14 +122,14 @@ function requestFor(partitions: readonly TopicPartition[]) {
   };
 }
 
-interface PartitionAnswer {
+interface PartitionResponse {
   readonly partitionIndex: number;
   readonly errorCode: number;
   readonly errorMessage: string | null;
 }
 
 /** One row for each partition of a response. */
-function answersOf<P extends PartitionAnswer, T>(
+function resultsOf<P extends PartitionResponse, T>(
   topics: readonly {
     readonly name: string;
     readonly partitions: readonly P[];
@@ -151,29 +151,29 @@ type Described = Infer<
   typeof describeCompactionResponse
 >["topics"][number]["partitions"][number];
 
-function descriptionOf(answer: Described): CompactionDescription {
+function descriptionOf(response: Described): CompactionDescription {
   return {
-    isCompacted: answer.isCompacted,
-    isRunning: answer.isRunning,
-    dirtyRatio: answer.dirtyRatio,
-    cleanBytes: answer.cleanBytes,
-    dirtyBytes: answer.dirtyBytes,
-    readBytes: answer.readBytes,
-    totalBytes: answer.totalBytes,
-    lastRun: answer.endedMs < 0 ? null : {
-      endedMs: answer.endedMs,
-      elapsedMs: answer.elapsedMs,
-      bytesBefore: answer.bytesBefore,
-      bytesAfter: answer.bytesAfter,
-      recordsBefore: answer.recordsBefore,
-      recordsAfter: answer.recordsAfter,
+    isCompacted: response.isCompacted,
+    isRunning: response.isRunning,
+    dirtyRatio: response.dirtyRatio,
+    cleanBytes: response.cleanBytes,
+    dirtyBytes: response.dirtyBytes,
+    readBytes: response.readBytes,
+    totalBytes: response.totalBytes,
+    lastRun: response.endedMs < 0 ? null : {
+      endedMs: response.endedMs,
+      elapsedMs: response.elapsedMs,
+      bytesBefore: response.bytesBefore,
+      bytesAfter: response.bytesAfter,
+      recordsBefore: response.recordsBefore,
+      recordsAfter: response.recordsAfter,
     },
-    uncleanableReason: answer.uncleanableReason,
-    openRequestId: answer.openRequestId,
-    endedRequestId: answer.endedRequestId,
+    uncleanableReason: response.uncleanableReason,
+    openRequestId: response.openRequestId,
+    endedRequestId: response.endedRequestId,
     requestError: errorOfCode(
-      answer.requestErrorCode,
-      answer.requestErrorMessage,
+      response.requestErrorCode,
+      response.requestErrorMessage,
     ),
   };
 }

@@ -168,7 +168,7 @@ export function describeConfigs(
   return perOwner(
     resources.map((resource) => ({ resource })),
     async (owner, items): Promise<ConfigDescription[]> => {
-      const answer = await callOwner(cluster, {
+      const response = await callOwner(cluster, {
         owner,
         api: DESCRIBE_CONFIGS,
         request: (version, broker) => {
@@ -186,7 +186,7 @@ export function describeConfigs(
           };
         },
       }, options);
-      return answer.results.map((result) => ({
+      return response.results.map((result) => ({
         resource: { type: result.resourceType, name: result.resourceName },
         error: errorOfCode(result.errorCode, result.errorMessage),
         entries: result.configs.map((entry) =>
@@ -198,11 +198,13 @@ export function describeConfigs(
   );
 }
 
-type ConfigAnswer = Infer<typeof describeConfigsResponse>["results"][number][
+type ConfigResourceResult = Infer<
+  typeof describeConfigsResponse
+>["results"][number][
   "configs"
 ][number];
 
-function configEntry(type: number, entry: ConfigAnswer): ConfigEntry {
+function configEntry(type: number, entry: ConfigResourceResult): ConfigEntry {
   const isVersion0 = entry.configSource === -1;
   const source = isVersion0
     ? sourceOfVersion0(type, entry)
@@ -227,7 +229,7 @@ function configEntry(type: number, entry: ConfigAnswer): ConfigEntry {
 }
 
 /** Version 0 tells only whether a value is the default. */
-function sourceOfVersion0(type: number, entry: ConfigAnswer): number {
+function sourceOfVersion0(type: number, entry: ConfigResourceResult): number {
   if (entry.isDefault) return ConfigSource.default;
   return type === ConfigResourceType.topic
     ? ConfigSource.dynamicTopic
@@ -278,7 +280,7 @@ async function sendChanges(
   items: readonly ConfigChanges[],
   options: AlterConfigsOptions,
 ): Promise<ConfigResult[]> {
-  const answer = await callOwner(cluster, {
+  const response = await callOwner(cluster, {
     owner,
     api: INCREMENTAL_ALTER_CONFIGS,
     request: {
@@ -294,7 +296,7 @@ async function sendChanges(
       validateOnly: options.validateOnly ?? false,
     },
   }, options);
-  return answer.responses.map(configResult);
+  return response.responses.map(configResult);
 }
 
 async function replaceChanged(
@@ -308,18 +310,18 @@ async function replaceChanged(
     deadlineMs,
     toChange: true,
   });
-  const refused: ConfigResult[] = [];
+  const rejected: ConfigResult[] = [];
   const replacements: ConfigReplacement[] = [];
   described.forEach(({ resource, error, entries }, index) => {
     if (error !== null) {
-      refused.push({ resource, error });
+      rejected.push({ resource, error });
       return;
     }
     const configs = withChanges(resource, entries, items[index].changes);
     replacements.push({ resource, configs });
   });
   const replaced = await alterConfigs(cluster, replacements, options);
-  return [...refused, ...replaced];
+  return [...rejected, ...replaced];
 }
 
 export function alterConfigs(
@@ -328,7 +330,7 @@ export function alterConfigs(
   options: AlterConfigsOptions,
 ): Promise<ConfigResult[]> {
   return perOwner(replacements, async (owner, items) => {
-    const answer = await callOwner(cluster, {
+    const response = await callOwner(cluster, {
       owner,
       api: ALTER_CONFIGS,
       request: (_version, broker) => {
@@ -346,19 +348,19 @@ export function alterConfigs(
         };
       },
     }, options);
-    return answer.responses.map(configResult);
+    return response.responses.map(configResult);
   }, (resource, error) => ({ resource, error }));
 }
 
-function configResult(answer: {
+function configResult(response: {
   readonly resourceType: number;
   readonly resourceName: string;
   readonly errorCode: number;
   readonly errorMessage: string | null;
 }): ConfigResult {
   return {
-    resource: { type: answer.resourceType, name: answer.resourceName },
-    error: errorOfCode(answer.errorCode, answer.errorMessage),
+    resource: { type: response.resourceType, name: response.resourceName },
+    error: errorOfCode(response.errorCode, response.errorMessage),
   };
 }
 

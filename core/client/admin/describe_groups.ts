@@ -32,7 +32,7 @@ import {
 } from "../group/consumer_protocol.ts";
 import {
   askCoordinators,
-  type CoordinatorAnswer,
+  type CoordinatorResult,
   type GroupResult,
 } from "../coordinator_calls.ts";
 import { withForgotten } from "./legacy_empty_groups.ts";
@@ -56,7 +56,7 @@ interface Timed {
   readonly deadlineMs: number;
 }
 
-type Answer = CoordinatorAnswer<GroupDescription>;
+type Result = CoordinatorResult<GroupDescription>;
 
 /** Groups of one coordinator. */
 export interface DescribeCall extends Timed {
@@ -87,38 +87,38 @@ export async function describeGroups(
     isRead: true,
     ask: async (nodeId, asked) => {
       const connection = await cluster.connectionTo(nodeId, options);
-      const found = new Map<string, Answer>();
+      const found = new Map<string, Result>();
       let open = asked;
       for (const { request, describe } of KINDS) {
         if (open.length === 0 || connection.versionOf(request) < 0) continue;
         const call = { nodeId, asked: open, deadlineMs };
-        for (const answer of await describe(cluster, call)) {
+        for (const reply of await describe(cluster, call)) {
           // Kafka 3.9 answers once for each of its shards, of which one knows the group.
-          if (isOfOtherKind(found.get(answer.group))) {
-            found.set(answer.group, answer);
+          if (isOfOtherKind(found.get(reply.group))) {
+            found.set(reply.group, reply);
           }
         }
         open = open.filter((group) => isOfOtherKind(found.get(group)));
       }
-      const answers = [...found.values()].map(named);
-      return await withForgotten(cluster, answers, { nodeId, deadlineMs });
+      const results = [...found.values()].map(named);
+      return await withForgotten(cluster, results, { nodeId, deadlineMs });
     },
   });
 }
 
-function isOfOtherKind(answer: Answer | undefined): boolean {
-  return answer === undefined ||
-    answer.errorCode === ErrorCode.GROUP_ID_NOT_FOUND ||
-    answer.errorCode === ErrorCode.UNSUPPORTED_VERSION;
+function isOfOtherKind(reply: Result | undefined): boolean {
+  return reply === undefined ||
+    reply.errorCode === ErrorCode.GROUP_ID_NOT_FOUND ||
+    reply.errorCode === ErrorCode.UNSUPPORTED_VERSION;
 }
 
 /** No kind knows it: what the last one said of it would mislead. */
-function named(answer: Answer): Answer {
-  if (!isOfOtherKind(answer)) return answer;
+function named(reply: Result): Result {
+  if (!isOfOtherKind(reply)) return reply;
   return {
-    ...answer,
+    ...reply,
     errorCode: ErrorCode.GROUP_ID_NOT_FOUND,
-    errorMessage: `Group ${answer.group} does not exist`,
+    errorMessage: `Group ${reply.group} does not exist`,
   };
 }
 
@@ -135,7 +135,7 @@ function newerGroup(
     GroupDescription,
     "type" | "protocolType" | "assignor" | "coordinator" | "members"
   >,
-): Answer {
+): Result {
   return {
     group: group.groupId,
     errorCode: group.errorCode,
@@ -152,12 +152,17 @@ function newerGroup(
 async function describeConsumer(
   cluster: Cluster,
   call: DescribeCall,
-): Promise<Answer[]> {
-  const answer = await cluster.callNode(call.nodeId, CONSUMER_GROUP_DESCRIBE, {
-    groupIds: call.asked,
-    includeAuthorizedOperations: false,
-  }, call);
-  return answer.groups.map((group) =>
+): Promise<Result[]> {
+  const response = await cluster.callNode(
+    call.nodeId,
+    CONSUMER_GROUP_DESCRIBE,
+    {
+      groupIds: call.asked,
+      includeAuthorizedOperations: false,
+    },
+    call,
+  );
+  return response.groups.map((group) =>
     newerGroup(group, {
       type: "consumer",
       protocolType: CONSUMER_PROTOCOL_TYPE,
@@ -179,12 +184,12 @@ async function describeConsumer(
 async function describeShare(
   cluster: Cluster,
   call: DescribeCall,
-): Promise<Answer[]> {
-  const answer = await cluster.callNode(call.nodeId, SHARE_GROUP_DESCRIBE, {
+): Promise<Result[]> {
+  const response = await cluster.callNode(call.nodeId, SHARE_GROUP_DESCRIBE, {
     groupIds: call.asked,
     includeAuthorizedOperations: false,
   }, call);
-  return answer.groups.map((group) =>
+  return response.groups.map((group) =>
     newerGroup(group, {
       type: "share",
       protocolType: "share",
@@ -206,12 +211,12 @@ async function describeShare(
 async function describeStreams(
   cluster: Cluster,
   call: DescribeCall,
-): Promise<Answer[]> {
-  const answer = await cluster.callNode(call.nodeId, STREAMS_GROUP_DESCRIBE, {
+): Promise<Result[]> {
+  const response = await cluster.callNode(call.nodeId, STREAMS_GROUP_DESCRIBE, {
     groupIds: call.asked,
     includeAuthorizedOperations: false,
   }, call);
-  return answer.groups.map((group) => {
+  return response.groups.map((group) => {
     const sources = new Map(
       group.topology?.subtopologies?.map((part) => [part.subtopologyId, [
         ...part.sourceTopics,
@@ -256,13 +261,13 @@ function partitionsOf(
 export async function describeClassic(
   cluster: Cluster,
   call: DescribeCall,
-): Promise<Answer[]> {
+): Promise<Result[]> {
   if (call.asked.length === 0) return [];
-  const answer = await cluster.callNode(call.nodeId, DESCRIBE_GROUPS, {
+  const response = await cluster.callNode(call.nodeId, DESCRIBE_GROUPS, {
     groups: call.asked,
     includeAuthorizedOperations: false,
   }, call);
-  return answer.groups.map((group) => {
+  return response.groups.map((group) => {
     const isMissing = group.errorCode === 0 && group.groupState === "Dead";
     return {
       group: group.groupId,

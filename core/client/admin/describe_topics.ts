@@ -25,8 +25,8 @@ const DESCRIBE_TOPIC_PARTITIONS = exchange(
 );
 
 type MetadataTopic = Infer<typeof metadataResponse>["topics"][number];
-type PartitionsAnswer = Infer<typeof describeTopicPartitionsResponse>;
-type DescribedTopic = PartitionsAnswer["topics"][number];
+type PartitionsResponse = Infer<typeof describeTopicPartitionsResponse>;
+type DescribedTopic = PartitionsResponse["topics"][number];
 
 /** What the brokers send where nobody asked for operations. */
 const NO_OPERATIONS = -(2 ** 31);
@@ -40,10 +40,10 @@ export async function listTopics(
   cluster: Cluster,
   options: { readonly deadlineMs: number; readonly includeInternal: boolean },
 ): Promise<TopicListing[]> {
-  const answer = await cluster.fetchMetadata(null, {
+  const response = await cluster.fetchMetadata(null, {
     deadlineMs: options.deadlineMs,
   });
-  return answer.topics
+  return response.topics
     .filter((topic) => options.includeInternal || !topic.isInternal)
     .map((topic): TopicListing => ({
       name: topic.name ?? "",
@@ -79,8 +79,8 @@ async function describeByMetadata(
   names: readonly string[],
   options: DescribeOptions,
 ): Promise<TopicDescription[]> {
-  const answer = await cluster.fetchMetadata(names, options);
-  const found = new Map(answer.topics.map((topic) => [topic.name, topic]));
+  const response = await cluster.fetchMetadata(names, options);
+  const found = new Map(response.topics.map((topic) => [topic.name, topic]));
   return names.map((name): TopicDescription => {
     const topic = found.get(name);
     if (topic === undefined || topic.errorCode !== 0) {
@@ -111,21 +111,21 @@ async function describeByPartitions(
   const partitions = new Map<string, DescribedPartition[]>();
   // Brokers answer in the order of names, and continue by it.
   const topics = [...new Set(names)].sort().map((name) => ({ name }));
-  let cursor: PartitionsAnswer["nextCursor"] = null;
+  let cursor: PartitionsResponse["nextCursor"] = null;
   do {
-    const answer: PartitionsAnswer = await cluster.callAny(
+    const response: PartitionsResponse = await cluster.callAny(
       DESCRIBE_TOPIC_PARTITIONS,
       { topics, cursor },
       options,
     );
-    for (const topic of answer.topics) {
+    for (const topic of response.topics) {
       const name = topic.name ?? "";
       const list = partitions.get(name) ?? [];
       partitions.set(name, list);
       list.push(...topic.partitions.map((p) => describedPartition(name, p)));
       found.set(name, topic);
     }
-    cursor = answer.nextCursor;
+    cursor = response.nextCursor;
   } while (cursor !== null);
   return names.map((name): TopicDescription => {
     const topic = found.get(name);

@@ -50,7 +50,7 @@ export async function electLeaders(
   let isInDoubt = false;
   const leftMs = deadlineMs - cluster.host.clock.monotonicMs();
   const { requestTimeoutMs } = cluster.settings;
-  const answer = await cluster.callController(
+  const response = await cluster.callController(
     ELECT_LEADERS,
     (version, broker) => {
       if (version < TYPE_SINCE && type !== "preferred") {
@@ -81,9 +81,9 @@ export async function electLeaders(
       onLost: () => isInDoubt = true,
     },
   );
-  const error = errorOfCode(answer.errorCode);
+  const error = errorOfCode(response.errorCode);
   if (error !== null) throw error;
-  return answer.replicaElectionResults.flatMap(({ topic, partitionResult }) =>
+  return response.replicaElectionResults.flatMap(({ topic, partitionResult }) =>
     partitionResult.map(({ partitionId, errorCode, errorMessage }) => {
       const error = errorOfCode(errorCode, errorMessage);
       // A request whose response was lost has held it.
@@ -106,18 +106,23 @@ export async function replicaEndOffsets(
   },
 ): Promise<(TopicPartition & { readonly offset: number })[]> {
   await cluster.ensureNodes(deadlineMs);
-  const answer = await cluster.callNode(brokerId, LIST_OFFSETS, (version) => ({
-    replicaId: ANY_REPLICA,
-    ...(version < 2 ? {} : { isolationLevel: 0 }),
-    topics: [...byTopic(partitions)].map(([name, items]) => ({
-      name,
-      partitions: items.map(({ partition }) => ({
-        partitionIndex: partition,
-        timestamp: OffsetAt.latest,
+  const response = await cluster.callNode(
+    brokerId,
+    LIST_OFFSETS,
+    (version) => ({
+      replicaId: ANY_REPLICA,
+      ...(version < 2 ? {} : { isolationLevel: 0 }),
+      topics: [...byTopic(partitions)].map(([name, items]) => ({
+        name,
+        partitions: items.map(({ partition }) => ({
+          partitionIndex: partition,
+          timestamp: OffsetAt.latest,
+        })),
       })),
-    })),
-  }), { deadlineMs });
-  return answer.topics.flatMap(({ name: topic, partitions }) =>
+    }),
+    { deadlineMs },
+  );
+  return response.topics.flatMap(({ name: topic, partitions }) =>
     partitions.filter(({ errorCode, offset }) => errorCode === 0 && offset >= 0)
       .map(({ partitionIndex: partition, offset }) => ({
         topic,

@@ -13,7 +13,7 @@ import { errorOfCode } from "../client_error.ts";
 import type { Cluster } from "../cluster.ts";
 import {
   askCoordinators,
-  type CoordinatorAnswer,
+  type CoordinatorResult,
   type GroupResult,
 } from "../coordinator_calls.ts";
 import {
@@ -48,26 +48,26 @@ export async function listGroupOffsets(
     deadlineMs: options.deadlineMs,
     isRead: true,
     ask: async (nodeId, asked) => {
-      const answers = await sendOffsetFetch(
+      const results = await sendOffsetFetch(
         cluster,
         asked.map((group) => queryOf.get(group)!),
         { nodeId, ...options },
       );
-      return answers.map(failedAsOne);
+      return results.map(failedAsOne);
     },
   });
 }
 
 /** An offset that is not stable yet makes its group asked again. */
 function failedAsOne(
-  answer: CoordinatorAnswer<CommittedOffset[]>,
-): CoordinatorAnswer<CommittedOffset[]> {
-  const unstable = answer.value.find(({ error }) =>
+  result: CoordinatorResult<CommittedOffset[]>,
+): CoordinatorResult<CommittedOffset[]> {
+  const unstable = result.value.find(({ error }) =>
     error?.errorName === "UNSTABLE_OFFSET_COMMIT"
   );
   return unstable === undefined
-    ? answer
-    : { ...answer, errorCode: unstable.error!.code };
+    ? result
+    : { ...result, errorCode: unstable.error!.code };
 }
 
 /**
@@ -123,7 +123,7 @@ export async function deleteGroupOffsets(
   const [{ error, value }] = await askCoordinators(cluster, [group], {
     deadlineMs: options.deadlineMs,
     ask: async (nodeId) => {
-      const answer = await cluster.callNode(nodeId, OFFSET_DELETE, {
+      const response = await cluster.callNode(nodeId, OFFSET_DELETE, {
         groupId: group,
         topics: [...byTopic(partitions)].map(([name, entries]) => ({
           name,
@@ -134,8 +134,8 @@ export async function deleteGroupOffsets(
       }, options);
       return [{
         group,
-        errorCode: answer.errorCode,
-        value: answer.topics.flatMap(({ name, partitions }) =>
+        errorCode: response.errorCode,
+        value: response.topics.flatMap(({ name, partitions }) =>
           partitions.map(({ partitionIndex, errorCode }) => ({
             topic: name,
             partition: partitionIndex,

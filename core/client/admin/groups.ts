@@ -79,16 +79,16 @@ async function listOn(
 ): Promise<GroupListing[]> {
   for (let attempt = 1;; attempt++) {
     let tellsStates = true;
-    const answer = await cluster.callNode(node.id, LIST_GROUPS, (version) => {
+    const response = await cluster.callNode(node.id, LIST_GROUPS, (version) => {
       tellsStates = version >= STATES_VERSION_MIN;
       return {
         statesFilter: tellsStates ? options.states : [],
         typesFilter: version >= 5 ? options.types : [],
       };
     }, options);
-    const error = errorOfCode(answer.errorCode);
+    const error = errorOfCode(response.errorCode);
     if (error === null && !tellsStates) {
-      const asked = answer.groups.map(({ groupId }) => groupId);
+      const asked = response.groups.map(({ groupId }) => groupId);
       const call = { nodeId: node.id, asked, deadlineMs: options.deadlineMs };
       return (await describeClassic(cluster, call))
         .filter(({ errorCode }) => errorCode === 0)
@@ -101,7 +101,7 @@ async function listOn(
         }));
     }
     if (error === null) {
-      return answer.groups.map((group) => ({
+      return response.groups.map((group) => ({
         group: group.groupId,
         protocolType: group.protocolType,
         state: group.groupState,
@@ -128,10 +128,10 @@ export async function deleteGroups(
     doneCode: ErrorCode.GROUP_ID_NOT_FOUND,
     whenDone: null,
     ask: async (nodeId, asked) => {
-      const answer = await cluster.callNode(nodeId, DELETE_GROUPS, {
+      const response = await cluster.callNode(nodeId, DELETE_GROUPS, {
         groupsNames: asked,
       }, options);
-      return answer.results.map(({ groupId, errorCode }) => ({
+      return response.results.map(({ groupId, errorCode }) => ({
         group: groupId,
         errorCode,
         value: null,
@@ -158,7 +158,7 @@ export async function removeMembers(
       const version = connection.versionOf(leaveGroupRequest);
       const isBatched = version >= MEMBERS_VERSION_MIN;
       const batches = isBatched ? [members] : members.map((one) => [one]);
-      const answers = await Promise.all(
+      const responses = await Promise.all(
         batches.map((batch) =>
           cluster.callNode(nodeId, LEAVE_GROUP, {
             groupId: group,
@@ -176,13 +176,13 @@ export async function removeMembers(
       );
       return [{
         group,
-        errorCode: isBatched ? answers[0].errorCode : 0,
+        errorCode: isBatched ? responses[0].errorCode : 0,
         value: members.map((member, index) => ({
           ...member,
           error: errorOfCode(
             isBatched
-              ? answers[0].members[index]?.errorCode ?? 0
-              : answers[index].errorCode,
+              ? responses[0].members[index]?.errorCode ?? 0
+              : responses[index].errorCode,
           ),
         })),
       }];

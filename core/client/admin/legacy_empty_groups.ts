@@ -7,26 +7,26 @@ import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import { joinGroupRequest } from "../../platform/wire/kafka/messages/join_group.ts";
 import type { GroupDescription } from "./types.ts";
 import type { Cluster } from "../cluster.ts";
-import type { CoordinatorAnswer } from "../coordinator_calls.ts";
+import type { CoordinatorResult } from "../coordinator_calls.ts";
 import { sendOffsetFetch } from "../group/group_offsets.ts";
 
 /** It came with the release that keeps groups without members. */
 const JOIN_VERSION_MIN = 1;
 
-type Answer = CoordinatorAnswer<GroupDescription>;
+type Result = CoordinatorResult<GroupDescription>;
 
 /** What a coordinator said of groups, with those that it only has offsets of. */
 export async function withForgotten(
   cluster: Cluster,
-  answers: readonly Answer[],
+  results: readonly Result[],
   call: { readonly nodeId: number; readonly deadlineMs: number },
-): Promise<readonly Answer[]> {
+): Promise<readonly Result[]> {
   const connection = await cluster.connectionTo(call.nodeId, call);
-  const missing = answers.filter(({ errorCode }) =>
+  const missing = results.filter(({ errorCode }) =>
     errorCode === ErrorCode.GROUP_ID_NOT_FOUND
   );
   const forgets = connection.versionOf(joinGroupRequest) < JOIN_VERSION_MIN;
-  if (missing.length === 0 || !forgets) return answers;
+  if (missing.length === 0 || !forgets) return results;
   const offsets = await sendOffsetFetch(
     cluster,
     missing.map(({ group }) => ({ group, partitions: null })),
@@ -36,18 +36,18 @@ export async function withForgotten(
     offsets.filter(({ value }) => value.some(({ offset }) => offset >= 0))
       .map(({ group }) => group),
   );
-  return answers.map((answer) =>
-    known.has(answer.group)
+  return results.map((reply) =>
+    known.has(reply.group)
       ? {
-        group: answer.group,
+        group: reply.group,
         errorCode: 0,
         value: {
-          ...answer.value,
+          ...reply.value,
           state: "Empty",
           protocolType: "consumer",
           members: [],
         },
       }
-      : answer
+      : reply
   );
 }

@@ -42,11 +42,11 @@ export async function describeMembers(
   const [{ error, value }] = await askCoordinators(cluster, [group], {
     deadlineMs: options.deadlineMs,
     ask: async (nodeId, groups) => {
-      const answer = await cluster.callNode(nodeId, DESCRIBE_GROUPS, {
+      const response = await cluster.callNode(nodeId, DESCRIBE_GROUPS, {
         groups,
         includeAuthorizedOperations: false,
       }, options);
-      return answer.groups.map((found) => ({
+      return response.groups.map((found) => ({
         group: found.groupId,
         // From version 6 on, an unknown group is an error as well as "Dead".
         errorCode: found.errorCode === ErrorCode.GROUP_ID_NOT_FOUND

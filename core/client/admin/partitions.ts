@@ -31,7 +31,7 @@ export function deleteRecords(
     ask: async (nodeId, asked) => {
       const leftMs = deadlineMs - cluster.host.clock.monotonicMs();
       const { requestTimeoutMs } = cluster.settings;
-      const answer = await cluster.callNode(nodeId, DELETE_RECORDS, {
+      const response = await cluster.callNode(nodeId, DELETE_RECORDS, {
         topics: [...byTopic(asked)].map(([name, partitions]) => ({
           name,
           partitions: partitions.map(({ partition, beforeOffset }) => ({
@@ -41,7 +41,7 @@ export function deleteRecords(
         })),
         timeoutMs: Math.max(Math.floor(Math.min(leftMs, requestTimeoutMs)), 1),
       }, options);
-      return answer.topics.flatMap(({ name, partitions }) =>
+      return response.topics.flatMap(({ name, partitions }) =>
         partitions.map(({ partitionIndex, errorCode, lowWatermark }) => ({
           topic: name,
           partition: partitionIndex,

@@ -43,14 +43,14 @@ export async function listPartitionReassignments(
   cluster: Cluster,
   options: { readonly deadlineMs: number },
 ): Promise<PartitionReassignment[]> {
-  const answer = await cluster.callController(
+  const response = await cluster.callController(
     LIST_PARTITION_REASSIGNMENTS,
     { topics: null },
     { ...options, errorCodes: ({ errorCode }) => [errorCode] },
   );
-  const error = errorOfCode(answer.errorCode, answer.errorMessage);
+  const error = errorOfCode(response.errorCode, response.errorMessage);
   if (error !== null) throw error;
-  return answer.topics.flatMap(({ name, partitions }) =>
+  return response.topics.flatMap(({ name, partitions }) =>
     partitions.map((each) => ({
       topic: name,
       partition: each.partitionIndex,
@@ -84,7 +84,7 @@ export async function alterPartitionReassignments(
   let isInDoubt = false;
   const options = {
     deadlineMs,
-    errorCodes: ({ errorCode }: Answer) => [errorCode],
+    errorCodes: ({ errorCode }: Result) => [errorCode],
     onLost: () => isInDoubt = true,
   };
   const leftMs = deadlineMs - cluster.host.clock.monotonicMs();
@@ -99,7 +99,7 @@ export async function alterPartitionReassignments(
       replicas: replicas === null ? null : [...replicas],
     })),
   }));
-  const answer: Answer = bytesPerSecond === undefined
+  const reply: Result = bytesPerSecond === undefined
     ? await cluster.callController(
       ALTER_PARTITION_REASSIGNMENTS,
       { timeoutMs, topics },
@@ -110,16 +110,16 @@ export async function alterPartitionReassignments(
       { timeoutMs, topics, bytesPerSecond: Math.floor(bytesPerSecond) },
       options,
     );
-  const error = errorOfCode(answer.errorCode, answer.errorMessage);
+  const error = errorOfCode(reply.errorCode, reply.errorMessage);
   if (error !== null) throw error;
-  const answers = answer.responses.flatMap(({ name, partitions }) =>
+  const responses = reply.responses.flatMap(({ name, partitions }) =>
     partitions.map(({ partitionIndex, errorCode, errorMessage }) => ({
       topic: name,
       partition: partitionIndex,
       error: errorOfCode(errorCode, errorMessage),
     }))
   );
-  return resultsOf(partitions, answers).map((result, index) => {
+  return resultsOf(partitions, responses).map((result, index) => {
     // A request whose response was lost has called it off.
     const isDone = isInDoubt && partitions[index].replicas === null &&
       result.error?.errorName === "NO_REASSIGNMENT_IN_PROGRESS";
@@ -127,7 +127,7 @@ export async function alterPartitionReassignments(
   });
 }
 
-type Answer = Pick<
+type Result = Pick<
   Infer<typeof alterPartitionReassignmentsResponse>,
   "errorCode" | "errorMessage" | "responses"
 >;
@@ -138,10 +138,10 @@ type Answer = Pick<
  */
 export function resultsOf(
   partitions: readonly TopicPartition[],
-  answers: readonly PartitionItemResult[],
+  results: readonly PartitionItemResult[],
 ): PartitionItemResult[] {
   const errors = new Map(
-    answers.map((each) => [partitionKey(each), each.error]),
+    results.map((each) => [partitionKey(each), each.error]),
   );
   return partitions.map(({ topic, partition }) => ({
     topic,

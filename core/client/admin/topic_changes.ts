@@ -14,7 +14,7 @@ import type { Infer, MessageSchema } from "../../platform/wire/kafka/schema.ts";
 import type { Cluster, RequestFor } from "../cluster.ts";
 
 /** What a response says of one topic. */
-export interface TopicAnswer {
+export interface TopicResponse {
   readonly name: string;
   readonly errorCode: number;
   readonly errorMessage: string | null;
@@ -25,12 +25,12 @@ export interface TopicChange<
   T extends { readonly name: string },
   Q extends MessageSchema,
   R extends MessageSchema,
-  A extends TopicAnswer,
+  A extends TopicResponse,
 > {
   readonly api: Exchange<Q, R>;
   readonly deadlineMs: number;
   readonly request: (topics: readonly T[]) => RequestFor<Q>;
-  readonly answers: (response: Infer<R>) => readonly A[];
+  readonly resultsOf: (response: Infer<R>) => readonly A[];
   readonly throttleTimeMs: (response: Infer<R>) => number;
   /** Whether an error means that the change is there, where it was not before. */
   readonly isDone: (
@@ -49,7 +49,7 @@ export async function changeTopics<
   T extends { readonly name: string },
   Q extends MessageSchema,
   R extends MessageSchema,
-  A extends TopicAnswer,
+  A extends TopicResponse,
 >(
   cluster: Cluster,
   topics: readonly T[],
@@ -68,7 +68,7 @@ export async function changeTopics<
       {
         deadlineMs,
         errorCodes: (response) =>
-          change.answers(response).map(({ errorCode }) => errorCode),
+          change.resultsOf(response).map(({ errorCode }) => errorCode),
         onLost: () => isInDoubt = true,
       },
     ).catch((error) => {
@@ -77,14 +77,14 @@ export async function changeTopics<
       throw error;
     });
     if (response === null) return results;
-    const answers = new Map(
-      change.answers(response).map((answer) => [answer.name, answer]),
+    const resultsOf = new Map(
+      change.resultsOf(response).map((result) => [result.name, result]),
     );
     const again: T[] = [];
     for (const topic of open) {
-      const answer = answers.get(topic.name);
-      if (answer === undefined) continue;
-      const { errorCode } = answer;
+      const result = resultsOf.get(topic.name);
+      if (result === undefined) continue;
+      const { errorCode } = result;
       const isDone = isInDoubt && errorCode !== 0 && await change.isDone(
         topic,
         errorCode,
@@ -92,7 +92,7 @@ export async function changeTopics<
       );
       results.set(
         topic.name,
-        isDone ? { ...answer, errorCode: 0, errorMessage: null } : answer,
+        isDone ? { ...result, errorCode: 0, errorMessage: null } : result,
       );
       if (errorCode === ErrorCode.THROTTLING_QUOTA_EXCEEDED) again.push(topic);
       if (errorCode !== ErrorCode.REQUEST_TIMED_OUT) continue;
@@ -113,11 +113,13 @@ export async function changeTopics<
   }
 }
 
-function throttled<A extends TopicAnswer>(answer: A, waitMs: number): A {
-  if (answer.errorCode !== ErrorCode.THROTTLING_QUOTA_EXCEEDED) return answer;
+function throttled<A extends TopicResponse>(response: A, waitMs: number): A {
+  if (response.errorCode !== ErrorCode.THROTTLING_QUOTA_EXCEEDED) {
+    return response;
+  }
   const seconds = Math.ceil(waitMs / 1000);
   return {
-    ...answer,
+    ...response,
     errorMessage: "The topic mutation quota (controller_mutation_rate) is " +
       `exhausted for another ${seconds} s: wait, or raise the timeout`,
   };
@@ -130,9 +132,9 @@ async function partitionCounts(
   deadlineMs: number,
 ): Promise<Map<string, number>> {
   const names = topics.map(({ name }) => name);
-  const answer = await cluster.fetchMetadata(names, { deadlineMs });
+  const response = await cluster.fetchMetadata(names, { deadlineMs });
   return new Map(
-    answer.topics.map(({ name, partitions }) => [
+    response.topics.map(({ name, partitions }) => [
       name ?? "",
       partitions.length,
     ]),

@@ -130,16 +130,16 @@ Deno.test("What a lost answer was about is not reported as somebody else's", asy
 Deno.test("A broker that limits changes is asked again when it says so", async () => {
   await scene(async ({ fake, admin, sim }) => {
     const errorCode = ErrorCode.THROTTLING_QUOTA_EXCEEDED;
-    const refusal = (throttleTimeMs: number) => ({
-      answer: () => ({ throttleTimeMs, topics: [{ name: "b", errorCode }] }),
+    const rejection = (throttleTimeMs: number) => ({
+      respond: () => ({ throttleTimeMs, topics: [{ name: "b", errorCode }] }),
     });
-    fake.broker(1).script(apiKeys.CreateTopics, refusal(4000));
+    fake.broker(1).script(apiKeys.CreateTopics, rejection(4000));
     const startMs = sim.host.clock.monotonicMs();
     const [made] = await admin.createTopics([{ name: "b", partitionCount: 1 }]);
     strictEqual(made.error, null);
     strictEqual(sim.host.clock.monotonicMs() - startMs >= 4000, true);
 
-    fake.broker(1).script(apiKeys.CreateTopics, refusal(90_000));
+    fake.broker(1).script(apiKeys.CreateTopics, rejection(90_000));
     const [late] = await admin.createTopics([{ name: "b", partitionCount: 1 }]);
     match(late.error!.message, /controller_mutation_rate.*another 90 s/);
   });

@@ -30,7 +30,7 @@ import {
 import { errorOfCode } from "../client_error.ts";
 import type { Cluster } from "../cluster.ts";
 import { NO_TOPIC_ID } from "../metadata.ts";
-import { changeTopics, type TopicAnswer } from "./topic_changes.ts";
+import { changeTopics, type TopicResponse } from "./topic_changes.ts";
 
 const CREATE_TOPICS = exchange(createTopicsRequest, createTopicsResponse);
 const DELETE_TOPICS = exchange(deleteTopicsRequest, deleteTopicsResponse);
@@ -50,11 +50,11 @@ export interface ChangeOptions {
 function brokerTimeoutMs(cluster: Cluster, deadlineMs: number): number {
   const leftMs = deadlineMs - cluster.host.clock.monotonicMs();
   const timeoutMs = Math.min(leftMs, cluster.settings.requestTimeoutMs);
-  const answerMs = Math.min(timeoutMs / 10, ANSWER_MAX_MS);
-  return Math.max(Math.floor(timeoutMs - answerMs), 1);
+  const responseMs = Math.min(timeoutMs / 10, RESPONSE_MAX_MS);
+  return Math.max(Math.floor(timeoutMs - responseMs), 1);
 }
 
-const ANSWER_MAX_MS = 1000;
+const RESPONSE_MAX_MS = 1000;
 
 /** The first version in which -1 stands for the broker's own numbers. */
 const DEFAULTS_VERSION_MIN = 4;
@@ -74,7 +74,7 @@ export async function createTopics(
     topic.assignments === undefined &&
     [topic.partitionCount, topic.replicationFactor].some(isLeftToBroker)
   );
-  const answers = await changeTopics(cluster, topics, {
+  const responses = await changeTopics(cluster, topics, {
     api: CREATE_TOPICS,
     deadlineMs,
     request: (open) => async (version, broker) => {
@@ -87,7 +87,7 @@ export async function createTopics(
         validateOnly,
       };
     },
-    answers: (response) => response.topics,
+    resultsOf: (response) => response.topics,
     throttleTimeMs: (response) => response.throttleTimeMs,
     isDone: (_topic, errorCode, partitionsBefore) =>
       errorCode === ErrorCode.TOPIC_ALREADY_EXISTS && partitionsBefore === 0 &&
@@ -95,21 +95,21 @@ export async function createTopics(
   });
   const created = topics.map((topic): CreatedTopic => {
     const { name } = topic;
-    const answer = answers.get(name);
-    if (answer === undefined) return { ...NOTHING_CREATED, ...missing(name) };
+    const response = responses.get(name);
+    if (response === undefined) return { ...NOTHING_CREATED, ...missing(name) };
     const asked = createTopicRequest(topic, defaults);
-    const isTold = answer.numPartitions >= 0 || answer.errorCode !== 0;
+    const isReported = response.numPartitions >= 0 || response.errorCode !== 0;
     return {
       name,
-      error: errorOfCode(answer.errorCode, answer.errorMessage),
-      topicId: answer.topicId,
-      partitionCount: isTold
-        ? answer.numPartitions
+      error: errorOfCode(response.errorCode, response.errorMessage),
+      topicId: response.topicId,
+      partitionCount: isReported
+        ? response.numPartitions
         : topic.assignments?.length ?? asked.numPartitions,
-      replicationFactor: isTold
-        ? answer.replicationFactor
+      replicationFactor: isReported
+        ? response.replicationFactor
         : topic.assignments?.[0].length ?? asked.replicationFactor,
-      configs: answer.configs?.map(({ name, value }) => ({ name, value })) ??
+      configs: response.configs?.map(({ name, value }) => ({ name, value })) ??
         null,
     };
   });
@@ -210,27 +210,34 @@ export async function deleteTopics(
 ): Promise<ItemResult[]> {
   const { deadlineMs } = options;
   let version = -1;
-  const answers = await changeTopics(cluster, names.map((name) => ({ name })), {
-    api: DELETE_TOPICS,
-    deadlineMs,
-    request: (open) => (spoken) => {
-      version = spoken;
-      const timeoutMs = brokerTimeoutMs(cluster, deadlineMs);
-      return version >= 6
-        ? {
-          topics: open.map(({ name }) => ({ name, topicId: NO_TOPIC_ID })),
-          timeoutMs,
-        }
-        : { topicNames: open.map(({ name }) => name), timeoutMs };
+  const responses = await changeTopics(
+    cluster,
+    names.map((name) => ({ name })),
+    {
+      api: DELETE_TOPICS,
+      deadlineMs,
+      request: (open) => (spoken) => {
+        version = spoken;
+        const timeoutMs = brokerTimeoutMs(cluster, deadlineMs);
+        return version >= 6
+          ? {
+            topics: open.map(({ name }) => ({ name, topicId: NO_TOPIC_ID })),
+            timeoutMs,
+          }
+          : { topicNames: open.map(({ name }) => name), timeoutMs };
+      },
+      resultsOf: (response) =>
+        response.responses.map((topic) => ({
+          ...topic,
+          name: topic.name ?? "",
+        })),
+      throttleTimeMs: (response) => response.throttleTimeMs,
+      isDone: (_topic, errorCode, partitionsBefore) =>
+        errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION &&
+        partitionsBefore > 0,
     },
-    answers: (response) =>
-      response.responses.map((topic) => ({ ...topic, name: topic.name ?? "" })),
-    throttleTimeMs: (response) => response.throttleTimeMs,
-    isDone: (_topic, errorCode, partitionsBefore) =>
-      errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION &&
-      partitionsBefore > 0,
-  });
-  return itemResults(names, answers).map(({ name, error }) => {
+  );
+  return itemResults(names, responses).map(({ name, error }) => {
     const isLeft = error?.errorName === "REQUEST_TIMED_OUT" &&
       version <= DISABLED_VERSION_MAX;
     return isLeft ? { name, error: notDeleted(name) } : { name, error };
@@ -254,7 +261,7 @@ export async function createPartitions(
   options: ChangeOptions,
 ): Promise<ItemResult[]> {
   const { deadlineMs, validateOnly = false } = options;
-  const answers = await changeTopics(cluster, topics, {
+  const responses = await changeTopics(cluster, topics, {
     api: CREATE_PARTITIONS,
     deadlineMs,
     request: (open) => () => ({
@@ -266,11 +273,11 @@ export async function createPartitions(
       timeoutMs: brokerTimeoutMs(cluster, deadlineMs),
       validateOnly,
     }),
-    answers: (response) => response.results,
+    resultsOf: (response) => response.results,
     throttleTimeMs: (response) => response.throttleTimeMs,
     isDone: async ({ name, partitionCount }, errorCode, partitionsBefore) => {
-      const isRefused = errorCode === ErrorCode.INVALID_PARTITIONS;
-      if (!isRefused || validateOnly || partitionsBefore >= partitionCount) {
+      const isRejected = errorCode === ErrorCode.INVALID_PARTITIONS;
+      if (!isRejected || validateOnly || partitionsBefore >= partitionCount) {
         return false;
       }
       await cluster.fetchMetadata([name], { deadlineMs });
@@ -278,18 +285,18 @@ export async function createPartitions(
       return now === partitionCount;
     },
   });
-  return itemResults(topics.map((topic) => topic.name), answers);
+  return itemResults(topics.map((topic) => topic.name), responses);
 }
 
 function itemResults(
   names: readonly string[],
-  answers: ReadonlyMap<string, TopicAnswer>,
+  results: ReadonlyMap<string, TopicResponse>,
 ): ItemResult[] {
   return names.map((name) => {
-    const answer = answers.get(name);
-    return answer === undefined
+    const response = results.get(name);
+    return response === undefined
       ? missing(name)
-      : { name, error: errorOfCode(answer.errorCode, answer.errorMessage) };
+      : { name, error: errorOfCode(response.errorCode, response.errorMessage) };
   });
 }
 

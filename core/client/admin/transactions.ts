@@ -45,7 +45,7 @@ import {
 } from "../coordinator_calls.ts";
 import {
   askLeaders,
-  type LeaderAnswer,
+  type LeaderResult,
   type PartitionResult,
 } from "../leader_calls.ts";
 import { type TopicPartition } from "../metadata.ts";
@@ -113,7 +113,7 @@ async function listOn(
 ): Promise<TransactionListing[]> {
   const { states, producerIds, minDurationMs, deadlineMs } = options;
   for (let attempt = 1;; attempt++) {
-    const answer = await cluster.callNode(
+    const response = await cluster.callNode(
       nodeId,
       LIST_TRANSACTIONS,
       (version, broker) => {
@@ -133,9 +133,9 @@ async function listOn(
       },
       options,
     );
-    const error = errorOfCode(answer.errorCode);
+    const error = errorOfCode(response.errorCode);
     if (error === null) {
-      const unknown = answer.unknownStateFilters;
+      const unknown = response.unknownStateFilters;
       if (unknown.length > 0) {
         throw new KafkaError(
           "INVALID_REQUEST",
@@ -143,7 +143,7 @@ async function listOn(
             `${unknown.join(", ")}`,
         );
       }
-      return answer.transactionStates.map((row) => ({
+      return response.transactionStates.map((row) => ({
         transactionalId: row.transactionalId,
         producerId: row.producerId,
         state: row.transactionState,
@@ -166,10 +166,10 @@ export function describeTransactions(
     deadlineMs,
     request: describeTransactionsRequest,
     ask: async (nodeId, asked) => {
-      const answer = await cluster.callNode(nodeId, DESCRIBE_TRANSACTIONS, {
+      const response = await cluster.callNode(nodeId, DESCRIBE_TRANSACTIONS, {
         transactionalIds: asked,
       }, { deadlineMs });
-      return answer.transactionStates.map((row) => ({
+      return response.transactionStates.map((row) => ({
         group: row.transactionalId,
         errorCode: row.errorCode,
         errorMessage: missingMessage(row.errorCode, row.transactionalId),
@@ -208,11 +208,11 @@ export function fenceProducers(
     request: initProducerIdRequest,
     ask: (nodeId, asked) =>
       Promise.all(asked.map(async (transactionalId) => {
-        const answer = await initProducer(cluster, nodeId, {
+        const response = await initProducer(cluster, nodeId, {
           transactionalId,
           deadlineMs,
         });
-        const { errorCode, producerId, producerEpoch } = answer;
+        const { errorCode, producerId, producerEpoch } = response;
         return {
           group: transactionalId,
           errorCode,
@@ -229,13 +229,13 @@ async function initProducer(
   { transactionalId, deadlineMs }: Timed & { readonly transactionalId: string },
 ) {
   for (let attempt = 1;; attempt++) {
-    const answer = await cluster.callNode(nodeId, INIT_PRODUCER_ID, {
+    const response = await cluster.callNode(nodeId, INIT_PRODUCER_ID, {
       transactionalId,
       transactionTimeoutMs: cluster.settings.requestTimeoutMs,
     }, { deadlineMs });
-    const isEnding = errorOfCode(answer.errorCode)?.errorName ===
+    const isEnding = errorOfCode(response.errorCode)?.errorName ===
       "CONCURRENT_TRANSACTIONS";
-    if (!isEnding || !await cluster.pause(attempt, deadlineMs)) return answer;
+    if (!isEnding || !await cluster.pause(attempt, deadlineMs)) return response;
   }
 }
 
@@ -279,9 +279,9 @@ export async function describeProducers(
     return await askLeaders(cluster, partitions, { deadlineMs, ask });
   }
   await cluster.refreshNodes(deadlineMs);
-  const answers = await ask(brokerId, partitions);
-  return answers.map(({ topic, partition, value, ...answer }) => {
-    const error = errorOfCode(answer.errorCode, answer.errorMessage);
+  const results = await ask(brokerId, partitions);
+  return results.map(({ topic, partition, value, ...response }) => {
+    const error = errorOfCode(response.errorCode, response.errorMessage);
     return { topic, partition, error, value: error === null ? value : null };
   });
 }
@@ -291,14 +291,14 @@ async function producersOn(
   nodeId: number,
   partitions: readonly TopicPartition[],
   options: Timed,
-): Promise<LeaderAnswer<readonly ProducerDescription[]>[]> {
-  const answer = await cluster.callNode(nodeId, DESCRIBE_PRODUCERS, {
+): Promise<LeaderResult<readonly ProducerDescription[]>[]> {
+  const response = await cluster.callNode(nodeId, DESCRIBE_PRODUCERS, {
     topics: [...byTopic(partitions)].map(([name, list]) => ({
       name,
       partitionIndexes: list.map(({ partition }) => partition),
     })),
   }, options);
-  return answer.topics.flatMap(({ name, partitions }) =>
+  return response.topics.flatMap(({ name, partitions }) =>
     partitions.map((partition) => ({
       topic: name,
       partition: partition.partitionIndex,
@@ -336,7 +336,7 @@ export async function abortTransaction(
   const [{ error }] = await askLeaders(cluster, [place], {
     deadlineMs,
     ask: async (nodeId) => {
-      const answer = await cluster.callNode(nodeId, WRITE_TXN_MARKERS, {
+      const response = await cluster.callNode(nodeId, WRITE_TXN_MARKERS, {
         markers: [{
           producerId,
           producerEpoch,
@@ -346,7 +346,7 @@ export async function abortTransaction(
           coordinatorEpoch: Math.max(transaction.coordinatorEpoch, 0),
         }],
       }, { deadlineMs });
-      return answer.markers.flatMap(({ topics }) =>
+      return response.markers.flatMap(({ topics }) =>
         topics.flatMap(({ name, partitions }) =>
           partitions.map(({ partitionIndex, errorCode }) => ({
             topic: name,

@@ -87,7 +87,7 @@ Deno.test("Admin.listTransactions() asks every broker, and gives the filters to 
     fake.broker(2).script(
       apiKeys.ListTransactions,
       {
-        answer: () => ({
+        respond: () => ({
           throttleTimeMs: 0,
           errorCode: ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
           unknownStateFilters: [],
@@ -263,7 +263,7 @@ Deno.test("Admin.abortTransaction() has the partition's leader write the marker"
         writeTxnMarkersRequest,
         writeTxnMarkersResponse,
         ({ markers }) => {
-          const answered = errorCode;
+          const responded = errorCode;
           errorCode = 0;
           return {
             markers: markers.map(({ producerId, topics }) => ({
@@ -272,7 +272,7 @@ Deno.test("Admin.abortTransaction() has the partition's leader write the marker"
                 name,
                 partitions: partitionIndexes.map((partitionIndex) => ({
                   partitionIndex,
-                  errorCode: answered,
+                  errorCode: responded,
                 })),
               })),
             })),

@@ -45,10 +45,10 @@ export async function listUsers(
   cluster: Cluster,
   options: CallOptions,
 ): Promise<ScramUser[]> {
-  const answer = await cluster.callAny(DESCRIBE, { users: null }, options);
-  const refusal = errorOfCode(answer.errorCode, answer.errorMessage);
-  if (refusal !== null) throw refusal;
-  return answer.results.map(({ user, credentialInfos }) => ({
+  const response = await cluster.callAny(DESCRIBE, { users: null }, options);
+  const rejection = errorOfCode(response.errorCode, response.errorMessage);
+  if (rejection !== null) throw rejection;
+  return response.results.map(({ user, credentialInfos }) => ({
     name: user,
     credentials: credentialInfos.flatMap(({ mechanism, iterations }) =>
       SCRAM_MECHANISMS.filter(({ type }) => type === mechanism)
@@ -124,7 +124,8 @@ async function alterOnce(
 ): Promise<ItemResult[]> {
   const { results } = await cluster.callController(ALTER, request, {
     ...options,
-    errorCodes: (answer) => answer.results.map(({ errorCode }) => errorCode),
+    errorCodes: (response) =>
+      response.results.map(({ errorCode }) => errorCode),
   });
   return results.map(({ user, errorCode, errorMessage }) => ({
     name: user,

@@ -1,7 +1,7 @@
 // Produces record batches that are already encoded, without a producer.
 
 import * as header from "../../platform/record/batch_header.ts";
-import type { LeaderAnswer } from "../leader_calls.ts";
+import type { LeaderResult } from "../leader_calls.ts";
 import type { TopicPartition } from "../metadata.ts";
 import { sendProduce, type SentBatch } from "../producer/produce_call.ts";
 import { produceVersions } from "../transactions/transaction_versions.ts";
@@ -48,16 +48,16 @@ export async function sendParcels(
     readonly timeoutMs: number;
     readonly transactionalId?: string;
   },
-): Promise<LeaderAnswer<number>[]> {
+): Promise<LeaderResult<number>[]> {
   const transaction = transactionalId === undefined
     ? null
     : { transactionalId, produceVersions: produceVersions(false) };
-  const answer = await sendProduce(connection, parcels, {
+  const response = await sendProduce(connection, parcels, {
     acks: -1,
     timeoutMs,
     transaction,
   });
-  return answer!.responses.flatMap(({ name, partitionResponses }) =>
+  return response!.responses.flatMap(({ name, partitionResponses }) =>
     partitionResponses.map((
       { index, errorCode, errorMessage, baseOffset },
     ) => ({

@@ -85,7 +85,7 @@ export class FetchSession {
    * @returns False if the broker rejected the session: the request has to be made
    *   again, and will be full.
    */
-  answered(sessionId: number, error: SessionError | null): boolean {
+  onResponse(sessionId: number, error: SessionError | null): boolean {
     if (error !== null) {
       if (error === "FETCH_SESSION_ID_NOT_FOUND") this.#id = 0;
       this.#epoch = INITIAL_EPOCH;

@@ -39,10 +39,10 @@ Deno.test("FetchSession tells the broker enough to know what is wanted, whatever
           id = nextId++;
           epoch = 1;
         } else if (request.sessionId !== id) {
-          session.answered(0, "FETCH_SESSION_ID_NOT_FOUND");
+          session.onResponse(0, "FETCH_SESSION_ID_NOT_FOUND");
           continue;
         } else if (request.epoch !== epoch) {
-          session.answered(0, "INVALID_FETCH_SESSION_EPOCH");
+          session.onResponse(0, "INVALID_FETCH_SESSION_EPOCH");
           continue;
         } else {
           epoch++;
@@ -56,8 +56,8 @@ Deno.test("FetchSession tells the broker enough to know what is wanted, whatever
           partitions.map((p) => [partitionKey(p), p.fetchOffset]).sort(),
         );
         if (fate === "lost") session.failed();
-        else if (fate === "none") session.answered(0, null);
-        else session.answered(id, null);
+        else if (fate === "none") session.onResponse(0, null);
+        else session.onResponse(id, null);
         if (fate === "forgotten") id = -1;
       }
     }),
@@ -69,20 +69,20 @@ Deno.test("FetchSession sends only what has changed", () => {
   const session = new FetchSession();
   const first = session.next([partition(0, 0), partition(1, 0)], true);
   deepStrictEqual([first.sessionId, first.epoch], [0, 0]);
-  session.answered(9, null);
+  session.onResponse(9, null);
   const second = session.next([partition(0, 5), partition(1, 0)], true);
   deepStrictEqual([second.sessionId, second.epoch], [9, 1]);
   deepStrictEqual(second.partitions, [partition(0, 5)]);
-  session.answered(9, null);
+  session.onResponse(9, null);
   const third = session.next([partition(0, 5)], true);
   deepStrictEqual(third.partitions, []);
   deepStrictEqual(third.forgotten, [partition(1, 0)]);
-  session.answered(9, null);
+  session.onResponse(9, null);
   // The topic was recreated.
   const fourth = session.next([partition(0, 0, "other")], true);
   deepStrictEqual(fourth.forgotten, [partition(0, 5)]);
   deepStrictEqual(fourth.partitions, [partition(0, 0, "other")]);
-  session.answered(9, null);
+  session.onResponse(9, null);
   // Names in place of ids.
   strictEqual(session.next([partition(0, 0)], false).epoch, 0);
 });

@@ -37,8 +37,8 @@ const NAMED_VERSION_MAX = 12;
 /** Longer than a broker waits between two errors of its tiered storage. */
 const UNREADABLE_MS = 5000;
 
-type FetchAnswer = Infer<typeof fetchResponse>;
-type PartitionAnswer = FetchAnswer["responses"][number]["partitions"][number];
+type FetchResponse = Infer<typeof fetchResponse>;
+type PartitionResult = FetchResponse["responses"][number]["partitions"][number];
 
 /** What the fetcher keeps of a broker. */
 interface Source {
@@ -192,11 +192,11 @@ export class Fetcher {
       : NAMED_VERSION_MAX;
     const version = connection.versionOf(fetchRequest, versionMax);
     const session = source.session.next(wanted, version > NAMED_VERSION_MAX);
-    const answer = await connection.send(FETCH, this.#request(session), {
+    const response = await connection.send(FETCH, this.#request(session), {
       versionMax,
       timeoutMs: settings.client.requestTimeoutMs + settings.fetchMaxWaitMs,
     });
-    this.#answered(source, asked, answer);
+    this.#onResponse(source, asked, response);
   }
 
   #partition(position: PartitionPosition): FetchPartition {
@@ -242,15 +242,15 @@ export class Fetcher {
     };
   }
 
-  #answered(
+  #onResponse(
     source: Source,
     asked: ReadonlyMap<string, Asked>,
-    answer: FetchAnswer,
+    response: FetchResponse,
   ): void {
-    const error = errorOfCode(answer.errorCode);
+    const error = errorOfCode(response.errorCode);
     if (error !== null && !isSessionError(error)) throw error;
     const sessionError = error === null ? null : error.errorName;
-    if (!source.session.answered(answer.sessionId, sessionError)) {
+    if (!source.session.onResponse(response.sessionId, sessionError)) {
       // Topic ids may be out of date: the topic was recreated.
       if (sessionError !== "FETCH_SESSION_ID_NOT_FOUND") {
         this.#parts.watch.requestRefresh();
@@ -259,8 +259,8 @@ export class Fetcher {
       }
       return;
     }
-    if (answer.throttleTimeMs > 0) {
-      source.retryAtMs = this.#nowMs() + answer.throttleTimeMs;
+    if (response.throttleTimeMs > 0) {
+      source.retryAtMs = this.#nowMs() + response.throttleTimeMs;
     }
     const names = new Map<string, string>();
     const fine = new Set<PartitionPosition>();
@@ -268,7 +268,7 @@ export class Fetcher {
       names.set(topicId, position.topic);
       fine.add(position);
     }
-    for (const { topic, topicId, partitions } of answer.responses) {
+    for (const { topic, topicId, partitions } of response.responses) {
       const name = topic !== "" ? topic : names.get(topicId);
       for (const partition of partitions) {
         const before = asked.get(`${name}-${partition.partitionIndex}`);
@@ -285,8 +285,8 @@ export class Fetcher {
     // What a response leaves out is as it was.
     for (const position of fine) position.unhinder();
     // Otherwise, other partitions or a quota may have left no room for records.
-    const hadRoom = answer.throttleTimeMs === 0 &&
-      answer.responses.every(({ partitions }) =>
+    const hadRoom = response.throttleTimeMs === 0 &&
+      response.responses.every(({ partitions }) =>
         partitions.every(({ records }) => !records?.length)
       );
     if (!hadRoom) return;
@@ -311,34 +311,34 @@ export class Fetcher {
     };
   }
 
-  #take(asked: Asked, answer: PartitionAnswer): void {
+  #take(asked: Asked, response: PartitionResult): void {
     const { position } = asked;
-    const error = errorOfCode(answer.errorCode);
-    if (error !== null) return this.#refused(asked, error);
-    position.highWatermark = answer.highWatermark;
-    position.lastStableOffset = answer.lastStableOffset;
-    position.logStartOffset = answer.logStartOffset;
-    if (answer.preferredReadReplica >= 0) {
-      position.preferredReplica = answer.preferredReadReplica;
+    const error = errorOfCode(response.errorCode);
+    if (error !== null) return this.#rejected(asked, error);
+    position.highWatermark = response.highWatermark;
+    position.lastStableOffset = response.lastStableOffset;
+    position.logStartOffset = response.logStartOffset;
+    if (response.preferredReadReplica >= 0) {
+      position.preferredReplica = response.preferredReadReplica;
       position.preferredUntilMs = this.#nowMs() +
         this.#parts.settings.client.metadataMaxAgeMs;
     }
     const { isolationLevel, checksCrcs, readRecord } = this.#parts.settings;
     const isHeld = isolationLevel === "read_committed" &&
-      answer.lastStableOffset === asked.fetchOffset &&
-      answer.highWatermark > asked.fetchOffset;
+      response.lastStableOffset === asked.fetchOffset &&
+      response.highWatermark > asked.fetchOffset;
     position.heldSinceMs = isHeld
       ? position.heldSinceMs ?? this.#nowMs()
       : null;
-    if (answer.records === null || answer.records.length === 0) return;
-    const neededBytes = sizeOfCutBatch(answer.records);
+    if (response.records === null || response.records.length === 0) return;
+    const neededBytes = sizeOfCutBatch(response.records);
     if (neededBytes !== null) return this.#enlarge(asked, neededBytes);
     position.neededBytes = 0;
     position.add(
-      new FetchedData(position, answer.records, {
+      new FetchedData(position, response.records, {
         fetchOffset: asked.fetchOffset,
         aborted: isolationLevel === "read_committed"
-          ? answer.abortedTransactions ?? []
+          ? response.abortedTransactions ?? []
           : null,
         checksCrcs,
         readRecord,
@@ -364,7 +364,7 @@ export class Fetcher {
     );
   }
 
-  #refused({ position, fetchOffset }: Asked, error: KafkaError): void {
+  #rejected({ position, fetchOffset }: Asked, error: KafkaError): void {
     const { watch, cluster, settings } = this.#parts;
     position.retryAtMs = this.#nowMs() +
       cluster.settings.retryBackoff.firstMs;

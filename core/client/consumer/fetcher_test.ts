@@ -77,9 +77,9 @@ async function read(consumer: Consumer, pollCount = 10): Promise<string[]> {
 }
 
 /** An error for the partition that a fetch asks for first. */
-function refusal(errorCode: number): ScriptedAction {
+function rejection(errorCode: number): ScriptedAction {
   return {
-    answer: ({ body }) => ({
+    respond: ({ body }) => ({
       responses: body.topics.map((
         { topic, topicId }: { topic: string; topicId: string },
       ) => ({
@@ -113,8 +113,8 @@ for (const name of PASSING) {
   Deno.test(`Consumer.poll() fetches again after ${name}`, () =>
     scene(async ({ fake, partition, consumer }) => {
       fill(partition, "a");
-      const refused = refusal(ErrorCode[name]);
-      fake.broker(1).script(apiKeys.Fetch, refused, refused, refused);
+      const rejected = rejection(ErrorCode[name]);
+      fake.broker(1).script(apiKeys.Fetch, rejected, rejected, rejected);
       deepStrictEqual(await read(consumer()), ["a"]);
     }));
 }
@@ -123,8 +123,8 @@ for (const name of ["CORRUPT_MESSAGE", "TOPIC_AUTHORIZATION_FAILED"] as const) {
   Deno.test(`Consumer.poll() throws ${name}, each time`, () =>
     scene(async ({ fake, partition, consumer }) => {
       fill(partition, "a");
-      const refused = refusal(ErrorCode[name]);
-      fake.broker(1).script(apiKeys.Fetch, refused, refused);
+      const rejected = rejection(ErrorCode[name]);
+      fake.broker(1).script(apiKeys.Fetch, rejected, rejected);
       const c = consumer();
       for (let i = 0; i < 2; i++) {
         await rejects(read(c), {
@@ -142,7 +142,7 @@ Deno.test("Consumer.poll() gives what comes before a damaged batch, then throws"
     fake.broker(1).script(
       apiKeys.Fetch,
       "pass",
-      refusal(ErrorCode.CORRUPT_MESSAGE),
+      rejection(ErrorCode.CORRUPT_MESSAGE),
     );
     const c = consumer({ "max.poll.records": "1" });
     const values: string[] = [];
@@ -154,15 +154,15 @@ Deno.test("Consumer.poll() gives what comes before a damaged batch, then throws"
 Deno.test("Consumer.poll() finds its position although a leader has no code for its failure", () =>
   scene(async ({ fake, partition, consumer }) => {
     fill(partition, "a");
-    const refused: ScriptedAction = {
-      answer: () => ({
+    const rejected: ScriptedAction = {
+      respond: () => ({
         topics: [{
           name: "t",
           partitions: [{ partitionIndex: 0, errorCode: -1 }],
         }],
       }),
     };
-    fake.broker(1).script(apiKeys.ListOffsets, refused, refused);
+    fake.broker(1).script(apiKeys.ListOffsets, rejected, rejected);
     deepStrictEqual(await read(consumer()), ["a"]);
   }));
 
@@ -219,8 +219,8 @@ Deno.test("Consumer reads a topic that is made anew from its start", () =>
     deepStrictEqual(await read(c), []);
     const [obstacle] = c.obstacles();
     strictEqual(obstacle.reason.message, "Topic t does not exist");
-    const anew = fake.state.createTopic("t").partitions[0];
-    fill(anew, "c", "d", "e");
+    const recreated = fake.state.createTopic("t").partitions[0];
+    fill(recreated, "c", "d", "e");
     deepStrictEqual(await read(c), ["c", "d", "e"]);
     deepStrictEqual(c.obstacles(), []);
   }));
@@ -231,8 +231,8 @@ Deno.test("Consumer asks no former leader once it can be reached again", () =>
     // A refusal for another topic brings news of all leaders.
     fake.state.createTopic("u");
     fake.state.moveLeader("u", 0, 2);
-    const refused = refusal(ErrorCode.NOT_LEADER_OR_FOLLOWER);
-    fake.broker(2).script(apiKeys.Fetch, { delayMs: 300 }, refused);
+    const rejected = rejection(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+    fake.broker(2).script(apiKeys.Fetch, { delayMs: 300 }, rejected);
     sim.net.partition(sim.name, "broker1");
     const c = consumer({ "bootstrap.servers": fake.broker(2).address });
     c.assign([T0, { topic: "u", partition: 0 }]);

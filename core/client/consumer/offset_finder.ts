@@ -161,18 +161,23 @@ async function askEpochs(
     readonly deadlineMs: number;
   },
 ) {
-  const answer = await cluster.callNode(call.nodeId, OFFSET_FOR_LEADER_EPOCH, {
-    replicaId: -1,
-    topics: [...byTopic(call.asked)].map(([topic, partitions]) => ({
-      topic,
-      partitions: partitions.map((position) => ({
-        partition: position.partition,
-        currentLeaderEpoch: leaderEpochOf(cluster, position),
-        leaderEpoch: position.offsetEpoch,
+  const response = await cluster.callNode(
+    call.nodeId,
+    OFFSET_FOR_LEADER_EPOCH,
+    {
+      replicaId: -1,
+      topics: [...byTopic(call.asked)].map(([topic, partitions]) => ({
+        topic,
+        partitions: partitions.map((position) => ({
+          partition: position.partition,
+          currentLeaderEpoch: leaderEpochOf(cluster, position),
+          leaderEpoch: position.offsetEpoch,
+        })),
       })),
-    })),
-  }, call);
-  return answer.topics.flatMap(({ topic, partitions }) =>
+    },
+    call,
+  );
+  return response.topics.flatMap(({ topic, partitions }) =>
     partitions.map(({ partition, errorCode, endOffset, leaderEpoch }) => ({
       topic,
       partition,

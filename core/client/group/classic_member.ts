@@ -330,14 +330,14 @@ export class ClassicMember implements Membership {
     try {
       const nodeId = await this.coordinator(deadlineMs);
       if (!this.#isSame(as)) return;
-      const answer = await cluster.callNode(nodeId, HEARTBEAT, {
+      const response = await cluster.callNode(nodeId, HEARTBEAT, {
         groupId: as.group,
         generationId: as.generationId,
         memberId: as.memberId,
         groupInstanceId: as.instanceId,
       }, { deadlineMs, lane: "group" });
       if (!this.#isSame(as)) return;
-      this.#takeHeartbeat(errorOfCode(answer.errorCode));
+      this.#takeHeartbeat(errorOfCode(response.errorCode));
     } catch (error) {
       if (!this.#isSame(as)) return;
       this.noteFailure(error);

@@ -236,14 +236,14 @@ async function partitionsOf(
   const partitionCounts = new Map(topics.map((topic) => [topic, 0]));
   const replicaRacks = new Map<string, Set<string>[]>();
   if (topics.length === 0) return { partitionCounts, replicaRacks };
-  const answer = await cluster.fetchMetadata(topics, {
+  const response = await cluster.fetchMetadata(topics, {
     deadlineMs: cluster.deadline(),
     allowAutoTopicCreation: cluster.settings.allowAutoTopicCreation,
   });
   const rackOf = new Map(
-    answer.brokers.map(({ nodeId, rack }) => [nodeId, rack]),
+    response.brokers.map(({ nodeId, rack }) => [nodeId, rack]),
   );
-  for (const { name, partitions } of answer.topics) {
+  for (const { name, partitions } of response.topics) {
     if (name === null) continue;
     partitionCounts.set(name, partitions.length);
     const racks: Set<string>[] = [];

@@ -22,7 +22,7 @@ import type { Infer } from "../../platform/wire/kafka/schema.ts";
 import type { Lane } from "../broker_pool.ts";
 import { errorOfCode } from "../client_error.ts";
 import type { Cluster } from "../cluster.ts";
-import type { CoordinatorAnswer } from "../coordinator_calls.ts";
+import type { CoordinatorResult } from "../coordinator_calls.ts";
 import { partitionKey, type TopicPartition } from "../metadata.ts";
 
 const OFFSET_COMMIT = exchange(offsetCommitRequest, offsetCommitResponse);
@@ -90,7 +90,7 @@ export async function sendOffsetCommit(
   offsets: readonly OffsetToCommit[],
   call: OffsetCall,
 ): Promise<CommitResult[]> {
-  const answer = await cluster.callNode(call.nodeId, OFFSET_COMMIT, {
+  const response = await cluster.callNode(call.nodeId, OFFSET_COMMIT, {
     groupId: committer.group,
     generationIdOrMemberEpoch: committer.generationId,
     memberId: committer.memberId,
@@ -105,7 +105,7 @@ export async function sendOffsetCommit(
       })),
     })),
   }, { ...call, versionMax: NAMED_VERSION_MAX });
-  return answer.topics.flatMap(({ name, partitions }) =>
+  return response.topics.flatMap(({ name, partitions }) =>
     partitions.map(({ partitionIndex, errorCode }) => ({
       topic: name,
       partition: partitionIndex,
@@ -127,13 +127,13 @@ export async function sendOffsetFetch(
   cluster: Cluster,
   queries: readonly GroupOffsetsQuery[],
   call: OffsetCall & { readonly requireStable: boolean },
-): Promise<CoordinatorAnswer<CommittedOffset[]>[]> {
+): Promise<CoordinatorResult<CommittedOffset[]>[]> {
   const connection = await cluster.connectionTo(call.nodeId, call);
   const version = connection.versionOf(offsetFetchRequest, NAMED_VERSION_MAX);
   const options = { ...call, versionMax: NAMED_VERSION_MAX };
   const { requireStable } = call;
   if (version >= GROUPS_VERSION_MIN) {
-    const answer = await cluster.callNode(call.nodeId, OFFSET_FETCH, {
+    const response = await cluster.callNode(call.nodeId, OFFSET_FETCH, {
       groups: queries.map(({ group, partitions, member }) => ({
         groupId: group,
         memberId: member?.memberId ?? null,
@@ -142,7 +142,7 @@ export async function sendOffsetFetch(
       })),
       requireStable,
     }, options);
-    return answer.groups.map(({ groupId, errorCode, topics }) => ({
+    return response.groups.map(({ groupId, errorCode, topics }) => ({
       group: groupId,
       errorCode,
       value: committed(topics),
@@ -154,15 +154,15 @@ export async function sendOffsetFetch(
     : null;
   return await Promise.all(queries.map(async ({ group, partitions }) => {
     const asked = partitions ?? all;
-    const answer = await cluster.callNode(call.nodeId, OFFSET_FETCH, {
+    const response = await cluster.callNode(call.nodeId, OFFSET_FETCH, {
       groupId: group,
       topics: asked && topicsOf(asked),
       requireStable: version >= STABLE_VERSION_MIN && requireStable,
     }, options);
-    const offsets = committed(answer.topics);
+    const offsets = committed(response.topics);
     return {
       group,
-      errorCode: answer.errorCode || codeOfWhole(offsets),
+      errorCode: response.errorCode || codeOfWhole(offsets),
       value: partitions === null
         ? offsets.filter(({ offset, error }) => offset >= 0 || error !== null)
         : offsets,

@@ -99,11 +99,11 @@ export class GroupSubscription {
   async #match(): Promise<boolean> {
     const { cluster, excludesInternal } = this.#parts;
     const known = cluster.metadata.topics;
-    const answer = await cluster.fetchMetadata(null, {
+    const response = await cluster.fetchMetadata(null, {
       deadlineMs: cluster.deadline(),
       keep: (name) => known.has(name),
     });
-    const topics = [...decodeMetadata(answer).topics.values()]
+    const topics = [...decodeMetadata(response).topics.values()]
       .filter(({ name, isInternal }) =>
         this.#pattern!.test(name) && !(excludesInternal && isInternal)
       )

@@ -48,7 +48,7 @@ const PATTERN_VERSION_MIN = 1;
 const JOINING_EPOCH = 0;
 const LEAVING_EPOCH = -1;
 /** A member with a fixed name will be back. */
-const AWAY_EPOCH = -2;
+const STATIC_LEAVE_EPOCH = -2;
 const OUT_EPOCH = -1;
 const MEMBER_ID_BYTES = 16;
 
@@ -100,8 +100,8 @@ export class HeartbeatMember implements Membership {
   #given: readonly OwnedTopic[] | null = null;
   #owned: readonly OwnedTopic[] = [];
   /** What the coordinator has heard; `null` if it has to hear all. */
-  #told: { wishes: string; owned: readonly OwnedTopic[] } | null = null;
-  #hasToldPattern = false;
+  #lastSent: { wishes: string; owned: readonly OwnedTopic[] } | null = null;
+  #hasSentPattern = false;
   #canMatch = true;
   #intervalMs: number;
   #lastPollMs = 0;
@@ -110,7 +110,7 @@ export class HeartbeatMember implements Membership {
   /** Why the last heartbeat failed; `null` if it did not. */
   #lastFailure: Error | null = null;
   /** Counts joins and departures: a response from before one says nothing. */
-  #term = 0;
+  #runId = 0;
   #isBeating = false;
   #isDue = false;
   #cancelTimer: (() => void) | null = null;
@@ -167,7 +167,7 @@ export class HeartbeatMember implements Membership {
     this.#isWanted = false;
     this.#isLost = false;
     if (this.#epoch === OUT_EPOCH) {
-      this.#term++;
+      this.#runId++;
       this.#epoch = JOINING_EPOCH;
       this.#forget();
       this.#failureCount = 0;
@@ -229,7 +229,9 @@ export class HeartbeatMember implements Membership {
       await cluster.callNode(nodeId, HEARTBEAT, {
         groupId: settings.groupId,
         memberId,
-        memberEpoch: settings.instanceId === null ? LEAVING_EPOCH : AWAY_EPOCH,
+        memberEpoch: settings.instanceId === null
+          ? LEAVING_EPOCH
+          : STATIC_LEAVE_EPOCH,
         instanceId: settings.instanceId,
       }, { deadlineMs, lane: "group" });
     } catch {
@@ -244,7 +246,7 @@ export class HeartbeatMember implements Membership {
 
   /** Ends the membership here. */
   #out(): void {
-    this.#term++;
+    this.#runId++;
     this.#epoch = OUT_EPOCH;
     this.#cancelTimer?.();
     this.#cancelTimer = null;
@@ -257,8 +259,8 @@ export class HeartbeatMember implements Membership {
     this.#hasOffered = false;
     this.#given = null;
     this.#owned = [];
-    this.#told = null;
-    this.#hasToldPattern = false;
+    this.#lastSent = null;
+    this.#hasSentPattern = false;
   }
 
   #expelled(error: KafkaError): void {
@@ -318,34 +320,34 @@ export class HeartbeatMember implements Membership {
         await this.#leaveStuck();
         continue;
       }
-      const term = this.#term;
-      const pauseMs = await this.#beatOnce(term);
-      if (term === this.#term && !this.#isDue) this.#beatLater(pauseMs);
+      const runId = this.#runId;
+      const pauseMs = await this.#beatOnce(runId);
+      if (runId === this.#runId && !this.#isDue) this.#beatLater(pauseMs);
     }
     this.#isBeating = false;
     this.#isDue = false;
   }
 
   /** @returns How long until the next one. */
-  async #beatOnce(term: number): Promise<number> {
+  async #beatOnce(runId: number): Promise<number> {
     const { cluster } = this.#parts;
     const deadlineMs = cluster.deadline(cluster.settings.requestTimeoutMs);
     try {
       const nodeId = await this.coordinator(deadlineMs);
-      if (term !== this.#term) return 0;
-      const answer = await cluster.callNode(
+      if (runId !== this.#runId) return 0;
+      const response = await cluster.callNode(
         nodeId,
         HEARTBEAT,
         (version) => this.#request(version),
         { deadlineMs, lane: "group" },
       );
-      if (term !== this.#term) return 0;
-      const error = errorOfCode(answer.errorCode, answer.errorMessage);
+      if (runId !== this.#runId) return 0;
+      const error = errorOfCode(response.errorCode, response.errorMessage);
       if (error !== null) throw error;
-      await this.#take(answer, term);
+      await this.#take(response, runId);
       return this.#intervalMs;
     } catch (error) {
-      return term === this.#term ? this.#failed(error) : 0;
+      return runId === this.#runId ? this.#failed(error) : 0;
     }
   }
 
@@ -360,15 +362,15 @@ export class HeartbeatMember implements Membership {
     const regex = canMatch ? pattern : null;
     const names = regex === null ? topics : [];
     const wanted = JSON.stringify([regex, names]);
-    const told = this.#told;
+    const lastSent = this.#lastSent;
     const isJoining = this.#epoch === JOINING_EPOCH;
-    const isWhole = isJoining || told === null;
-    const tellsWishes = isWhole || told.wishes !== wanted;
-    const tellsOwned = isWhole || told.owned !== this.#owned;
-    this.#told = { wishes: wanted, owned: this.#owned };
+    const isWhole = isJoining || lastSent === null;
+    const tellsWishes = isWhole || lastSent.wishes !== wanted;
+    const tellsOwned = isWhole || lastSent.owned !== this.#owned;
+    this.#lastSent = { wishes: wanted, owned: this.#owned };
     const tellsPattern = tellsWishes &&
-      (regex !== null || this.#hasToldPattern);
-    if (tellsPattern) this.#hasToldPattern = regex !== null;
+      (regex !== null || this.#hasSentPattern);
+    if (tellsPattern) this.#hasSentPattern = regex !== null;
     return {
       groupId: settings.groupId,
       memberId: this.#memberId,
@@ -384,31 +386,31 @@ export class HeartbeatMember implements Membership {
   }
 
   async #take(
-    answer: ConsumerGroupHeartbeatResponse,
-    term: number,
+    response: ConsumerGroupHeartbeatResponse,
+    runId: number,
   ): Promise<void> {
     this.#failureCount = 0;
     this.#lastFailure = null;
-    this.#memberId = answer.memberId ?? this.#memberId;
-    this.#epoch = answer.memberEpoch;
-    if (answer.heartbeatIntervalMs > 0) {
-      this.#intervalMs = answer.heartbeatIntervalMs;
+    this.#memberId = response.memberId ?? this.#memberId;
+    this.#epoch = response.memberEpoch;
+    if (response.heartbeatIntervalMs > 0) {
+      this.#intervalMs = response.heartbeatIntervalMs;
     }
-    if (answer.assignment !== null) {
-      this.#target = answer.assignment.topicPartitions;
+    if (response.assignment !== null) {
+      this.#target = response.assignment.topicPartitions;
       this.#outcome = null;
     }
     if (!this.#hasOffered) this.#target ??= [];
     if (this.#target !== null && this.#outcome === null) {
-      await this.#offer(this.#target, term);
+      await this.#offer(this.#target, runId);
     }
   }
 
   /** Has a poll take what is to be owned, as far as the topics' names are known. */
-  async #offer(target: readonly OwnedTopic[], term: number): Promise<void> {
+  async #offer(target: readonly OwnedTopic[], runId: number): Promise<void> {
     const names = await this.#names.known(target);
     // A departure since then stands instead.
-    if (term !== this.#term || target !== this.#target) return;
+    if (runId !== this.#runId || target !== this.#target) return;
     const offered = target.filter(({ topicId }) => names.has(topicId));
     if (offered.length === target.length) this.#target = null;
     const current = this.#given ?? this.#owned;
@@ -429,12 +431,12 @@ export class HeartbeatMember implements Membership {
     this.noteFailure(thrown);
     this.#lastFailure = asError(thrown);
     // What has arrived of the request is not known.
-    this.#told = null;
+    this.#lastSent = null;
     const name = thrown instanceof KafkaError ? thrown.errorName : "";
     if (name === "INVALID_REGULAR_EXPRESSION" && this.#canMatch) {
       // What this pattern means is found out here, then.
       this.#canMatch = false;
-      this.#hasToldPattern = false;
+      this.#hasSentPattern = false;
       return 0;
     }
     if (isCoordinatorFailure(thrown) || name === "STALE_MEMBER_EPOCH") {

@@ -59,7 +59,7 @@ export class OffsetCommits {
         });
         const failed = results.find(({ error }) => error !== null);
         if (failed === undefined) return;
-        failure = refused(failed, failed.error!, as.group);
+        failure = rejected(failed, failed.error!, as.group);
         if (isExpulsion(failed.error!)) {
           this.#member.noteExpulsion(failed.error!, as);
         }
@@ -150,17 +150,17 @@ export class OffsetCommits {
   ): Promise<CommittedOffset[]> {
     const as = this.#member.committer;
     const nodeId = await this.#member.coordinator(deadlineMs);
-    const [answer] = await sendOffsetFetch(this.#cluster, [{
+    const [result] = await sendOffsetFetch(this.#cluster, [{
       group: as.group,
       partitions,
       member: as.isByEpoch && as.generationId > 0 ? as : null,
     }], { nodeId, deadlineMs, requireStable: true });
-    if (answer.errorCode !== 0) {
-      const error = KafkaError.ofCode(answer.errorCode, answer.errorMessage);
+    if (result.errorCode !== 0) {
+      const error = KafkaError.ofCode(result.errorCode, result.errorMessage);
       if (isExpulsion(error)) this.#member.noteExpulsion(error, as);
       throw error;
     }
-    const found = offsetsByKey(answer.value);
+    const found = offsetsByKey(result.value);
     return partitions.map((partition) => {
       const offset = found.get(partitionKey(partition));
       if (offset === undefined) {
@@ -188,7 +188,7 @@ function isStale(error: unknown): boolean {
     error.errorName === "STALE_MEMBER_EPOCH";
 }
 
-function refused(
+function rejected(
   partition: TopicPartition,
   error: KafkaError,
   group: string,

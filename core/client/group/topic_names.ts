@@ -48,11 +48,11 @@ export class TopicNames {
 
   async #ask(topicIds: readonly string[]): Promise<void> {
     const cluster = this.#cluster;
-    const answer = await cluster.callAny(METADATA, {
+    const response = await cluster.callAny(METADATA, {
       topics: topicIds.map((topicId) => ({ topicId, name: null })),
       allowAutoTopicCreation: false,
     }, { deadlineMs: cluster.deadline(cluster.settings.requestTimeoutMs) });
-    for (const { topicId, name } of answer.topics) {
+    for (const { topicId, name } of response.topics) {
       if (name !== null && name !== "") this.#names.set(topicId, name);
     }
   }

@@ -4,7 +4,7 @@ import { decodeBatch } from "../../platform/record/record_batch.ts";
 import { simHost } from "../../testing/sim/host.ts";
 import { Accumulator } from "./accumulator.ts";
 import { splitBatch } from "./batch_split.ts";
-import { decideOutcome, type RefusedBatch } from "./produce_outcome.ts";
+import { decideOutcome, type RejectedBatch } from "./produce_outcome.ts";
 import { ProducerBatch, sequenceAfter } from "./producer_batch.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 
@@ -99,9 +99,12 @@ Deno.test("splitBatch() keeps records, order, callbacks and sequence numbers", (
           reservedBytes: 0,
           format: { maxBytes: 1e6, compression: "none" },
         });
-        const told: number[] = [];
+        const reported: number[] = [];
         sizes.forEach((size, i) =>
-          batch.tryAppend(record(new Uint8Array(size), i), () => told.push(i))
+          batch.tryAppend(
+            record(new Uint8Array(size), i),
+            () => reported.push(i),
+          )
         );
         const producer = { producerId: 5, producerEpoch: 3 };
         batch.setSequence({ ...producer, baseSequence });
@@ -115,7 +118,7 @@ Deno.test("splitBatch() keeps records, order, callbacks and sequence numbers", (
           serial = part.serial;
           part.succeed(0, -1);
         }
-        strictEqual(`${told}`, `${sizes.map((_, i) => i)}`);
+        strictEqual(`${reported}`, `${sizes.map((_, i) => i)}`);
       },
     ),
     { numRuns: 100 },
@@ -129,7 +132,7 @@ Deno.test("sequenceAfter() starts again at 0 after the largest int32", () => {
 });
 
 Deno.test("decideOutcome() follows Kafka's rules for refused batches", () => {
-  const usual: Omit<RefusedBatch, "error"> = {
+  const usual: Omit<RejectedBatch, "error"> = {
     recordCount: 3,
     attemptCount: 1,
     retryCountMax: 10,
@@ -140,7 +143,7 @@ Deno.test("decideOutcome() follows Kafka's rules for refused batches", () => {
   };
   const cases: [
     name: ConstructorParameters<typeof KafkaError>[0],
-    change: Partial<RefusedBatch>,
+    change: Partial<RejectedBatch>,
     outcome: string,
   ][] = [
     ["NOT_LEADER_OR_FOLLOWER", {}, "retry"],

@@ -25,9 +25,9 @@ const ANY_VERSION = { min: -1, max: VERSION_MAX } as const;
 const MAGIC_2_VERSION = 3;
 const ZSTD_VERSION = 7;
 
-export type ProduceAnswer = Infer<typeof produceResponse>;
-export type PartitionAnswer =
-  ProduceAnswer["responses"][number]["partitionResponses"][number];
+export type ProduceResponse = Infer<typeof produceResponse>;
+export type PartitionResult =
+  ProduceResponse["responses"][number]["partitionResponses"][number];
 
 /** What is asked of a batch to send it. */
 export type SentBatch = Pick<
@@ -53,7 +53,7 @@ export async function sendProduce(
       readonly produceVersions: { readonly min: number; readonly max: number };
     } | null;
   },
-): Promise<ProduceAnswer | null> {
+): Promise<ProduceResponse | null> {
   const transaction = options.transaction ?? null;
   const { min, max: versionMax } = transaction?.produceVersions ?? ANY_VERSION;
   const version = connection.versionOf(produceRequest, versionMax);
@@ -63,9 +63,9 @@ export async function sendProduce(
       purpose: "write in transactions",
     });
   }
-  const refused = refusals(connection, version, batches);
+  const rejected = rejections(connection, version, batches);
   const isOld = version >= 0 && version < MAGIC_2_VERSION;
-  const sent = batches.filter((batch) => !refused.has(batch));
+  const sent = batches.filter((batch) => !rejected.has(batch));
   const request = {
     transactionalId: transaction?.transactionalId ?? null,
     acks: options.acks,
@@ -81,23 +81,25 @@ export async function sendProduce(
     })),
   };
   const sending = { versionMax };
-  if (sent.length === 0) return withRefusals(null, [], refused);
+  if (sent.length === 0) return withRejections(null, [], rejected);
   if (options.acks !== 0) {
-    const answer = await connection.send(PRODUCE, request, sending);
-    return refused.size === 0 ? answer : withRefusals(answer, [], refused);
+    const response = await connection.send(PRODUCE, request, sending);
+    return rejected.size === 0
+      ? response
+      : withRejections(response, [], rejected);
   }
-  await connection.sendUnanswered(PRODUCE, request, sending);
-  return refused.size === 0 ? null : withRefusals(null, sent, refused);
+  await connection.sendWithoutResponse(PRODUCE, request, sending);
+  return rejected.size === 0 ? null : withRejections(null, sent, rejected);
 }
 
 /** What of batches the broker is too old for: it would lose it, or not read it. */
-function refusals(
+function rejections(
   connection: KafkaConnection,
   version: number,
   batches: readonly SentBatch[],
 ): Map<SentBatch, KafkaError> {
-  const refused = new Map<SentBatch, KafkaError>();
-  if (version < 0 || version >= ZSTD_VERSION) return refused;
+  const rejected = new Map<SentBatch, KafkaError>();
+  if (version < 0 || version >= ZSTD_VERSION) return rejected;
   for (const batch of batches) {
     const need = batch.compression === "zstd"
       ? {
@@ -108,20 +110,20 @@ function refusals(
       ? { versionMin: MAGIC_2_VERSION, purpose: "store headers of records" }
       : null;
     if (need === null) continue;
-    refused.set(batch, tooOld(connection, produceRequest, need));
+    rejected.set(batch, tooOld(connection, produceRequest, need));
   }
-  return refused;
+  return rejected;
 }
 
 /** A response that has the batches which were not sent, too. */
-function withRefusals(
-  answer: ProduceAnswer | null,
+function withRejections(
+  response: ProduceResponse | null,
   /** Batches that nobody answers for. */
-  unanswered: readonly SentBatch[],
-  refused: ReadonlyMap<SentBatch, KafkaError>,
-): ProduceAnswer {
-  const rows = [...unanswered, ...refused.keys()].map((batch) => {
-    const error = refused.get(batch);
+  noResponse: readonly SentBatch[],
+  rejected: ReadonlyMap<SentBatch, KafkaError>,
+): ProduceResponse {
+  const rows = [...noResponse, ...rejected.keys()].map((batch) => {
+    const error = rejected.get(batch);
     return {
       name: batch.topic,
       topicId: NO_TOPIC_ID,
@@ -140,8 +142,8 @@ function withRefusals(
   return {
     throttleTimeMs: 0,
     nodeEndpoints: [],
-    ...answer,
-    responses: [...answer?.responses ?? [], ...rows],
+    ...response,
+    responses: [...response?.responses ?? [], ...rows],
   };
 }
 
@@ -156,11 +158,13 @@ export function leftOut(batch: SentBatch): KafkaError {
 /** The error of each record: the broker may name the ones that are to blame. */
 export function failureOf(
   error: KafkaError,
-  answer: PartitionAnswer | null,
+  response: PartitionResult | null,
 ): (index: number) => Error {
-  if (answer === null || answer.recordErrors.length === 0) return () => error;
+  if (response === null || response.recordErrors.length === 0) {
+    return () => error;
+  }
   const messages = new Map(
-    answer.recordErrors.map((e) => [e.batchIndex, e.batchIndexErrorMessage]),
+    response.recordErrors.map((e) => [e.batchIndex, e.batchIndexErrorMessage]),
   );
   return (index) =>
     messages.has(index)

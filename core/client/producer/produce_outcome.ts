@@ -30,7 +30,7 @@ export type ProduceOutcome =
   | "fail";
 
 /** What the decision depends on. */
-export interface RefusedBatch {
+export interface RejectedBatch {
   readonly error: KafkaError;
   readonly recordCount: number;
   /** How often it was sent. */
@@ -48,7 +48,7 @@ export interface RefusedBatch {
 }
 
 /** Decides what becomes of a rejected batch. */
-export function decideOutcome(batch: RefusedBatch): ProduceOutcome {
+export function decideOutcome(batch: RejectedBatch): ProduceOutcome {
   const { error } = batch;
   if (batch.isNumbered && error.errorName === "DUPLICATE_SEQUENCE_NUMBER") {
     return "done";
@@ -79,7 +79,7 @@ export function decideOutcome(batch: RefusedBatch): ProduceOutcome {
  * @param usualMs By `retry.backoff.ms`.
  */
 export function decidePause(
-  batch: Pick<RefusedBatch, "error" | "attemptCount" | "hasEarlier"> & {
+  batch: Pick<RejectedBatch, "error" | "attemptCount" | "hasEarlier"> & {
     /**
      * Whether the error names a leader. If so, there is one, though it may not know
      * that yet.

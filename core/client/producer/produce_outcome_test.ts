@@ -2,7 +2,7 @@ import { deepStrictEqual, strictEqual } from "node:assert/strict";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { decidePause } from "./produce_outcome.ts";
 
-const REFUSED = {
+const REJECTED = {
   error: new KafkaError("NOT_LEADER_OR_FOLLOWER"),
   attemptCount: 1,
   hasEarlier: false,
@@ -10,10 +10,10 @@ const REFUSED = {
 };
 
 Deno.test("a leader that has yet to hear of it is asked again soon, then less often", () => {
-  strictEqual(decidePause(REFUSED, 100), 100);
+  strictEqual(decidePause(REJECTED, 100), 100);
   deepStrictEqual(
     [1, 2, 3, 5].map((attemptCount) =>
-      decidePause({ ...REFUSED, attemptCount, namesLeader: true }, 100)
+      decidePause({ ...REJECTED, attemptCount, namesLeader: true }, 100)
     ),
     [8, 16, 32, 100],
   );
@@ -21,7 +21,7 @@ Deno.test("a leader that has yet to hear of it is asked again soon, then less of
 
 Deno.test("a batch that has overtaken another waits for that one alone", () => {
   const error = new KafkaError("OUT_OF_ORDER_SEQUENCE_NUMBER");
-  strictEqual(decidePause({ ...REFUSED, error, hasEarlier: true }, 100), 0);
-  strictEqual(decidePause({ ...REFUSED, error }, 100), 100);
-  strictEqual(decidePause({ ...REFUSED, hasEarlier: true }, 100), 100);
+  strictEqual(decidePause({ ...REJECTED, error, hasEarlier: true }, 100), 0);
+  strictEqual(decidePause({ ...REJECTED, error }, 100), 100);
+  strictEqual(decidePause({ ...REJECTED, hasEarlier: true }, 100), 100);
 });

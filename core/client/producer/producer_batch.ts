@@ -222,7 +222,7 @@ export class PartitionQueue implements TopicPartition {
   /** True once the leader has numbered records of this producer and epoch. */
   isNumbered = false;
   /** True if the leader rejects the sequence numbers that its batches have. */
-  isRefused = false;
+  isRejected = false;
   #nextTurn = 0;
 
   constructor(readonly topic: string, readonly partition: number) {}
@@ -268,10 +268,10 @@ export class PartitionQueue implements TopicPartition {
   renumber(): void {
     this.nextSequence = 0;
     this.isNumbered = false;
-    if (this.isRefused) {
+    if (this.isRejected) {
       for (const batch of this.waiting) batch.setSequence(null);
     }
-    this.isRefused = false;
+    this.isRejected = false;
   }
 
   /** True if an earlier batch has no final response yet. */

@@ -8,10 +8,10 @@ Deno.test("each record's own callback is told its offset and time", () => {
     fc.property(
       fc.array(fc.nat(2), { maxLength: 50, size: "max" }),
       (owners) => {
-        const told: number[][] = [];
+        const reported: number[][] = [];
         const callbacks = [0, 1].map(
           (owner): DeliveryCallback => (_, metadata) => {
-            told.push([owner, metadata!.offset, metadata!.timestampMs]);
+            reported.push([owner, metadata!.offset, metadata!.timestampMs]);
           },
         );
         const batch = new ProducerBatch({ topic: "t", partition: 0 }, {
@@ -28,7 +28,7 @@ Deno.test("each record's own callback is told its offset and time", () => {
         );
         batch.succeed(7, -1);
         deepStrictEqual(
-          told,
+          reported,
           owners.flatMap((owner, i) =>
             owner === 2 ? [] : [[owner, 7 + i, 1e12 - i]]
           ),

@@ -131,18 +131,18 @@ export class ProducerIdentity implements Numbering {
     for (let attempt = 1; !this.#cluster.isClosed; attempt++) {
       const deadlineMs = this.#cluster.deadline();
       try {
-        const answer = await this.#cluster.callAny(INIT_PRODUCER_ID, {
+        const response = await this.#cluster.callAny(INIT_PRODUCER_ID, {
           transactionalId: null,
           transactionTimeoutMs: -1,
         }, { deadlineMs });
         const error = errorOfCode(
-          answer.errorCode,
-          answer.errorCode === 0 ? null : "Cannot get a producer id: " +
-            KafkaError.ofCode(answer.errorCode).message,
+          response.errorCode,
+          response.errorCode === 0 ? null : "Cannot get a producer id: " +
+            KafkaError.ofCode(response.errorCode).message,
         );
         if (error !== null) throw error;
-        this.#id = answer.producerId;
-        this.#epoch = answer.producerEpoch;
+        this.#id = response.producerId;
+        this.#epoch = response.producerEpoch;
         return;
       } catch (error) {
         if (this.#options.isOptional && isUnsupported(error)) {

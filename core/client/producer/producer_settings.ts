@@ -61,7 +61,7 @@ export function readProducerSettings(texts: ConfigTexts): ProducerSettings {
   let deliveryTimeoutMs = values["delivery.timeout.ms"];
   if (deliveryTimeoutMs < lingerMs + requestTimeoutMs) {
     if (isGiven("delivery.timeout.ms")) {
-      throw refused(
+      throw rejected(
         "delivery.timeout.ms",
         `expected at least linger.ms + request.timeout.ms = ${
           lingerMs + requestTimeoutMs
@@ -130,7 +130,7 @@ function decideIdempotence(settings: {
 }): boolean {
   if (!settings.wanted) {
     if (!settings.isTransactional) return false;
-    throw refused("transactional.id", "it needs enable.idempotence=true");
+    throw rejected("transactional.id", "it needs enable.idempotence=true");
   }
   const conflict = settings.acks !== -1
     ? "acks=all"
@@ -141,10 +141,10 @@ function decideIdempotence(settings: {
     : null;
   if (conflict === null) return true;
   if (settings.isTransactional) {
-    throw refused("transactional.id", `it needs ${conflict}`);
+    throw rejected("transactional.id", `it needs ${conflict}`);
   }
   if (!settings.isExplicit) return false;
-  throw refused("enable.idempotence", `it needs ${conflict}`);
+  throw rejected("enable.idempotence", `it needs ${conflict}`);
 }
 
 function levelOf(
@@ -167,6 +167,6 @@ function levelOf(
   }
 }
 
-function refused(key: string, reason: string): ConfigError {
+function rejected(key: string, reason: string): ConfigError {
   return new ConfigError(`${key}: ${reason}`, { key });
 }

@@ -18,8 +18,8 @@ import { type ClusterNode, partitionKey } from "../metadata.ts";
 import {
   failureOf,
   leftOut,
-  type PartitionAnswer,
-  type ProduceAnswer,
+  type PartitionResult,
+  type ProduceResponse,
   sendProduce,
 } from "./produce_call.ts";
 import {
@@ -317,7 +317,7 @@ export class Sender {
     const { options: { acks }, transactions: transaction } = this.#parts;
     const timeoutMs = this.#parts.cluster.settings.requestTimeoutMs;
     sendProduce(connection, batches, { acks, timeoutMs, transaction })
-      .then((answer) => this.#answered(lane, batches, answer))
+      .then((response) => this.#onResponse(lane, batches, response))
       .catch((error) => this.#lost(batches, asError(error)))
       .finally(() => {
         lane.inFlightCount--;
@@ -328,30 +328,30 @@ export class Sender {
       });
   }
 
-  #answered(
+  #onResponse(
     lane: Lane,
     batches: readonly ProducerBatch[],
-    answer: ProduceAnswer | null,
+    response: ProduceResponse | null,
   ): void {
-    if (answer === null) {
+    if (response === null) {
       for (const batch of batches) {
         this.#finish(batch, () => batch.succeed(-1, -1));
       }
       return;
     }
-    if (answer.throttleTimeMs > 0) {
-      lane.restUntilMs = this.#nowMs() + answer.throttleTimeMs;
+    if (response.throttleTimeMs > 0) {
+      lane.restUntilMs = this.#nowMs() + response.throttleTimeMs;
     }
     this.#parts.cluster.noteNodes(
-      answer.nodeEndpoints.map(({ nodeId, host, port, rack }) => ({
+      response.nodeEndpoints.map(({ nodeId, host, port, rack }) => ({
         id: nodeId,
         host,
         port,
         rack,
       })),
     );
-    const byPartition = new Map<string, PartitionAnswer>();
-    for (const { name, partitionResponses } of answer.responses) {
+    const byPartition = new Map<string, PartitionResult>();
+    for (const { name, partitionResponses } of response.responses) {
       for (const partition of partitionResponses) {
         byPartition.set(`${name}-${partition.index}`, partition);
       }
@@ -359,7 +359,7 @@ export class Sender {
     for (const batch of batches) {
       const part = byPartition.get(partitionKey(batch));
       if (part === undefined) {
-        this.#refused(batch, leftOut(batch), null);
+        this.#rejected(batch, leftOut(batch), null);
       } else if (part.errorCode === 0) {
         this.#parts.accumulator.queue(batch).isNumbered = this.#isCurrent(
           batch,
@@ -370,7 +370,7 @@ export class Sender {
         );
       } else {
         const error = errorOfCode(part.errorCode, part.errorMessage)!;
-        this.#refused(batch, error, part);
+        this.#rejected(batch, error, part);
       }
     }
   }
@@ -388,19 +388,19 @@ export class Sender {
       : new KafkaError("UNKNOWN_SERVER_ERROR", thrown.message, {
         cause: thrown,
       });
-    for (const batch of batches) this.#refused(batch, error, null);
+    for (const batch of batches) this.#rejected(batch, error, null);
   }
 
-  #refused(
+  #rejected(
     batch: ProducerBatch,
     error: KafkaError,
-    answer: PartitionAnswer | null,
+    response: PartitionResult | null,
   ): void {
     const { accumulator, cluster, options, watch } = this.#parts;
     batch.failure = error;
     const queue = accumulator.queue(batch);
     queue.landed(batch);
-    if (answer !== null) cluster.noteLeader(batch, answer.currentLeader);
+    if (response !== null) cluster.noteLeader(batch, response.currentLeader);
     if (isStaleLeader(error)) watch.requestRefresh();
     const nowMs = this.#nowMs();
     const outcome = decideOutcome({
@@ -420,7 +420,7 @@ export class Sender {
         error,
         attemptCount: batch.attemptCount,
         hasEarlier: queue.hasEarlier(batch),
-        namesLeader: (answer?.currentLeader.leaderId ?? -1) >= 0,
+        namesLeader: (response?.currentLeader.leaderId ?? -1) >= 0,
       },
       backoffMs(
         cluster.settings.retryBackoff,
@@ -428,7 +428,7 @@ export class Sender {
         cluster.host.random,
       ),
     );
-    this.#follow(outcome, batch, failureOf(error, answer));
+    this.#follow(outcome, batch, failureOf(error, response));
   }
 
   #follow(
@@ -449,7 +449,7 @@ export class Sender {
         return accumulator.replace(batch, splitBatch(batch, options.format));
       case "renew":
       case "reidentify":
-        accumulator.queue(batch).isRefused = true;
+        accumulator.queue(batch).isRejected = true;
         identity?.renew(outcome === "renew" ? "epoch" : "id");
         return accumulator.putBack(batch);
       case "retry":

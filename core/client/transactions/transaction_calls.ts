@@ -150,7 +150,7 @@ export class TransactionCalls {
       ...limits,
       name: "InitProducerId",
       ask: async (nodeId, deadlineMs) => {
-        const answer = await this.#cluster.callNode(nodeId, INIT, (
+        const response = await this.#cluster.callNode(nodeId, INIT, (
           version,
           broker,
         ) => {
@@ -168,8 +168,8 @@ export class TransactionCalls {
             producerEpoch: current?.producerEpoch ?? -1,
           };
         }, { deadlineMs, versionMax: INIT_VERSION_MAX });
-        throwCode(answer.errorCode, "Cannot get a producer id");
-        const { producerId, producerEpoch } = answer;
+        throwCode(response.errorCode, "Cannot get a producer id");
+        const { producerId, producerEpoch } = response;
         return { producerId, producerEpoch };
       },
     });
@@ -185,7 +185,7 @@ export class TransactionCalls {
       ...limits,
       name: "AddPartitionsToTxn",
       ask: async (nodeId, deadlineMs) => {
-        const answer = await this.#cluster.callNode(nodeId, ADD_PARTITIONS, {
+        const response = await this.#cluster.callNode(nodeId, ADD_PARTITIONS, {
           v3AndBelowTransactionalId: this.#transactionalId,
           v3AndBelowProducerId: producer.producerId,
           v3AndBelowProducerEpoch: producer.producerEpoch,
@@ -197,7 +197,7 @@ export class TransactionCalls {
           })),
         }, { deadlineMs, versionMax: ADD_PARTITIONS_VERSION_MAX });
         throwFirst(
-          answer.resultsByTopicV3AndBelow.flatMap((
+          response.resultsByTopicV3AndBelow.flatMap((
             { name, resultsByPartition },
           ) =>
             resultsByPartition.map((result) => ({
@@ -221,12 +221,12 @@ export class TransactionCalls {
       ...limits,
       name: "AddOffsetsToTxn",
       ask: async (nodeId, deadlineMs) => {
-        const answer = await this.#cluster.callNode(nodeId, ADD_OFFSETS, {
+        const response = await this.#cluster.callNode(nodeId, ADD_OFFSETS, {
           transactionalId: this.#transactionalId,
           ...producer,
           groupId,
         }, { deadlineMs });
-        throwCode(answer.errorCode, `Cannot add offsets of group ${groupId}`);
+        throwCode(response.errorCode, `Cannot add offsets of group ${groupId}`);
       },
     });
   }
@@ -248,7 +248,7 @@ export class TransactionCalls {
       name: "TxnOffsetCommit",
       node: this.#groupNode(group.groupId),
       ask: async (nodeId, deadlineMs) => {
-        const answer = await this.#cluster.callNode(
+        const response = await this.#cluster.callNode(
           nodeId,
           OFFSET_COMMIT,
           (version, broker) => {
@@ -269,7 +269,7 @@ export class TransactionCalls {
           { deadlineMs, versionMax },
         );
         throwFirst(
-          answer.topics.flatMap(({ name, partitions }) =>
+          response.topics.flatMap(({ name, partitions }) =>
             partitions.map(({ partitionIndex, errorCode }) => ({
               place: `${name}-${partitionIndex}`,
               errorCode,
@@ -296,7 +296,7 @@ export class TransactionCalls {
     return this.#untilCoordinated({
       name: "EndTxn",
       ask: async (nodeId, deadlineMs) => {
-        const answer = await this.#cluster.callNode(nodeId, END, (
+        const response = await this.#cluster.callNode(nodeId, END, (
           version,
           broker,
         ) => {
@@ -308,11 +308,11 @@ export class TransactionCalls {
           };
         }, { deadlineMs, versionMax });
         throwCode(
-          answer.errorCode,
+          response.errorCode,
           `Cannot ${isCommit ? "commit" : "abort"} the transaction`,
         );
-        if (answer.producerId < 0) return producer;
-        const { producerId, producerEpoch } = answer;
+        if (response.producerId < 0) return producer;
+        const { producerId, producerEpoch } = response;
         return { producerId, producerEpoch };
       },
     });

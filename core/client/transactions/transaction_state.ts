@@ -116,9 +116,9 @@ export class TransactionState {
   }
 
   /** Why a record, or offsets, cannot be part of a transaction now; `null` if they can. */
-  refusalOf(call: string): Error | null {
+  rejectionOf(call: string): Error | null {
     if (this.#phase === "open") return null;
-    return this.#failure ?? this.#refusal(call);
+    return this.#failure ?? this.#rejection(call);
   }
 
   startCommit(): void {
@@ -205,10 +205,10 @@ export class TransactionState {
 
   #expect(call: string, phase: TransactionPhase): void {
     if (this.#phase === phase) return;
-    throw this.#failure ?? this.#refusal(call);
+    throw this.#failure ?? this.#rejection(call);
   }
 
-  #refusal(call: string): KafkaError {
+  #rejection(call: string): KafkaError {
     return new KafkaError(
       "INVALID_TXN_STATE",
       `Cannot ${call} for transactional id ${this.#transactionalId}: ` +

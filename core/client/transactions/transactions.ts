@@ -148,7 +148,7 @@ export class Transactions implements Numbering {
   }
 
   begin(): void {
-    this.#turn.refuseDuring("beginTransaction");
+    this.#turn.rejectDuring("beginTransaction");
     const isNewer = this.#calls.offersEpochPerTransaction &&
       !this.#isEpochShared;
     this.#state.begin(isNewer);
@@ -181,9 +181,9 @@ export class Transactions implements Numbering {
     offsets: readonly OffsetToCommit[],
     group: ConsumerGroupMetadata,
   ): Promise<void> {
-    const refusal = this.#turn.refusalDuring("sendOffsets") ??
-      this.#state.refusalOf("sendOffsets");
-    if (refusal !== null) throw refusal;
+    const rejection = this.#turn.rejectionDuring("sendOffsets") ??
+      this.#state.rejectionOf("sendOffsets");
+    if (rejection !== null) throw rejection;
     checkGroup(group);
     if (offsets.length === 0) return;
     const sending = this.#sendOffsets(offsets, group);
@@ -205,10 +205,10 @@ export class Transactions implements Numbering {
   }
 
   /** Why no record can be sent now; `null` if one can. */
-  refusalOfSend(): Error | null {
+  rejectionOfSend(): Error | null {
     return this.#state.maySend && this.#turn.isFree
       ? null
-      : this.#turn.refusalDuring("send") ?? this.#state.refusalOf("send");
+      : this.#turn.rejectionDuring("send") ?? this.#state.rejectionOf("send");
   }
 
   /** True if batches may leave for a partition; else it is made part of the transaction. */

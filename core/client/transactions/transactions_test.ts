@@ -97,9 +97,9 @@ async function transact(producer: Producer, values: readonly string[]) {
 }
 
 /** A response in which everything has failed with a code. */
-function refuse(errorCode: number): ScriptedAction {
+function reject(errorCode: number): ScriptedAction {
   return {
-    answer: ({ apiKey, body }) => {
+    respond: ({ apiKey, body }) => {
       const topics = body.topicData ?? body.topics ?? body.v3AndBelowTopics;
       const rows = (field: string, list: string, of: string) =>
         // deno-lint-ignore no-explicit-any -- a decoded request
@@ -382,7 +382,7 @@ for (const version of VERSIONS) {
       const p = producer({ "linger.ms": "10000" });
       await p.initTransactions();
       const broker = fake.broker(1);
-      broker.script(apiKeys.Produce, refuse(ErrorCode.INVALID_RECORD));
+      broker.script(apiKeys.Produce, reject(ErrorCode.INVALID_RECORD));
       p.beginTransaction();
       p.sendNoWait({ topic: "t", value: "a" });
       await rejects(p.commitTransaction(), AbortableTransactionError);
@@ -400,7 +400,7 @@ for (const version of VERSIONS) {
       p.beginTransaction();
       fake.broker(1).script(
         apiKeys.TxnOffsetCommit,
-        refuse(
+        reject(
           ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
         ),
       );
@@ -420,7 +420,7 @@ for (const version of VERSIONS) {
       const broker = fake.broker(1);
       for (const pauseMs of [0, 40]) {
         const code = ErrorCode.NOT_ENOUGH_REPLICAS;
-        broker.script(apiKeys.Produce, refuse(code));
+        broker.script(apiKeys.Produce, reject(code));
         const sentCount = broker.seen(apiKeys.Produce).length;
         p.beginTransaction();
         const sending = rejects(p.send({ topic: "t", value: "x" }));
@@ -444,12 +444,12 @@ for (const version of VERSIONS) {
       const p = producer();
       await p.initTransactions();
       p.beginTransaction();
-      const refusal = refuse(ErrorCode.NOT_ENOUGH_REPLICAS);
+      const rejection = reject(ErrorCode.NOT_ENOUGH_REPLICAS);
       const aborting = Promise.withResolvers<void>();
       fake.broker(1).script(apiKeys.Produce, {
-        answer: (request) => {
+        respond: (request) => {
           p.abortTransaction().then(aborting.resolve, aborting.reject);
-          return (refusal as { answer: (r: unknown) => unknown }).answer(
+          return (rejection as { respond: (r: unknown) => unknown }).respond(
             request,
           );
         },
@@ -471,7 +471,7 @@ Deno.test("an abort ends what the coordinator may have opened", async () => {
     fake.broker(1).script(
       apiKeys.AddPartitionsToTxn,
       "closeAfter",
-      refuse(code),
+      reject(code),
     );
     await rejects(
       p.send({ topic: "t", value: "a" }),
@@ -491,7 +491,7 @@ Deno.test("a transaction that outlives transaction.timeout.ms says so", async ()
     await late.send({ topic: "t", value: "a" });
     await sleep(sim.host.clock, 3000);
     const code = ErrorCode.INVALID_PRODUCER_EPOCH;
-    fake.broker(1).script(apiKeys.EndTxn, refuse(code));
+    fake.broker(1).script(apiKeys.EndTxn, reject(code));
     await rejects(late.commitTransaction(), {
       message: /It took 3 s, longer than transaction\.timeout\.ms=2000, so/,
     });
@@ -611,7 +611,7 @@ for (const version of VERSIONS) {
           async ({ fake, transactions, partition, producer }) => {
             const broker = fake.broker(1);
             const code = ErrorCode[name as keyof typeof ErrorCode];
-            broker.script(apiKeys[api], refuse(code));
+            broker.script(apiKeys[api], reject(code));
             const p = producer();
             const job = p.initTransactions().then(() => transactAll(p));
             if (expected === "ends") {
@@ -765,7 +765,7 @@ Deno.test("a consumer waits for offsets that a transaction has not decided yet",
     });
     await p.commitTransaction();
     const unstable: ScriptedAction = {
-      answer: ({ body }) => ({
+      respond: ({ body }) => ({
         groups: [{
           groupId: body.groups[0].groupId,
           topics: [{

@@ -26,7 +26,7 @@ import { openAcl, securedAcl } from "./znode_acl.ts";
 export function brokerZnodes(
   host: ClientHost,
   config: BrokerConfig,
-  trace: (line: string) => void,
+  logger: (line: string) => void,
   login: DigestLogin | null = null,
 ): Promise<ZnodeClient> {
   const key = "zookeeper.set.acl";
@@ -60,8 +60,8 @@ export function brokerZnodes(
         login,
         aclOf: config[key] ? securedAcl : openAcl,
         inFlightMax: config["zookeeper.max.in.flight.requests"],
-        trace,
+        logger,
       }),
-    trace,
+    logger,
   });
 }

@@ -20,7 +20,7 @@ export interface CallPlan<T> {
   /** Reads what follows the reply header of a success. */
   readonly decode: (reader: Reader) => T;
   /** Reads the body of a rejection, where the operation has one. */
-  readonly decodeRefusal?: (reader: Reader) => ZkError | null;
+  readonly decodeRejection?: (reader: Reader) => ZkError | null;
   /** The release of ZooKeeper that brought it; any has it if omitted. */
   readonly since?: Since;
   /** What that release brought, in words. */
@@ -31,7 +31,7 @@ export interface CallPlan<T> {
    * Called with the response's code before the caller gets the response, to set
    * watches.
    */
-  readonly answered?: (errorName: ZkErrorName) => void;
+  readonly onResponse?: (errorName: ZkErrorName) => void;
 }
 
 /** The release that brought a request. */
@@ -94,13 +94,13 @@ export class Call<T = unknown> {
   }
 
   /** @throws {DecodeError} If the response is not this request's. */
-  answer(errorCode: number, reader: Reader): void {
-    const { subject, decode, decodeRefusal, answered } = this.#plan;
+  respond(errorCode: number, reader: Reader): void {
+    const { subject, decode, decodeRejection, onResponse } = this.#plan;
     const errorName = errorCode === 0 ? "OK" : zkErrorName(errorCode);
-    answered?.(errorName);
+    onResponse?.(errorName);
     if (errorName === "OK") return this.#succeed(() => decode(reader));
-    const refusal = reader.remaining > 0 ? decodeRefusal?.(reader) : null;
-    this.#reject(refusal ?? new ZkError(errorName, subject));
+    const rejection = reader.remaining > 0 ? decodeRejection?.(reader) : null;
+    this.#reject(rejection ?? new ZkError(errorName, subject));
   }
 
   /** A body may tell of a rejection, too: that of a multi does. */

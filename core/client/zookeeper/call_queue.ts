@@ -92,7 +92,7 @@ export class CallQueue {
    * @returns When the request was sent, and whether the server ends the connection now.
    * @throws {DecodeError} If it is not the response that is due.
    */
-  answer(
+  respond(
     xid: number,
     errorCode: number,
     reader: Reader,
@@ -101,7 +101,7 @@ export class CallQueue {
     if (call?.xid !== xid) {
       throw new DecodeError(`got response ${xid}, expected ${call?.xid}`, 0);
     }
-    call.answer(errorCode, reader);
+    call.respond(errorCode, reader);
     this.#inFlight.shift();
     const isLast = call === this.#question && errorCode === UNKNOWN;
     if (call === this.#question) this.#question = null;

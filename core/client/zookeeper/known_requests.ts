@@ -66,7 +66,7 @@ export class KnownRequests {
     const call = new Call({
       ...QUESTIONS[since],
       subject: `requests of ZooKeeper ${since}`,
-      answered: (name: ZkErrorName) =>
+      onResponse: (name: ZkErrorName) =>
         void this.#known.set(since, name !== "UNIMPLEMENTED"),
     });
     call.promise.catch((error) => {

@@ -14,7 +14,7 @@
 // session without saying why, so during an outage the check is tried on new sessions.
 // A session that has seen a higher zxid than the servers have is given up.
 
-import { ERROR, INFO, type Trace } from "../../platform/base/trace.ts";
+import { ERROR, INFO, type Logger } from "../../platform/base/logger.ts";
 import type {
   CreateMode,
   ReconnectCheck,
@@ -34,7 +34,7 @@ export interface LastingOptions {
   /** Begins a session; retried for as long as it fails. */
   readonly open: () => Promise<ZnodeClient>;
   /** One line for what an operator should know. */
-  readonly trace: Trace;
+  readonly logger: Logger;
 }
 
 /** Between two tries to begin a session. */
@@ -175,13 +175,13 @@ class LastingZnodes implements ZnodeClient {
         case "connected":
           return void this.#resume();
         case "disconnected":
-          this.#options.trace("The connection to the coordinator was lost");
+          this.#options.logger("The connection to the coordinator was lost");
           this.#probeLater();
           return this.#disconnected();
         case "expired":
         case "closed":
           this.#disconnected();
-          this.#options.trace(
+          this.#options.logger(
             "The session with the coordinator has expired; a new one begins",
           );
           void this.#renew();
@@ -190,7 +190,7 @@ class LastingZnodes implements ZnodeClient {
   }
 
   async #renew(): Promise<void> {
-    const { clock, open, trace } = this.#options;
+    const { clock, open, logger } = this.#options;
     this.#stopListening();
     let lastProblem = "";
     while (!this.#isClosed) {
@@ -202,7 +202,7 @@ class LastingZnodes implements ZnodeClient {
         return await this.#resume();
       } catch (error) {
         const problem = error instanceof Error ? error.message : String(error);
-        if (problem !== lastProblem) trace(problem);
+        if (problem !== lastProblem) logger(problem);
         lastProblem = problem;
         await new Promise<void>((done) => clock.after(RETRY_MS, done));
       }
@@ -261,7 +261,7 @@ class LastingZnodes implements ZnodeClient {
       rejection = `Cannot check the coordinator's data: ${reason}`;
     }
     if (rejection !== null && rejection !== this.#rejection) {
-      this.#options.trace(rejection, ERROR);
+      this.#options.logger(rejection, ERROR);
     }
     this.#rejection = rejection;
     return rejection === null;
@@ -269,7 +269,7 @@ class LastingZnodes implements ZnodeClient {
 
   #connected(): void {
     if (this.#isConnected) return;
-    this.#options.trace("Connected to the coordinator again", INFO);
+    this.#options.logger("Connected to the coordinator again", INFO);
     this.#isConnected = true;
     for (const wake of this.#waiting.splice(0)) wake();
     this.#tell("connected");

@@ -35,7 +35,7 @@ async function withZnodes(
           connect: "127.0.0.1:2181/made/on/the/way",
           timeoutMs: 4000,
         }),
-      trace: () => {},
+      logger: () => {},
     });
     const states: string[] = [];
     znodes.onState((state) => states.push(state));
@@ -102,10 +102,10 @@ Deno.test("who closes it does not wait for a coordinator that is away", () =>
     await given.server.stop();
     const waiting = znodes.get("/");
     const startMs = host.clock.monotonicMs();
-    const refused = rejects(waiting, { errorName: "SESSION_EXPIRED" });
+    const rejected = rejects(waiting, { errorName: "SESSION_EXPIRED" });
     await sleep(host.clock, 10);
     await znodes.close();
-    await refused;
+    await rejected;
     equal(host.clock.monotonicMs() - startMs < 100, true);
     given.server = await startServer(host);
   }));

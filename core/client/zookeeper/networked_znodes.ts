@@ -36,7 +36,7 @@ export async function connectZnodes(
     // Only a warning, so it neither delays nor fails the session.
     openZnodes(client).then((paths) => {
       if (paths.length === 0) return;
-      options.trace?.(
+      options.logger?.(
         `Znodes created before zookeeper.set.acl=true are still open to anyone (${
           paths.join(", ")
         }): run "kq zk secure"`,

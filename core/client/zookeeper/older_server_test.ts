@@ -42,7 +42,7 @@ async function relay(host: Host): Promise<number[]> {
         if (!isFirst) asked.push(opCode);
         const inside = opCode === OpCode.multi ? view.getInt32(8) : opCode;
         if (!isFirst && inside > 0 && !KNOWN.has(inside)) {
-          await client.write(refusalOf(view.getInt32(0)));
+          await client.write(rejectionOf(view.getInt32(0)));
           break;
         }
         const out = new Writer();
@@ -73,7 +73,7 @@ async function pass(from: Connection, to: Connection): Promise<void> {
   to.close();
 }
 
-function refusalOf(xid: number): Uint8Array {
+function rejectionOf(xid: number): Uint8Array {
   const out = new Writer();
   out.int32(16);
   out.int32(xid);
@@ -190,8 +190,8 @@ Deno.test("a request that no server takes says so, and is not asked again and ag
         connect: `127.0.0.1:${SERVER.port}`,
         timeoutMs: 6000,
       });
-    const trace = () => {};
-    const znodes = await lastingZnodes({ clock: host.clock, open, trace });
+    const logger = () => {};
+    const znodes = await lastingZnodes({ clock: host.clock, open, logger });
     const error = await znodes.create("/l", new Uint8Array(2e6), "persistent")
       .catch((thrown) => thrown);
     ok(error instanceof RequestTooLargeError);

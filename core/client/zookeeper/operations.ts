@@ -173,12 +173,12 @@ export function remove(path: string, version: number): CallPlan<void> {
  * Sets a read's watch: called with the response's code before the response is
  * delivered.
  */
-export type Answered = ((errorName: ZkErrorName) => void) | undefined;
+export type TimedResponse = ((errorName: ZkErrorName) => void) | undefined;
 
 function read<T>(
   opCode: number,
   path: string,
-  answered: Answered,
+  onResponse: TimedResponse,
   decode: (reader: Reader) => T,
 ): CallPlan<T> {
   return {
@@ -186,26 +186,26 @@ function read<T>(
     subject: path,
     encode: (writer) => {
       writeText(writer, path);
-      writer.bool(answered !== undefined);
+      writer.bool(onResponse !== undefined);
     },
     decode,
-    answered,
+    onResponse,
   };
 }
 
-export function exists(path: string, answered?: Answered) {
-  return read(OpCode.exists, path, answered, readStat);
+export function exists(path: string, onResponse?: TimedResponse) {
+  return read(OpCode.exists, path, onResponse, readStat);
 }
 
-export function getData(path: string, answered?: Answered) {
-  return read(OpCode.getData, path, answered, (reader) => {
+export function getData(path: string, onResponse?: TimedResponse) {
+  return read(OpCode.getData, path, onResponse, (reader) => {
     const { data, stat } = juteCodec(getDataResponse).decode(reader);
     return { data: data ?? new Uint8Array(0), stat: toZnodeStat(stat) };
   });
 }
 
-export function getChildren(path: string, answered?: Answered) {
-  return read(OpCode.getChildren2, path, answered, (reader) => {
+export function getChildren(path: string, onResponse?: TimedResponse) {
+  return read(OpCode.getChildren2, path, onResponse, (reader) => {
     const { children, stat } = juteCodec(getChildren2Response).decode(reader);
     return { names: [...children], stat: toZnodeStat(stat) };
   });
@@ -300,7 +300,7 @@ export function whoAmI(): CallPlan<
 export function addWatch(
   path: string,
   isRecursive: boolean,
-  answered: Answered,
+  onResponse: TimedResponse,
 ): CallPlan<void> {
   return {
     opCode: OpCode.addWatch,
@@ -311,7 +311,7 @@ export function addWatch(
         mode: isRecursive ? 1 : 0,
       }),
     decode: () => {},
-    answered,
+    onResponse,
     since: "3.6",
     brought: "persistent watches",
   };
@@ -392,7 +392,7 @@ function multiPlan(
       writeMultiHeader(writer, -1, true);
     },
     decode: (reader) => decodeResults(reader, steps),
-    decodeRefusal: (reader) => firstFailure(reader, steps),
+    decodeRejection: (reader) => firstFailure(reader, steps),
   };
 }
 
@@ -424,7 +424,7 @@ function encodeStep(writer: Writer, step: Step, isOld: boolean): void {
 /** @throws {ZkError} The first that failed: ZooKeeper answers a failed multi with code 0. */
 function decodeResults(reader: Reader, steps: readonly Step[]): StepResult[] {
   const results: StepResult[] = [];
-  let refusal: ZkError | null = null;
+  let rejection: ZkError | null = null;
   for (let index = 0;; index++) {
     const { type, done } = juteCodec(multiHeader).decode(reader);
     if (done) break;
@@ -433,7 +433,7 @@ function decodeResults(reader: Reader, steps: readonly Step[]): StepResult[] {
       case OpCode.error: {
         const name = zkErrorName(reader.int32());
         const isCause = name !== "OK" && name !== "RUNTIME_INCONSISTENCY";
-        if (isCause) refusal ??= new ZkError(name, path, index);
+        if (isCause) rejection ??= new ZkError(name, path, index);
         break;
       }
       case OpCode.create:
@@ -449,7 +449,7 @@ function decodeResults(reader: Reader, steps: readonly Step[]): StepResult[] {
         results.push({ path, stat: null });
     }
   }
-  if (refusal !== null) throw refusal;
+  if (rejection !== null) throw rejection;
   return results;
 }
 

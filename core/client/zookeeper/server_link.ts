@@ -117,11 +117,11 @@ export class ServerLink {
         `${this.server} is not serving clients at the moment`,
       );
     }
-    const answer = juteCodec(connectResponse).decode(new Reader(frame));
+    const reply = juteCodec(connectResponse).decode(new Reader(frame));
     return {
-      sessionId: answer.sessionId,
-      password: answer.passwd?.slice() ?? new Uint8Array(0),
-      timeoutMs: answer.timeOut,
+      sessionId: reply.sessionId,
+      password: reply.passwd?.slice() ?? new Uint8Array(0),
+      timeoutMs: reply.timeOut,
     };
   }
 
@@ -158,9 +158,9 @@ export class ServerLink {
       const reader = new Reader(frame);
       reader.position = ERROR_POSITION;
       if (reader.int32() !== 0) throw new ZkError("AUTH_FAILED", subject);
-      const answer = juteCodec(setSaslResponse).decode(reader).token;
+      const reply = juteCodec(setSaslResponse).decode(reader).token;
       try {
-        token = client.next(answer ?? new Uint8Array(0));
+        token = client.next(reply ?? new Uint8Array(0));
       } catch (error) {
         if (!(error instanceof SaslError)) throw error;
         throw new ZkError("AUTH_FAILED", `${subject}: ${error.message}`);

@@ -50,7 +50,7 @@ export interface SessionOptions {
   /** Requests on their way at once; others wait. */
   readonly inFlightMax?: number;
   /** The largest response that is accepted. */
-  readonly answerMaxBytes?: number;
+  readonly responseMaxBytes?: number;
   /** The credentials for each server. */
   readonly login?: DigestLogin | null;
 }
@@ -59,7 +59,7 @@ const PING_MAX_MS = 10_000;
 const CONNECT_MIN_MS = 200;
 /** How long the end of a session is waited for. */
 const CLOSE_MS = 1500;
-const ANSWER_MAX_BYTES = 64 * 1024 * 1024;
+const RESPONSE_MAX_BYTES = 64 * 1024 * 1024;
 
 const EVENT_TYPES = new Map<number, WatchEvent["type"]>([
   [1, "created"],
@@ -98,7 +98,7 @@ export class Session {
   #lastSentMs = 0;
   #pingSentMs = 0;
   /** When the newest request that has a response was sent. */
-  #answeredMs = -Infinity;
+  #respondedMs = -Infinity;
   #connectedMs = 0;
   #stopTimer = () => {};
   #stopHolding = () => {};
@@ -149,7 +149,7 @@ export class Session {
    * here.
    */
   get livesUntilMs(): number {
-    return this.#answeredMs + this.#timeoutMs * SILENCE_SHARE;
+    return this.#respondedMs + this.#timeoutMs * SILENCE_SHARE;
   }
 
   /** Begins to look for a server; once. */
@@ -216,11 +216,11 @@ export class Session {
       try {
         await this.#serve(address);
       } catch (error) {
-        const isRefused = isZkError(error, "AUTH_FAILED");
-        if (!isRefused && !isNetworkFailure(error)) throw error;
+        const isRejected = isZkError(error, "AUTH_FAILED");
+        if (!isRejected && !isNetworkFailure(error)) throw error;
         this.lastFailure = error;
         // Another server knows no other password.
-        if (isRefused) return this.#end("closed", "AUTH_FAILED");
+        if (isRejected) return this.#end("closed", "AUTH_FAILED");
       }
       this.#linkLost();
     }
@@ -234,7 +234,7 @@ export class Session {
     );
     const link = await ServerLink.open(this.#host, address, {
       timeoutMs,
-      frameMaxBytes: this.#options.answerMaxBytes ?? ANSWER_MAX_BYTES,
+      frameMaxBytes: this.#options.responseMaxBytes ?? RESPONSE_MAX_BYTES,
     });
     if (this.#isOver) return link.close();
     this.#link = link;
@@ -251,7 +251,7 @@ export class Session {
       if (granted.timeoutMs <= 0) return this.#end("expired");
       this.#ticket = granted;
       this.#timeoutMs = granted.timeoutMs;
-      this.#answeredMs = sentMs;
+      this.#respondedMs = sentMs;
       const { login } = this.#options;
       if (login) await link.logIn(this.#host, login);
       this.#connected(link);
@@ -326,15 +326,15 @@ export class Session {
       case OwnXid.event:
         return this.#event(reader);
       case OwnXid.ping:
-        this.#answeredMs = Math.max(this.#answeredMs, this.#pingSentMs);
+        this.#respondedMs = Math.max(this.#respondedMs, this.#pingSentMs);
         return;
       case OwnXid.auth:
         return this.#proved(errorCode);
       case OwnXid.watches:
         return;
     }
-    const { sentMs, isLast } = this.#calls.answer(xid, errorCode, reader);
-    this.#answeredMs = Math.max(this.#answeredMs, sentMs);
+    const { sentMs, isLast } = this.#calls.respond(xid, errorCode, reader);
+    this.#respondedMs = Math.max(this.#respondedMs, sentMs);
     if (isLast) this.#link?.close();
   }
 
@@ -394,7 +394,7 @@ export class Session {
     errorName: ZkErrorName = "SESSION_EXPIRED",
   ): void {
     if (this.#isOver) return;
-    this.#answeredMs = -Infinity;
+    this.#respondedMs = -Infinity;
     this.#stopTimer();
     this.#stopHolding();
     this.#tell(state);

@@ -81,19 +81,21 @@ export class WatchRegistry {
 
   /** Those who have to hear of an event, each once; one-shot watches end. */
   take({ type, path }: WatchEvent): Set<WatchRun> {
-    const told = new Set<WatchRun>();
+    const notified = new Set<WatchRun>();
     for (const kind of ENDED[type]) {
-      for (const run of this.#byKind[kind].get(path) ?? []) told.add(run);
+      for (const run of this.#byKind[kind].get(path) ?? []) notified.add(run);
       this.#byKind[kind].delete(path);
     }
-    for (const run of this.#byKind.persistent.get(path) ?? []) told.add(run);
+    for (const run of this.#byKind.persistent.get(path) ?? []) {
+      notified.add(run);
+    }
     if (type === "childrenChanged" || this.#byKind.recursive.size === 0) {
-      return told;
+      return notified;
     }
     for (let at: string | null = path; at !== null; at = above(at)) {
-      for (const run of this.#byKind.recursive.get(at) ?? []) told.add(run);
+      for (const run of this.#byKind.recursive.get(at) ?? []) notified.add(run);
     }
-    return told;
+    return notified;
   }
 
   /** Everything that is watched, in portions that a server takes as one request. */

@@ -1,7 +1,11 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { type WatchEvent, WatchRegistry } from "./watch_registry.ts";
 
-function told(watches: WatchRegistry, type: WatchEvent["type"], path: string) {
+function notified(
+  watches: WatchRegistry,
+  type: WatchEvent["type"],
+  path: string,
+) {
   return watches.take({ type, path }).size;
 }
 
@@ -10,17 +14,17 @@ Deno.test("an event ends the one-shot watches that it is for, and no others", ()
   const run = () => {};
   watches.add("data", "/a", run);
   watches.add("child", "/a", run);
-  equal(told(watches, "childrenChanged", "/b"), 0);
-  equal(told(watches, "childrenChanged", "/a"), 1);
-  equal(told(watches, "childrenChanged", "/a"), 0);
-  equal(told(watches, "dataChanged", "/a"), 1);
+  equal(notified(watches, "childrenChanged", "/b"), 0);
+  equal(notified(watches, "childrenChanged", "/a"), 1);
+  equal(notified(watches, "childrenChanged", "/a"), 0);
+  equal(notified(watches, "dataChanged", "/a"), 1);
   watches.add("data", "/a", run);
   watches.add("child", "/a", run);
   // A deletion is for both, and told once.
-  equal(told(watches, "deleted", "/a"), 1);
+  equal(notified(watches, "deleted", "/a"), 1);
   watches.add("exist", "/new", run);
-  equal(told(watches, "created", "/new"), 1);
-  equal(told(watches, "created", "/new"), 0);
+  equal(notified(watches, "created", "/new"), 1);
+  equal(notified(watches, "created", "/new"), 0);
 });
 
 Deno.test("lasting watches stay; recursive ones hear of all below, save of lists of children", () => {
@@ -29,16 +33,16 @@ Deno.test("lasting watches stay; recursive ones hear of all below, save of lists
   watches.add("persistent", "/a", run);
   watches.add("recursive", "/a", other);
   for (let round = 0; round < 2; round++) {
-    equal(told(watches, "dataChanged", "/a"), 2);
-    equal(told(watches, "childrenChanged", "/a"), 1);
-    equal(told(watches, "created", "/a/b/c"), 1);
-    equal(told(watches, "created", "/ab"), 0);
+    equal(notified(watches, "dataChanged", "/a"), 2);
+    equal(notified(watches, "childrenChanged", "/a"), 1);
+    equal(notified(watches, "created", "/a/b/c"), 1);
+    equal(notified(watches, "created", "/ab"), 0);
   }
   watches.add("recursive", "/", run);
-  equal(told(watches, "deleted", "/x"), 1);
+  equal(notified(watches, "deleted", "/x"), 1);
   equal(watches.remove("recursive", "/a", other), true);
   equal(watches.remove("recursive", "/a", other), false);
-  equal(told(watches, "created", "/a/b"), 1);
+  equal(notified(watches, "created", "/a/b"), 1);
 });
 
 Deno.test("portions hold every path once, and no more bytes than a server takes", () => {

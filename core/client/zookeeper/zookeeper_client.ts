@@ -45,7 +45,7 @@ export interface ZooKeeperOptions {
   /** How long a first server is looked for; the session timeout if omitted. */
   readonly connectTimeoutMs?: number;
   /** Called with one line if no server grants a session for several seconds. */
-  readonly trace?: (line: string) => void;
+  readonly logger?: (line: string) => void;
   readonly inFlightMax?: number;
   /** Proven on each server before anything else. */
   readonly credentials?: readonly Credentials[];
@@ -103,7 +103,7 @@ export async function connectZooKeeper(
   const cancelWord = host.clock.after(SLOW_MS, () => {
     const reason = session.lastFailure?.message ?? "no answer yet";
     const addresses = servers.map(serverText).join(", ");
-    options.trace?.(`waiting for ZooKeeper at ${addresses}: ${reason}`);
+    options.logger?.(`waiting for ZooKeeper at ${addresses}: ${reason}`);
   });
   const isConnected = await firstConnection(host, session, limitMs);
   cancelWord();
@@ -319,9 +319,9 @@ export class ZooKeeperClient {
       ),
     );
     return await Promise.all(results.map(async ({ path, stat }, index) => {
-      const isUntold = stat === null && steps[index].kind === "create";
+      const isStatMissing = stat === null && steps[index].kind === "create";
       // It may have been deleted by a later step.
-      const known = isUntold
+      const known = isStatMissing
         ? await this.#statOf(path).catch(nullWhereGone)
         : stat;
       return { path: this.#inner(path), stat: known };
@@ -410,7 +410,7 @@ export class ZooKeeperClient {
     kind: OneShotKind,
     at: string,
     watch: ZnodeWatcher | undefined,
-  ): operations.Answered {
+  ): operations.TimedResponse {
     const run = this.#runOf(watch);
     return run && ((errorName) => {
       if (errorName === "OK") this.#session.watches.add(kind, at, run);

@@ -59,14 +59,14 @@ Deno.test("a read that waits shows what held when it was asked, not a commit tha
     const events: unknown[] = [];
     const note = (event: unknown) => events.push(event);
     // All in one turn of the event loop.
-    const answers = [
+    const responses = [
       Promise.resolve(commit(test, 1)).then(() => note("first commit")),
       read(test).then(note),
       Promise.resolve(commit(test, 2)).then(() => note("second commit")),
       read(test).then(note),
     ];
     deepStrictEqual(events, [], "nothing is durable yet");
-    await Promise.all(answers);
+    await Promise.all(responses);
     deepStrictEqual(events, ["first commit", 1, "second commit", 2]);
     test.coordinator.close();
     await test.logDirs.close();
@@ -84,13 +84,13 @@ Deno.test("an append that fails refuses its commit alone, and leaves the offset 
     });
     await commit(test, 1);
     isFull = true;
-    let refusal: unknown;
+    let rejection: unknown;
     try {
       await commit(test, 2);
     } catch (error) {
-      refusal = error;
+      rejection = error;
     }
-    strictEqual((refusal as KafkaError).errorName, "NOT_COORDINATOR");
+    strictEqual((rejection as KafkaError).errorName, "NOT_COORDINATOR");
     strictEqual(await read(test), 1);
     isFull = false;
     await commit(test, 3);

@@ -61,7 +61,7 @@ export interface GroupCoordinatorOptions {
   readonly restoringIn?: (shard: GroupShard) => readonly string[];
   /** Reaches the share coordinators. */
   readonly shareState: ShareStateAdmin;
-  readonly trace: (line: string) => void;
+  readonly logger: (line: string) => void;
 }
 
 export class GroupCoordinator {
@@ -79,7 +79,7 @@ export class GroupCoordinator {
   constructor(options: GroupCoordinatorOptions) {
     this.host = options.host;
     this.#options = options;
-    const { host, config, partitionCount, topics, trace } = options;
+    const { host, config, partitionCount, topics, logger } = options;
     this.#deletions = new TopicDeletions({
       hasTopic: options.hasTopic,
       onDeleted: (shard) => this.#cleaner.add(shard),
@@ -88,7 +88,7 @@ export class GroupCoordinator {
       clock: host.clock,
       deletions: this.#deletions,
       saveOffsets: options.saveOffsets,
-      trace,
+      logger,
     });
     this.#shards = new Shards({
       host,
@@ -96,7 +96,7 @@ export class GroupCoordinator {
       partitionCount,
       loadBufferBytes: () => this.config["offsets.load.buffer.size"],
       onLoaded: (shard) => this.#begin(shard),
-      trace,
+      logger,
     });
     this.consumer = new ConsumerGroups({
       host,
@@ -108,7 +108,7 @@ export class GroupCoordinator {
         group.beginSessions(shard.now());
         rebalanceClassic(this, shard, group);
       },
-      trace,
+      logger,
     });
     this.share = new ShareGroups({
       clock: host.clock,
@@ -117,7 +117,7 @@ export class GroupCoordinator {
       view: topics,
       shardOf: (groupId) => this.shardOf(groupId),
       admin: options.shareState,
-      trace,
+      logger,
     });
   }
 
@@ -284,7 +284,7 @@ export class GroupCoordinator {
         }
       } catch (error) {
         if (!(error instanceof KafkaError)) throw error;
-        this.#options.trace(
+        this.#options.logger(
           `Cannot expire offsets of ${OFFSETS_TOPIC}-${shard.partition}: ${error.message}`,
         );
       }

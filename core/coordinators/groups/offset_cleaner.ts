@@ -23,7 +23,7 @@ export interface OffsetCleanerOptions {
   readonly clock: Clock;
   readonly deletions: TopicDeletions;
   readonly saveOffsets?: SaveOffsets;
-  readonly trace: (line: string) => void;
+  readonly logger: (line: string) => void;
 }
 
 export class OffsetCleaner {
@@ -96,7 +96,7 @@ export class OffsetCleaner {
     if (this.#failing.has(shard)) return;
     this.#failing.add(shard);
     const reason = error instanceof Error ? error.message : String(error);
-    this.#options.trace(
+    this.#options.logger(
       `Cannot remove the offsets of deleted topics from ${shard.log.name}, retrying: ${reason}`,
     );
   }

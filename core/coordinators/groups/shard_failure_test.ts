@@ -307,10 +307,10 @@ for (const callNumber of [1, 2, 3, 4, 5]) {
         `${errorCode}`,
       );
       // Not a response from what may not be on the disk, and none that is empty.
-      const answer = await sendFetch(client);
+      const result = await sendFetch(client);
       ok(
-        answer === -1 - ErrorCode.NOT_COORDINATOR || answer === acknowledged,
-        `${answer}`,
+        result === -1 - ErrorCode.NOT_COORDINATOR || result === acknowledged,
+        `${result}`,
       );
     });
     sim.crash("power");

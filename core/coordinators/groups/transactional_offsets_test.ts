@@ -248,7 +248,7 @@ Deno.test("offsets and groups that a transaction may still change do not expire"
 });
 
 /** The name of the error that a commit is refused with; "" where it is not. */
-async function refusal(test: TestCoordinator, by: Partial<Committer>) {
+async function rejection(test: TestCoordinator, by: Partial<Committer>) {
   try {
     await hold(test, 1, { offset: 1, by });
     return "";
@@ -260,7 +260,7 @@ async function refusal(test: TestCoordinator, by: Partial<Committer>) {
 Deno.test("a transaction commits for the member and generation that it says, of a classic group", async () => {
   await withCoordinator(764, async (test) => {
     strictEqual(
-      await refusal(test, { generationIdOrMemberEpoch: 1, memberId: "m" }),
+      await rejection(test, { generationIdOrMemberEpoch: 1, memberId: "m" }),
       "ILLEGAL_GENERATION",
       "there is no group",
     );
@@ -271,10 +271,10 @@ Deno.test("a transaction commits for the member and generation that it says, of 
       groupInstanceId: "i",
     };
     // A member that is about to be given its part has the generation already.
-    strictEqual(await refusal(test, joining), "");
+    strictEqual(await rejection(test, joining), "");
     await testSync(test, { memberId, generationId: 1 }, { [memberId]: "x" });
-    strictEqual(await refusal(test, joining), "");
-    strictEqual(await refusal(test, {}), "", "older clients do not say");
+    strictEqual(await rejection(test, joining), "");
+    strictEqual(await rejection(test, {}), "", "older clients do not say");
     const cases: [Partial<Committer>, string][] = [
       [{ ...joining, generationIdOrMemberEpoch: 0 }, "ILLEGAL_GENERATION"],
       [{ ...joining, generationIdOrMemberEpoch: 2 }, "ILLEGAL_GENERATION"],
@@ -284,7 +284,7 @@ Deno.test("a transaction commits for the member and generation that it says, of 
       [{ generationIdOrMemberEpoch: 1, memberId: "x" }, "UNKNOWN_MEMBER_ID"],
     ];
     for (const [by, expected] of cases) {
-      strictEqual(await refusal(test, by), expected, JSON.stringify(by));
+      strictEqual(await rejection(test, by), expected, JSON.stringify(by));
     }
   });
 });
@@ -296,10 +296,10 @@ Deno.test("commits in transactions do not show that a member lives", async () =>
     const by = { memberId, generationIdOrMemberEpoch: 1 };
     for (let i = 0; i < 3; i++) {
       await sleep(sim.host.clock, 3000);
-      strictEqual(await refusal(test, by), "");
+      strictEqual(await rejection(test, by), "");
     }
     await sleep(sim.host.clock, 3000);
-    strictEqual(await refusal(test, by), "UNKNOWN_MEMBER_ID");
+    strictEqual(await rejection(test, by), "UNKNOWN_MEMBER_ID");
   });
 });
 

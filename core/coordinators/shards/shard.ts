@@ -11,7 +11,7 @@
 // failed append leaves the state unchanged. Reads also respond only once everything
 // they may have seen is durable.
 
-import { ERROR, INFO, type Trace } from "../../platform/base/trace.ts";
+import { ERROR, INFO, type Logger } from "../../platform/base/logger.ts";
 import type { Host } from "../../platform/host/host.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { loadShard } from "./load_shard.ts";
@@ -37,7 +37,7 @@ export interface ShardOptions<S, R> {
    * a new shard has to be loaded from the log.
    */
   readonly onFailed: (shard: Shard<S, R>) => void;
-  readonly trace: Trace;
+  readonly logger: Logger;
 }
 
 type Phase = "loading" | "active" | "failed" | "unloaded";
@@ -81,7 +81,7 @@ export class Shard<S, R> {
 
   /** Reads the partition's log into the state; until it is done callers are sent away. */
   async load(): Promise<void> {
-    const { host, log, content, loadBufferBytes, trace } = this.#options;
+    const { host, log, content, loadBufferBytes, logger } = this.#options;
     const startMs = host.clock.monotonicMs();
     try {
       let recordCount = 0;
@@ -93,7 +93,7 @@ export class Shard<S, R> {
           fromOffset: offset,
           bufferBytes: loadBufferBytes,
           isWanted: () => this.#phase === "loading",
-          report: trace,
+          report: logger,
         });
         recordCount += loaded.recordCount;
         offset = loaded.endOffset;
@@ -104,7 +104,7 @@ export class Shard<S, R> {
       this.#options.onLoaded(this);
       this.loadMs = Math.round(host.clock.monotonicMs() - startMs);
       if (recordCount > 0) {
-        trace(
+        logger(
           `Loaded ${
             content.count(this.state)
           } ${content.name} from ${recordCount} records of ${log.name} in ${this.loadMs} ms`,
@@ -114,7 +114,10 @@ export class Shard<S, R> {
     } catch (error) {
       if (this.#phase !== "loading") return;
       const reason = error instanceof Error ? error.message : String(error);
-      trace(`Cannot load the ${content.name} of ${log.name}: ${reason}`, ERROR);
+      logger(
+        `Cannot load the ${content.name} of ${log.name}: ${reason}`,
+        ERROR,
+      );
       this.#fail();
     }
   }
@@ -137,16 +140,16 @@ export class Shard<S, R> {
   /** Another broker leads the partition, or none: all who wait are sent away. */
   unload(): void {
     this.#phase = "unloaded";
-    this.#sendAway();
+    this.#evictMembers();
   }
 
   #fail(): void {
     this.#phase = "failed";
-    this.#sendAway();
+    this.#evictMembers();
     this.#options.onFailed(this);
   }
 
-  #sendAway(): void {
+  #evictMembers(): void {
     this.timers.cancelAll();
     this.#options.content.abandon(this.state);
   }
@@ -246,8 +249,8 @@ export class Shard<S, R> {
       // What was applied may never become durable: the state is no longer the log's.
       (error) => {
         if (this.#phase !== "active") return;
-        const { content, log, trace } = this.#options;
-        trace(
+        const { content, log, logger } = this.#options;
+        logger(
           `The ${content.name} of ${log.name} are reloaded: ${error.message}`,
         );
         this.#fail();

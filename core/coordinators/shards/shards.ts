@@ -27,7 +27,7 @@ export interface ShardsOptions<S, R> {
   readonly loadBufferBytes: () => number;
   /** Called when the state of a shard is complete, before any request sees it. */
   readonly onLoaded: (shard: Shard<S, R>) => void;
-  readonly trace: (line: string) => void;
+  readonly logger: (line: string) => void;
 }
 
 export class Shards<S, R> {
@@ -75,7 +75,7 @@ export class Shards<S, R> {
   }
 
   #load(log: ShardLog, retryMs: number): Promise<void> {
-    const { host, content, loadBufferBytes, onLoaded, trace } = this.#options;
+    const { host, content, loadBufferBytes, onLoaded, logger } = this.#options;
     const shard = new Shard({
       host,
       log,
@@ -83,7 +83,7 @@ export class Shards<S, R> {
       loadBufferBytes: loadBufferBytes(),
       onLoaded,
       onFailed: (failed) => this.#loadAgain(failed, log, retryMs),
-      trace,
+      logger,
     });
     this.#shards.set(log.partition, shard);
     return shard.load();

@@ -108,7 +108,7 @@ async function withShards(
       partitionCount: () => PARTITION_COUNT,
       loadBufferBytes: () => 100,
       onLoaded: (shard) => loaded.push(shard),
-      trace: (line) => lines.push(line),
+      logger: (line) => lines.push(line),
     });
     const logs = [0, 1, 2].map((partition) => logOf(logDirs, partition));
     await run({ host, shards, loaded, lines, logs });
@@ -193,10 +193,10 @@ Deno.test("a shard is abandoned where its append may be lost, and read anew", as
     shard.append(["a"]);
     isLost = true;
     shard.append(["a"]);
-    const told = await new Promise<KafkaError | null>((tell) =>
+    const reported = await new Promise<KafkaError | null>((tell) =>
       shard.whenDurable(tell)
     );
-    strictEqual(told?.errorName, "COORDINATOR_NOT_AVAILABLE");
+    strictEqual(reported?.errorName, "COORDINATOR_NOT_AVAILABLE");
     ok(shard.state.isAbandoned);
     throws(() => shard.assertActive(), named("COORDINATOR_NOT_AVAILABLE"));
     await sleep(host.clock, 200);

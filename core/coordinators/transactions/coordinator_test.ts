@@ -188,7 +188,7 @@ Deno.test("a producer that begins aborts what its predecessor left open, and fen
 
 Deno.test("a predecessor's markers that take their time mean: come again", () =>
   withTransactions(903, {
-    answerMarkers: () => new Promise(() => {}),
+    respondToMarkers: () => new Promise(() => {}),
   }, async (test) => {
     const before = await init(test);
     add(test, before, [A0]);
@@ -227,13 +227,13 @@ Deno.test("a producer that runs out of epochs gets another id, and may ask for i
   }));
 
 Deno.test("markers are written again until each partition has its own", () => {
-  const answers = [
+  const responses = [
     [ErrorCode.NOT_LEADER_OR_FOLLOWER, ErrorCode.NONE],
     [ErrorCode.NOT_ENOUGH_REPLICAS],
     [ErrorCode.NONE],
   ];
   return withTransactions(905, {
-    answerMarkers: () => Promise.resolve(answers.shift()!),
+    respondToMarkers: () => Promise.resolve(responses.shift()!),
   }, async (test, host) => {
     const producer = await init(test);
     add(test, producer);
@@ -262,7 +262,7 @@ Deno.test("markers are written again until each partition has its own", () => {
 Deno.test("a marker writer that throws, or rejects, is asked again", () => {
   let calls = 0;
   return withTransactions(906, {
-    answerMarkers: () => {
+    respondToMarkers: () => {
       calls++;
       if (calls === 1) throw new Error("no socket");
       return calls === 2 ? Promise.reject(new Error("reset")) : [0];
@@ -283,7 +283,7 @@ Deno.test("a partition that takes no marker is asked less and less often", () =>
   const askedMs: number[] = [];
   let clock: Host["clock"] | null = null;
   return withTransactions(917, {
-    answerMarkers: () => {
+    respondToMarkers: () => {
       askedMs.push(clock!.monotonicMs());
       return [ErrorCode.NOT_LEADER_OR_FOLLOWER];
     },
@@ -303,7 +303,7 @@ Deno.test("a partition that takes no marker is asked less and less often", () =>
 Deno.test("a partition that is gone needs no marker; one that is unknown for now does", () => {
   const gone = new Set<string>();
   return withTransactions(907, {
-    answerMarkers: (_marker, partitions) =>
+    respondToMarkers: (_marker, partitions) =>
       partitions.map(() => ErrorCode.UNKNOWN_TOPIC_OR_PARTITION),
     isDeleted: ({ topic }) => gone.has(topic),
   }, async (test, host) => {
@@ -327,7 +327,7 @@ for (
 ) {
   Deno.test(`a coordinator that got ${name} writes no more markers`, () =>
     withTransactions(908, {
-      answerMarkers: (_marker, partitions) =>
+      respondToMarkers: (_marker, partitions) =>
         partitions.map(({ topic }) =>
           topic === "a" ? ErrorCode[name] : ErrorCode.NONE
         ),
@@ -346,7 +346,7 @@ Deno.test("what was prepared is ended by whoever loads the log", async () => {
   const sim = simHost(909);
   await sim.run(async () => {
     const test = await openTestTransactions(sim.host, {
-      answerMarkers: () => new Promise(() => {}),
+      respondToMarkers: () => new Promise(() => {}),
     });
     const producer = await init(test);
     add(test, producer);
@@ -372,7 +372,7 @@ Deno.test("until the log is loaded, who asks is told to come again", async () =>
   await sim.run(async () => {
     let isHanging = true;
     const test = await openTestTransactions(sim.host, {
-      answerMarkers: (_marker, partitions) =>
+      respondToMarkers: (_marker, partitions) =>
         isHanging ? new Promise(() => {}) : partitions.map(() => 0),
     });
     const producer = await init(test);
@@ -519,8 +519,8 @@ Deno.test("nothing is answered, and no marker written, before it is durable", ()
   return withTransactions(914, { durable }, async (test) => {
     const producer = await init(test);
     isSlow = true;
-    let answers = 0;
-    const count = () => answers++;
+    let responses = 0;
+    const count = () => responses++;
     void Promise.resolve(add(test, producer)).then(count);
     throws(
       () =>
@@ -532,7 +532,7 @@ Deno.test("nothing is answered, and no marker written, before it is durable", ()
       named("CONCURRENT_TRANSACTIONS"),
     );
     await letGo();
-    strictEqual(answers, 1);
+    strictEqual(responses, 1);
     deepStrictEqual(
       test.coordinator.verifyPartitions({
         transactionalId: "x",
@@ -543,22 +543,22 @@ Deno.test("nothing is answered, and no marker written, before it is durable", ()
     );
     void Promise.resolve(end(test, producer, true)).then(count);
     for (let i = 0; i < 10; i++) await Promise.resolve();
-    strictEqual(answers, 1);
+    strictEqual(responses, 1);
     strictEqual(test.markers.length, 0);
     strictEqual(status(test), "PrepareCommit");
     await letGo();
-    strictEqual(answers, 2);
+    strictEqual(responses, 2);
     strictEqual(test.markers.length, 2);
     strictEqual(status(test), "CompleteCommit");
     void Promise.resolve(end(test, producer, true)).then(count);
     for (let i = 0; i < 10; i++) await Promise.resolve();
     strictEqual(
-      answers,
+      responses,
       2,
       "the end that it asks for again is not durable yet",
     );
     await letGo();
-    strictEqual(answers, 3);
+    strictEqual(responses, 3);
     isSlow = false;
   });
 });
@@ -599,7 +599,7 @@ Deno.test("that a transaction is complete is stored when the log takes it", () =
   };
   return withTransactions(917, {
     beforeAppend,
-    answerMarkers: (_marker, partitions) => {
+    respondToMarkers: (_marker, partitions) => {
       isFull = true;
       return partitions.map(() => 0);
     },

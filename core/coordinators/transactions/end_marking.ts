@@ -37,7 +37,7 @@ export interface EndMarkingOptions {
    * one that is only unknown here for now gets its marker later.
    */
   readonly isDeleted: (partition: TopicPartition) => boolean;
-  readonly trace: (line: string) => void;
+  readonly logger: (line: string) => void;
 }
 
 interface Ending {
@@ -181,7 +181,7 @@ export class EndMarking {
     if (!isCurrent(ending)) return;
     const reason = error instanceof Error ? error.message : String(error);
     if (ending.retryMs === RETRY_MIN_MS) {
-      this.#options.trace(
+      this.#options.logger(
         "Retrying the completion of the transaction of " +
           `"${ending.prepared.transactionalId}": ${reason}`,
       );
@@ -206,7 +206,7 @@ export class EndMarking {
     code: number,
     consequence: string,
   ): void {
-    this.#options.trace(
+    this.#options.logger(
       `The marker of the transaction of "${prepared.transactionalId}" got ${
         errorByCode(code).name
       } from ${topic}-${partition}; ${consequence}`,

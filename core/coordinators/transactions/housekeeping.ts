@@ -19,7 +19,7 @@ export interface HousekeepingOptions {
   readonly shards: () => Iterable<TransactionShard>;
   readonly nextProducerId: () => number | Promise<number>;
   readonly marking: EndMarking;
-  readonly trace: (line: string) => void;
+  readonly logger: (line: string) => void;
 }
 
 export class Housekeeping {
@@ -106,7 +106,7 @@ export class Housekeeping {
     }
     shard.append([recordOf(next)]);
     const openMs = nowMs - state.startTimeMs;
-    this.#options.trace(
+    this.#options.logger(
       `The transaction of "${transactionalId}" is aborted: it was open for ${openMs} ms, its producer asked for ${state.timeoutMs} ms`,
     );
     void this.#options.marking.begin(shard, next);
@@ -143,7 +143,7 @@ export class Housekeeping {
   /** The next round tries again. */
   #report(shard: TransactionShard, what: string, error: unknown): void {
     const reason = error instanceof Error ? error.message : String(error);
-    this.#options.trace(
+    this.#options.logger(
       `Cannot ${what} (partition ${shard.partition}): ${reason}`,
     );
   }

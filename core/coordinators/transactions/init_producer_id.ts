@@ -54,7 +54,7 @@ export function initProducerId(
   } as const;
   if (state === undefined) {
     if (freshProducerId === null) return NEEDS_PRODUCER_ID;
-    return answer({
+    return respond({
       ...idle,
       producerId: freshProducerId,
       producerEpoch: 0,
@@ -73,11 +73,11 @@ export function initProducerId(
   if (isRepeated && producerEpoch < PRODUCER_EPOCH_MAX) {
     const lastProducerEpoch = known;
     const same = { producerId, producerEpoch, previousProducerId };
-    return answer({ ...idle, ...same, lastProducerEpoch });
+    return respond({ ...idle, ...same, lastProducerEpoch });
   }
   if (isExhausted(producerEpoch)) {
     if (freshProducerId === null) return NEEDS_PRODUCER_ID;
-    return answer({
+    return respond({
       ...idle,
       producerId: freshProducerId,
       producerEpoch: 0,
@@ -85,7 +85,7 @@ export function initProducerId(
       lastProducerEpoch: known,
     });
   }
-  return answer({
+  return respond({
     ...idle,
     producerId,
     producerEpoch: producerEpoch + 1,
@@ -120,7 +120,7 @@ function knownEpoch(
   return producerEpoch;
 }
 
-function answer(next: TransactionState): Transition<ProducerIdAndEpoch> {
+function respond(next: TransactionState): Transition<ProducerIdAndEpoch> {
   const { producerId, producerEpoch } = next;
   return { next, response: { producerId, producerEpoch } };
 }

@@ -55,7 +55,7 @@ type Action =
 /** How the world behaves from now on. */
 interface World {
   /** Appends until one is refused; 0 refuses none. */
-  readonly refusedAppend: number;
+  readonly rejectedAppend: number;
   /** How long an append takes to be durable; 0 is no time at all. */
   readonly durableMs: number;
   /** Whether it is found not to be, in the end. */
@@ -66,7 +66,7 @@ interface World {
 }
 
 const FINE: World = {
-  refusedAppend: 0,
+  rejectedAppend: 0,
   durableMs: 0,
   isLost: false,
   markerMs: 0,
@@ -96,7 +96,7 @@ const back = fc.oneof(
 );
 const version = fc.constantFrom<ClientVersion[]>(0, 2, 2);
 const world: fc.Arbitrary<World> = fc.record({
-  refusedAppend: fc.nat(3),
+  rejectedAppend: fc.nat(3),
   durableMs: fc.constantFrom(0, 0, 5, 40),
   isLost: fc.nat(5).map((n) => n === 0),
   markerMs: fc.constantFrom(0, 0, 10, 100),
@@ -206,8 +206,8 @@ class Run {
       beforeAppend: () => this.#beforeAppend(),
       durable: () => this.#durable(),
       onAppended: (record) => this.#noted(() => this.#appended(record)),
-      answerMarkers: (marker, partitions) =>
-        this.#noted(() => this.#answerMarkers(marker, partitions)),
+      respondToMarkers: (marker, partitions) =>
+        this.#noted(() => this.#respondToMarkers(marker, partitions)),
     });
   }
 
@@ -234,10 +234,10 @@ class Run {
 
   #beforeAppend(): void {
     this.#appendCount++;
-    const { refusedAppend } = this.#world;
-    if (refusedAppend === 0) return;
-    this.#world = { ...this.#world, refusedAppend: refusedAppend - 1 };
-    if (refusedAppend === 1) throw new KafkaError("NOT_ENOUGH_REPLICAS");
+    const { rejectedAppend } = this.#world;
+    if (rejectedAppend === 0) return;
+    this.#world = { ...this.#world, rejectedAppend: rejectedAppend - 1 };
+    if (rejectedAppend === 1) throw new KafkaError("NOT_ENOUGH_REPLICAS");
   }
 
   #durable(): Promise<void> | null {
@@ -320,7 +320,7 @@ class Run {
     }
   }
 
-  #answerMarkers(
+  #respondToMarkers(
     { producerId, producerEpoch, isCommit }: MarkerToWrite,
     partitions: readonly TopicPartition[],
   ): readonly number[] | Promise<readonly number[]> {
@@ -340,7 +340,7 @@ class Run {
       "the decision is not durable",
     );
     const { codes, markerMs } = this.#world;
-    const answer = () =>
+    const respond = () =>
       partitions.map(({ topic, partition }) => {
         const code = codes[this.#codeIndex++ % codes.length];
         if (code !== ErrorCode.NONE) return code;
@@ -351,8 +351,8 @@ class Run {
         return code;
       });
     return markerMs === 0
-      ? answer()
-      : sleep(this.#host.clock, markerMs).then(() => this.#noted(answer));
+      ? respond()
+      : sleep(this.#host.clock, markerMs).then(() => this.#noted(respond));
   }
 
   /** Starts what an action is; requests go on by themselves. */

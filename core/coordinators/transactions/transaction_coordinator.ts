@@ -71,7 +71,7 @@ export interface TransactionCoordinatorOptions {
    * Whether the cluster has no such partition any more, so that it needs no marker.
    */
   readonly isDeleted: (partition: TopicPartition) => boolean;
-  readonly trace: (line: string) => void;
+  readonly logger: (line: string) => void;
 }
 
 /**
@@ -88,7 +88,7 @@ export class TransactionCoordinator {
   readonly #notDurable = new WeakSet<TransactionState>();
 
   constructor(options: TransactionCoordinatorOptions) {
-    const { host, config, partitionCount, trace } = options;
+    const { host, config, partitionCount, logger } = options;
     this.#options = options;
     this.#marking = new EndMarking({ ...options, clock: host.clock });
     this.#shards = new Shards({
@@ -97,7 +97,7 @@ export class TransactionCoordinator {
       partitionCount,
       loadBufferBytes: () => config()["transaction.state.log.load.buffer.size"],
       onLoaded: (shard) => this.#resume(shard),
-      trace,
+      logger,
     });
     this.#housekeeping = new Housekeeping({
       clock: host.clock,
@@ -105,7 +105,7 @@ export class TransactionCoordinator {
       shards: () => this.#shards.all(),
       nextProducerId: options.nextProducerId,
       marking: this.#marking,
-      trace,
+      logger,
     });
   }
 
@@ -285,14 +285,14 @@ export class TransactionCoordinator {
       assertTransition(shard.state.get(next.transactionalId), next);
     }
     const records = next === null ? [] : [recordOf(next)];
-    const answer = shard.run(() => ({ records, response }));
-    if (next === null) return answer;
+    const result = shard.run(() => ({ records, response }));
+    if (next === null) return result;
     const marked = isPrepared(next) ? this.#marking.begin(shard, next) : null;
-    if (!(answer instanceof Promise)) {
-      return marked?.then(() => answer) ?? answer;
+    if (!(result instanceof Promise)) {
+      return marked?.then(() => result) ?? result;
     }
     this.#notDurable.add(next);
-    return answer.then((durable) => {
+    return result.then((durable) => {
       this.#notDurable.delete(next);
       return marked?.then(() => durable) ?? durable;
     });

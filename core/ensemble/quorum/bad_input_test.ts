@@ -13,7 +13,7 @@ import { Configurations } from "./configurations.ts";
 import { ElectionLinks } from "./election_links.ts";
 import { Elector } from "./elector.ts";
 import { Epochs } from "./epochs.ts";
-import { LeaderTerm } from "./leader_term.ts";
+import { LeaderRole } from "./leader_role.ts";
 import { encodeInt, encodeLearnerInfo } from "./packet_data.ts";
 import { PacketStream, PacketType } from "./packet_stream.ts";
 import { QuorumConfig } from "./quorum_config.ts";
@@ -68,7 +68,7 @@ Deno.test("bad input 42: what makes no sense on the election port ends its conne
       selfId: 1,
       configs: new Configurations({ selfId: 1, active: CONFIG }),
       received: (id) => received.push(id),
-      trace: (line) => lines.push(line),
+      logger: (line) => lines.push(line),
     });
     await links.listen({ host: "s1", port: 3888 });
     const vote = new Uint8Array(40);
@@ -141,7 +141,7 @@ Deno.test("bad input 42: what makes no sense on the quorum port ends its connect
     const { host } = sims[2];
     const store = await ZnodeStore.open(host, "/data", { historyCount: 10 });
     const lines: string[] = [];
-    const term = new LeaderTerm({
+    const role = new LeaderRole({
       host,
       selfId: 3,
       configs: new Configurations({ selfId: 3, active: CONFIG }),
@@ -153,10 +153,10 @@ Deno.test("bad input 42: what makes no sense on the quorum port ends its connect
       listensOnAll: false,
       containerCheckMs: 60_000,
       serving: () => {},
-      trace: (line) => lines.push(line),
+      logger: (line) => lines.push(line),
     });
     let isOver = false;
-    const ended = term.run().catch(() => isOver = true);
+    const ended = role.run().catch(() => isOver = true);
     await sleep(host.clock, 10);
     const info = (serverId: number) =>
       encodeLearnerInfo({
@@ -189,7 +189,7 @@ Deno.test("bad input 42: what makes no sense on the quorum port ends its connect
       strictEqual(lines.length, 1, lines.join("; "));
     }
     strictEqual(isOver, false, "the leader looks on for followers");
-    term.stop();
+    role.stop();
     await ended;
   });
 });

@@ -22,7 +22,7 @@ import { byteOrderMark, decodeText } from "../../platform/base/decode_text.ts";
 import { type Disk, HostError } from "../../platform/host/host.ts";
 import type { ConfigKeeper } from "./configurations.ts";
 import { QuorumConfig, QuorumConfigError } from "./quorum_config.ts";
-import { type Trace, WARN } from "../../platform/base/trace.ts";
+import { type Logger, WARN } from "../../platform/base/logger.ts";
 
 export interface ConfigFilesOptions {
   readonly disk: Disk;
@@ -32,7 +32,7 @@ export interface ConfigFilesOptions {
   readonly isThere: boolean;
   readonly selfId: number;
   /** One line for a file that could not be written: the server goes on. */
-  readonly trace: Trace;
+  readonly logger: Logger;
 }
 
 /** Keys that the file in force says instead. */
@@ -103,7 +103,7 @@ export class ConfigFiles implements ConfigKeeper {
   #inOrder(write: () => Promise<void>): Promise<void> {
     this.#last = this.#last.then(write).catch((error) => {
       if (!(error instanceof HostError)) throw error;
-      this.#options.trace(
+      this.#options.logger(
         `The configuration could not be saved: ${error.message}`,
         WARN,
       );

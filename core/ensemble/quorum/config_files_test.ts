@@ -57,7 +57,7 @@ function filesOn(disk: Disk, isThere: boolean, lines: string[] = []) {
     path: "/conf/zoo.cfg",
     isThere,
     selfId: 1,
-    trace: (line) => lines.push(line),
+    logger: (line) => lines.push(line),
   });
 }
 

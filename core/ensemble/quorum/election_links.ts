@@ -26,11 +26,11 @@ import { parseMember } from "./quorum_config.ts";
 import { NOTIFICATION_BYTES_MAX } from "./vote.ts";
 import {
   admitServer,
-  isRefusal,
+  isRejection,
   logInAtServer,
   type QuorumLoginOptions,
 } from "./quorum_login.ts";
-import { type Trace, WARN } from "../../platform/base/trace.ts";
+import { type Logger, WARN } from "../../platform/base/logger.ts";
 
 export interface ElectionLinksOptions extends QuorumLoginOptions {
   readonly selfId: number;
@@ -38,7 +38,7 @@ export interface ElectionLinksOptions extends QuorumLoginOptions {
   /** Given each message, without its size. */
   readonly received: (id: number, message: Uint8Array) => void;
   /** One line for each connection that is dropped for what came over it. */
-  readonly trace: Trace;
+  readonly logger: Logger;
 }
 
 const HELLO_VERSION = -65536n;
@@ -132,8 +132,8 @@ export class ElectionLinks {
       else this.#take(id, io);
     } catch (error) {
       // The next message tries again; that it is not there now is no news.
-      if (isRefusal(error)) {
-        this.#options.trace(
+      if (isRejection(error)) {
+        this.#options.logger(
           `Cannot communicate with server ${id}: ${error.message}`,
           WARN,
         );
@@ -159,13 +159,13 @@ export class ElectionLinks {
   }
 
   async #accept(io: Connection): Promise<void> {
-    const { host, selfId, trace } = this.#options;
+    const { host, selfId, logger } = this.#options;
     const cancel = host.clock.after(CONNECT_TIMEOUT_MS, () => io.close());
     try {
       const { id, address } = await readHello(io);
       io = await admitServer(io, this.#options);
       if (!this.#isWelcome(id, address)) {
-        trace(
+        logger(
           `Refused ${io.peer} on the election port: it calls itself server ${id}, which is not in the configuration`,
           WARN,
         );
@@ -178,7 +178,7 @@ export class ElectionLinks {
       } else this.#take(id, io);
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error);
-      trace(`Dropped ${io.peer} on the election port: ${reason}`, WARN);
+      logger(`Dropped ${io.peer} on the election port: ${reason}`, WARN);
       io.close();
     } finally {
       cancel();
@@ -194,7 +194,7 @@ export class ElectionLinks {
       ended: (reason) => {
         if (this.#links.get(id) === link) this.#links.delete(id);
         if (reason !== null) {
-          this.#options.trace(
+          this.#options.logger(
             `Dropped server ${id} on the election port: ${reason}`,
             WARN,
           );

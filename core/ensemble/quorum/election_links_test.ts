@@ -23,7 +23,7 @@ Deno.test("a server that comes back after a power cut is talked to again", async
       selfId: id,
       configs: new Configurations({ selfId: id, active: config }),
       received: (from) => received.push(from * 10 + id),
-      trace: () => {},
+      logger: () => {},
     });
   const second = links(2);
   await second.listen({ host: "s2", port: 3888 });

@@ -14,7 +14,7 @@ import type { Configurations } from "./configurations.ts";
 import type { Epochs } from "./epochs.ts";
 import { Gate } from "./gate.ts";
 import type { QuorumConfig } from "./quorum_config.ts";
-import { epochStart, TermEnd } from "./term.ts";
+import { epochStart, RoleEnd } from "./role.ts";
 
 export interface FoundingOptions {
   readonly configs: Configurations;
@@ -71,10 +71,10 @@ export class Founding {
   }
 
   /** It will not come about, or is over. */
-  refuse(reason: unknown): void {
-    this.#epochChosen.refuse(reason);
-    this.#epochAgreed.refuse(reason);
-    this.#established.refuse(reason);
+  reject(reason: unknown): void {
+    this.#epochChosen.reject(reason);
+    this.#epochAgreed.reject(reason);
+    this.#established.reject(reason);
   }
 
   /** A server has promised no epoch beyond this one. */
@@ -83,7 +83,7 @@ export class Founding {
     if (this.#epoch !== null) {
       // That voter could never follow this leader; the next election has a higher epoch.
       if (epoch > this.#epoch && active.isVoter(id)) {
-        fail(new TermEnd(`server ${id} has promised the later epoch ${epoch}`));
+        fail(new RoleEnd(`server ${id} has promised the later epoch ${epoch}`));
       }
       return;
     }
@@ -102,7 +102,7 @@ export class Founding {
    *
    * @param epoch The last one that the other server was in; -1n where it has
    * promised this one before.
-   * @throws {TermEnd} If the other's is longer.
+   * @throws {RoleEnd} If the other's is longer.
    */
   compare(id: number, epoch: bigint, zxid: bigint): void {
     const { configs, epochs, lastLoggedZxid, fail } = this.#options;
@@ -111,7 +111,7 @@ export class Founding {
     const isLonger = epoch > epochs.current ||
       (epoch === epochs.current && zxid > lastLoggedZxid());
     if (isLonger && !this.#epochAgreed.isOpen) {
-      const end = new TermEnd(
+      const end = new RoleEnd(
         `server ${id} has a longer history (epoch ${epoch}, 0x${
           zxid.toString(16)
         })`,

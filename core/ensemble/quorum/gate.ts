@@ -4,13 +4,13 @@
 export class Gate<T> {
   readonly passed: Promise<T>;
   #pass: (value: T) => void = () => {};
-  #refuse: (reason: unknown) => void = () => {};
+  #reject: (reason: unknown) => void = () => {};
   #isOpen = false;
 
   constructor() {
-    this.passed = new Promise((pass, refuse) => {
+    this.passed = new Promise((pass, reject) => {
       this.#pass = pass;
-      this.#refuse = refuse;
+      this.#reject = reject;
     });
     // Nobody may be waiting.
     this.passed.catch(() => {});
@@ -26,7 +26,7 @@ export class Gate<T> {
   }
 
   /** It will not happen. */
-  refuse(reason: unknown): void {
-    this.#refuse(reason);
+  reject(reason: unknown): void {
+    this.#reject(reason);
   }
 }

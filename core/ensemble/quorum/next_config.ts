@@ -148,7 +148,7 @@ function changed(
         `joining "${text}": its port for clients is missing (;[host:]port)`,
       );
     }
-    refuseSharedPorts(member, members.values());
+    rejectSharedPorts(member, members.values());
     members.set(member.id, member);
   }
   return members.values();
@@ -178,7 +178,7 @@ function parseAll(text: string): QuorumConfig {
 const NOT_OF_ONE_HOST = /^(localhost|127\..*|0\.0\.0\.0|::1?|)$/;
 
 /** @throws {QuorumConfigError} */
-function refuseSharedPorts(member: Member, others: Iterable<Member>): void {
+function rejectSharedPorts(member: Member, others: Iterable<Member>): void {
   const taken = new Set<string>();
   for (const other of others) {
     if (other.id === member.id) continue;

@@ -32,7 +32,7 @@ export class OwnRequests {
     const waiting = this.#bySession.get(sessionId);
     if (waiting === undefined) return null;
     const [first] = waiting;
-    if (first.cxid !== cxid || !answers(txn, first.opCode)) return null;
+    if (first.cxid !== cxid || !isResultOf(txn, first.opCode)) return null;
     waiting.shift();
     if (waiting.length === 0) this.#bySession.delete(sessionId);
     return first.done;
@@ -40,7 +40,7 @@ export class OwnRequests {
 }
 
 /** A session may end by itself, with the number 0, while its client asks for something. */
-function answers({ kind }: Txn, opCode: number): boolean {
+function isResultOf({ kind }: Txn, opCode: number): boolean {
   if (kind === "error") return true;
   return (kind === "createSession") === (opCode === OpCode.createSession) &&
     (kind === "closeSession") === (opCode === OpCode.closeSession);

@@ -18,26 +18,26 @@ import {
 import { watchDisk } from "./disk_watch.ts";
 import { ElectionLinks } from "./election_links.ts";
 import { Elector } from "./elector.ts";
-import { LeaderTerm } from "./leader_term.ts";
-import { LearnerTerm } from "./learner_term.ts";
+import { LeaderRole } from "./leader_role.ts";
+import { LearnerRole } from "./learner_role.ts";
 import { QuorumConfig } from "./quorum_config.ts";
 import {
   Handover,
   initLimitMs,
+  RoleEnd,
+  type RoleOptions,
   syncLimitMs,
-  TermEnd,
-  type TermOptions,
-} from "./term.ts";
+} from "./role.ts";
 import {
   decodeNotification,
   encodeNotification,
   type Notification,
   type PeerState,
 } from "./vote.ts";
-import { WARN } from "../../platform/base/trace.ts";
+import { WARN } from "../../platform/base/logger.ts";
 
 export interface PeerOptions
-  extends Omit<TermOptions, "events" | "serving" | "configs" | "isMute"> {
+  extends Omit<RoleOptions, "events" | "serving" | "configs" | "isMute"> {
   /** The configuration that the server starts with. */
   readonly config: () => QuorumConfig;
   /** How that changes; left out where it does not. */
@@ -55,7 +55,7 @@ export interface PeerOptions
 /** How long a server looks for a leader at least before it serves reads alone. */
 const READ_ALONE_MS = 2000;
 /** Between two terms, so that a server that cannot join does not spin. */
-const TERM_PAUSE_MS = 20;
+const ROLE_BACKOFF_MS = 20;
 
 /** Runs one ensemble server's cycle of electing, then leading or following. */
 export class Peer {
@@ -64,7 +64,7 @@ export class Peer {
   readonly #options: PeerOptions;
   readonly #links: ElectionLinks;
   readonly #elector: Elector;
-  #term: LeaderTerm | LearnerTerm | null = null;
+  #role: LeaderRole | LearnerRole | null = null;
   #running: Promise<void> = Promise.resolve();
   /** Who leads by agreement. */
   #agreedLeader: number | null = null;
@@ -74,7 +74,7 @@ export class Peer {
 
   constructor(options: PeerOptions) {
     this.#options = options;
-    const { host, selfId, config, changes, trace } = options;
+    const { host, selfId, config, changes, logger } = options;
     const configs = new Configurations({
       ...changes,
       selfId,
@@ -88,7 +88,7 @@ export class Peer {
       selfId,
       configs,
       received: (id, message) => this.#received(id, message),
-      trace,
+      logger,
     });
     this.#elector = new Elector({
       clock: host.clock,
@@ -106,8 +106,8 @@ export class Peer {
   }
 
   /** The term that the server is in; `null` while it looks for a leader. */
-  get term(): LeaderTerm | LearnerTerm | null {
-    return this.#term;
+  get role(): LeaderRole | LearnerRole | null {
+    return this.#role;
   }
 
   /** @throws {HostError} If the election port cannot be bound. */
@@ -120,7 +120,7 @@ export class Peer {
   async stop(): Promise<void> {
     this.#isStopping = true;
     this.#elector.stop();
-    this.#term?.stop();
+    this.#role?.stop();
     this.#links.close();
     await this.#running;
   }
@@ -138,7 +138,7 @@ export class Peer {
       this.#elector.receive(id, notification);
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error);
-      this.#options.trace(
+      this.#options.logger(
         `Invalid vote from server ${id}: ${reason}`,
         WARN,
       );
@@ -152,7 +152,7 @@ export class Peer {
     if (!isLooking || !configs.isChangeable || config === "") return;
     const theirs = QuorumConfig.parse(config);
     if (theirs.version <= configs.active.version) return;
-    this.#options.trace(
+    this.#options.logger(
       `Took configuration ${theirs.version.toString(16)} from server ${id}`,
     );
     if (configs.activate(theirs)) this.#elector.restart();
@@ -160,12 +160,12 @@ export class Peer {
 
   /** Whoever has a history may have it from this server, before its disk was lost. */
   #listenTo(id: number, { zxid, peerEpoch }: Notification): void {
-    const { epochs, store, mayVoteUnknowing, trace } = this.#options;
+    const { epochs, store, mayVoteUnknowing, logger } = this.#options;
     if (this.#isMute || mayVoteUnknowing === true) return;
     if (this.#elector.state !== "looking" || !this.configs.isVoter(id)) return;
     const knowsNothing = store.lastLoggedZxid <= 0n && epochs.accepted === 0n;
     if (!knowsNothing || (zxid <= 0n && peerEpoch <= 0n)) return;
-    trace(
+    logger(
       `Server ${id} has data and this one has none: it is new, or has lost ` +
         "its disk. It votes after it has synchronized, or from the next " +
         `start if its data directory has a file "initialize"`,
@@ -177,8 +177,8 @@ export class Peer {
 
   #reconfigured(): void {
     const { active, self } = this.configs;
-    const { selfId, trace } = this.#options;
-    trace(
+    const { selfId, logger } = this.#options;
+    logger(
       `Configuration ${active.version.toString(16)}: servers ${
         [...active.members.keys()].join(", ")
       }${active.members.has(selfId) ? "" : "; this server is not a member"}`,
@@ -193,8 +193,8 @@ export class Peer {
     const { host, onFailure } = this.#options;
     try {
       while (!this.#isStopping) {
-        await this.#oneTerm();
-        if (!this.#isStopping) await sleep(host.clock, TERM_PAUSE_MS);
+        await this.#runRole();
+        if (!this.#isStopping) await sleep(host.clock, ROLE_BACKOFF_MS);
       }
     } catch (error) {
       if (!this.#isStopping) onFailure(error);
@@ -207,13 +207,13 @@ export class Peer {
 
   /** Lets clients read that want to, where no leader is found soon. @returns How to end it. */
   #readAlone(): () => void {
-    const { readsAlone, host, timing, store, clients, selfId, trace } =
+    const { readsAlone, host, timing, store, clients, selfId, logger } =
       this.#options;
     if (readsAlone !== true) return () => {};
     let replica: ReadOnlyReplica | null = null;
     const graceMs = Math.max(READ_ALONE_MS, timing.tickMs);
     const cancel = host.clock.after(graceMs, () => {
-      trace("No leader is found: serving reads to clients that ask for it");
+      logger("No leader is found: serving reads to clients that ask for it");
       replica = new ReadOnlyReplica({
         clock: host.clock,
         tree: store.tree,
@@ -232,8 +232,8 @@ export class Peer {
   }
 
   /** @throws What the own disk has thrown. */
-  async #oneTerm(): Promise<void> {
-    const { selfId, store, epochs, trace, clients, timing } = this.#options;
+  async #runRole(): Promise<void> {
+    const { selfId, store, epochs, logger, clients, timing } = this.#options;
     // One that was named, not elected, may have gone before it knew.
     const patienceMs = this.#agreedLeader === null
       ? initLimitMs(timing)
@@ -241,7 +241,7 @@ export class Peer {
     const stopReading = this.#readAlone();
     const leader = await this.#nextLeader().finally(stopReading);
     if (leader === null) return;
-    const options: TermOptions = {
+    const options: RoleOptions = {
       ...this.#options,
       configs: this.configs,
       isMute: () => this.#isMute,
@@ -250,51 +250,51 @@ export class Peer {
         // It has all that its leader has.
         this.#isMute = false;
         this.#elector.settle(this.#elector.state, epoch);
-        trace(`${describe(replica.role)} in epoch ${epoch}`);
+        logger(`${describe(replica.role)} in epoch ${epoch}`);
         clients.serve(replica);
       },
     };
     const member = this.configs.member(leader);
     if (member === null) return;
-    const term = leader === selfId
-      ? new LeaderTerm(options)
-      : new LearnerTerm(options, member, patienceMs);
-    this.#term = term;
-    const stopWatching = this.#watchDisk(term);
+    const role = leader === selfId
+      ? new LeaderRole(options)
+      : new LearnerRole(options, member, patienceMs);
+    this.#role = role;
+    const stopWatching = this.#watchDisk(role);
     try {
       if (this.#isStopping) return;
-      await term.run();
+      await role.run();
     } catch (error) {
       const failure = store.failure ?? epochs.failure;
       if (failure !== null) throw failure;
       if (error instanceof Handover) this.#agreedLeader = error.leaderId;
       if (!this.#isStopping) {
         const reason = error instanceof Error ? error.message : String(error);
-        trace(
+        logger(
           `Left the quorum of epoch ${epochs.accepted}: ${reason}`,
         );
       }
-      if (!(error instanceof TermEnd) && !isConnectionTrouble(error)) {
+      if (!(error instanceof RoleEnd) && !isConnectionTrouble(error)) {
         throw error;
       }
     } finally {
       stopWatching();
-      this.#term = null;
+      this.#role = null;
       clients.serve(null);
       this.#elector.settle("looking");
-      if (store.failure === null) await term.settle();
+      if (store.failure === null) await role.settle();
     }
   }
 
   /** A server whose disk hangs leaves the quorum until it responds, unless it is the only voter. */
-  #watchDisk(term: LeaderTerm | LearnerTerm): () => void {
+  #watchDisk(role: LeaderRole | LearnerRole): () => void {
     const { host, store, timing } = this.#options;
     return watchDisk(host.clock, store, syncLimitMs(timing), (waitedMs) => {
-      if (term instanceof LeaderTerm && this.configs.active.voterCount === 1) {
+      if (role instanceof LeaderRole && this.configs.active.voterCount === 1) {
         return;
       }
-      term.stop(
-        new TermEnd(
+      role.stop(
+        new RoleEnd(
           `a write to its transaction log has taken ${waitedMs} ms; check the disk`,
         ),
       );
@@ -317,7 +317,7 @@ export class Peer {
 
   /** @returns `null` if the server stops. */
   async #elect(): Promise<number | null> {
-    const { host, selfId, store, epochs, trace } = this.#options;
+    const { host, selfId, store, epochs, logger } = this.#options;
     const startMs = host.clock.monotonicMs();
     const vote = await Promise.race([
       this.#elector.lookForLeader({
@@ -329,7 +329,7 @@ export class Peer {
     ]);
     if (vote === null) return null;
     const tookMs = Math.round(host.clock.monotonicMs() - startMs);
-    trace(
+    logger(
       `Server ${vote.leader} is elected leader; the election took ${tookMs} ms`,
     );
     return vote.leader;

@@ -47,7 +47,7 @@ export interface QuorumLoginOptions {
 
 const MAGIC = BigInt.asIntN(64, -0xa0dbcafecafe1234n);
 const MAGIC_BYTES = 8;
-const Status = { goesOn: 0, done: 1, refused: -1 } as const;
+const Status = { goesOn: 0, done: 1, rejected: -1 } as const;
 /** RFC 2831 allows no more. */
 const TOKEN_MAX_BYTES = 4096;
 const LOGIN_MS = 10_000;
@@ -72,11 +72,11 @@ export async function logInAtServer(
   await inTime(io, host, async () => {
     for (let token: Uint8Array | null = client.first(); token !== null;) {
       await io.write(packet(Status.goesOn, token));
-      const answer = await readPacket(io);
-      if (answer.status === Status.refused) {
+      const reply = await readPacket(io);
+      if (reply.status === Status.rejected) {
         throw new SaslError("it has rejected the user or the password");
       }
-      token = client.next(answer.token);
+      token = client.next(reply.token);
     }
   });
 }
@@ -108,7 +108,7 @@ export async function admitServer(
 }
 
 /** Whether a server is reachable, and one of the two does not trust the other. */
-export function isRefusal(error: unknown): error is Error {
+export function isRejection(error: unknown): error is Error {
   return error instanceof SaslError ||
     (error instanceof HostError && error.kind === "untrusted");
 }
@@ -117,13 +117,13 @@ async function serveLogin(io: Connection, server: DigestServer): Promise<void> {
   for (let isDone = false; !isDone;) {
     const { token } = await readPacket(io);
     try {
-      const answer = server.answer(token);
-      isDone = answer.login !== null;
+      const reply = server.respond(token);
+      isDone = reply.login !== null;
       await io.write(
-        packet(isDone ? Status.done : Status.goesOn, answer.token),
+        packet(isDone ? Status.done : Status.goesOn, reply.token),
       );
     } catch (error) {
-      await io.write(packet(Status.refused, NO_BYTES));
+      await io.write(packet(Status.rejected, NO_BYTES));
       throw error;
     }
   }

@@ -45,7 +45,7 @@ async function ensembleOf(...logins: (QuorumLogins | undefined)[]) {
           config,
           membership: { selfId: index + 1, members },
           quorumLogins: logins[index],
-          trace: (line) => {
+          logger: (line) => {
             lines.push(line);
             if (/^(Leading|Following)/.test(line)) serving.add(index + 1);
           },

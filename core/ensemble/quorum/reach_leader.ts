@@ -2,9 +2,9 @@
 
 import { type Connection, HostError, sleep } from "../../platform/host/host.ts";
 import type { Member } from "./quorum_config.ts";
-import { TermEnd } from "./term.ts";
+import { RoleEnd } from "./role.ts";
 import {
-  isRefusal,
+  isRejection,
   logInAtServer,
   type QuorumLoginOptions,
 } from "./quorum_login.ts";
@@ -12,9 +12,9 @@ import {
 /** Between two attempts. */
 const PAUSE_MS = 20;
 /** After a rejection, which the next attempt will meet as well. */
-const REFUSED_PAUSE_MS = 500;
+const REJECTED_BACKOFF_MS = 500;
 
-/** @throws {TermEnd} If it is out of reach, or the attempt was given up. */
+/** @throws {RoleEnd} If it is out of reach, or the attempt was given up. */
 export async function reachLeader(
   { host, logins, leader, deadlineMs, isOver }: QuorumLoginOptions & {
     readonly leader: Member;
@@ -31,13 +31,13 @@ export async function reachLeader(
       await logInAtServer(io, { host, logins });
       return io;
     } catch (error) {
-      if (isRefusal(error)) {
-        await sleep(host.clock, REFUSED_PAUSE_MS);
-        throw new TermEnd(`server ${id} cannot be followed: ${error.message}`);
+      if (isRejection(error)) {
+        await sleep(host.clock, REJECTED_BACKOFF_MS);
+        throw new RoleEnd(`server ${id} cannot be followed: ${error.message}`);
       }
       const isLate = host.clock.monotonicMs() >= deadlineMs;
       if (!(error instanceof HostError) || isLate || isOver()) {
-        throw new TermEnd(
+        throw new RoleEnd(
           `server ${id}, which should lead, is unreachable at ` +
             `${quorum.host}:${quorum.port}`,
         );

@@ -46,7 +46,7 @@ class Ensemble {
   readonly sims: SimHost[] = [];
   readonly running = new Map<number, RunningCoordinator>();
   readonly keys: { readonly [key: string]: string };
-  readonly traces: string[] = [];
+  readonly logLines: string[] = [];
 
   constructor(seed: number, keys: { readonly [key: string]: string } = {}) {
     const random = new SimRandom(seed);
@@ -84,8 +84,8 @@ class Ensemble {
         selfId: id,
         members: QuorumConfig.parse(lines(members)),
       },
-      trace: (text) =>
-        this.traces.push(`${Math.round(this.loop.nowMs)} s${id}: ${text}`),
+      logger: (text) =>
+        this.logLines.push(`${Math.round(this.loop.nowMs)} s${id}: ${text}`),
     });
     this.running.set(id, server);
   }
@@ -119,7 +119,7 @@ class Ensemble {
     while (!isSo()) {
       ok(
         clock.monotonicMs() < endMs,
-        `${what} never came\n${this.traces.slice(-40).join("\n")}`,
+        `${what} never came\n${this.logLines.slice(-40).join("\n")}`,
       );
       await sleep(clock, 20);
     }
@@ -199,7 +199,7 @@ async function change(
   }
   throw new Error(
     `never done: ${JSON.stringify(wanted, (_, v) => String(v))}\n${
-      ensemble.traces.slice(-60).join("\n")
+      ensemble.logLines.slice(-60).join("\n")
     }`,
   );
 }
@@ -308,7 +308,7 @@ Deno.test("a change of the ensemble is refused where it cannot be made", async (
     for (const id of [1, 2, 3]) await ensemble.start(id, [1, 2, 3]);
     await ensemble.serving();
     const client = await ensemble.client([1, 2, 3]);
-    const refused = async (
+    const rejected = async (
       wanted: Partial<MemberChange>,
       name: Parameters<typeof isZkError>[1],
     ) => {
@@ -317,17 +317,17 @@ Deno.test("a change of the ensemble is refused where it cannot be made", async (
       );
       await rejects(asked, (error) => isZkError(error, name));
     };
-    await refused({ leaving: "1", configVersion: 5n }, "BAD_VERSION");
-    await refused({ joining: "some thing" }, "BAD_ARGUMENTS");
-    await refused({ joining: "server.4=s4:1:2" }, "BAD_ARGUMENTS");
-    await refused(
+    await rejected({ leaving: "1", configVersion: 5n }, "BAD_VERSION");
+    await rejected({ joining: "some thing" }, "BAD_ARGUMENTS");
+    await rejected({ joining: "server.4=s4:1:2" }, "BAD_ARGUMENTS");
+    await rejected(
       { joining: "server.4=s1:2888:3889;s4:2181" },
       "BAD_ARGUMENTS",
     );
-    await refused({ leaving: "1,2" }, "BAD_ARGUMENTS");
-    await refused({ members: "tickTime=5" }, "BAD_ARGUMENTS");
+    await rejected({ leaving: "1,2" }, "BAD_ARGUMENTS");
+    await rejected({ members: "tickTime=5" }, "BAD_ARGUMENTS");
     // Nobody there to follow.
-    await refused(
+    await rejected(
       { joining: `${line(4)},${line(5)}`, leaving: "1" },
       "NEW_CONFIG_NO_QUORUM",
     );

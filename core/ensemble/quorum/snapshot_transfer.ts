@@ -14,7 +14,7 @@ import {
   encodeState,
 } from "../storage/snapshot.ts";
 import { ZnodeTree } from "../tree/znode_tree.ts";
-import { writeText } from "../server/answer_bytes.ts";
+import { writeText } from "../server/reply_bytes.ts";
 import type { PacketStream } from "./packet_stream.ts";
 
 const SIGNATURE = "BenWasHere";

@@ -16,7 +16,7 @@ import {
   configurationFacts,
   directorySizes,
   leaderIdOf,
-  leaderTermOf,
+  leaderRoleOf,
   modeOf,
   outstandingCount,
   type ServerView,
@@ -136,7 +136,7 @@ export const adminCommands: readonly AdminCommand[] = [
         throw new AdminError("server is not initialized");
       }
       return {
-        is_leader: leaderTermOf(view) !== null,
+        is_leader: leaderRoleOf(view) !== null,
         leader_id: leader.id,
         leader_ip: leader.quorum.host,
       };
@@ -150,7 +150,7 @@ export const adminCommands: readonly AdminCommand[] = [
     names: ["observers", "obsr"],
     run: (view) => {
       const members = view.members();
-      const links = [...leaderTermOf(view)?.links() ?? []];
+      const links = [...leaderRoleOf(view)?.links() ?? []];
       const observers = links.filter(({ id }) => !members?.isVoter(id));
       return {
         synced_observers: observers.length,
@@ -267,7 +267,7 @@ function serverStats(view: ServerView): Fields {
       non_mtlslocal_conn_count: 0,
     },
     client_response: NO_BUFFERS,
-    ...(leaderTermOf(view) === null ? {} : { proposal_stats: sizes }),
+    ...(leaderRoleOf(view) === null ? {} : { proposal_stats: sizes }),
     node_count: store.tree.nodeCount + 1,
   };
 }
@@ -374,7 +374,7 @@ function zabState(view: ServerView): Fields {
   const { lastZxid } = view.store.tree;
   return {
     myid: view.selfId,
-    is_leader: leaderTermOf(view) !== null,
+    is_leader: leaderRoleOf(view) !== null,
     quorum_address: addressFields(self?.quorum),
     election_address: addressFields(self?.election),
     client_address: view.clientAddress === null

@@ -3,12 +3,9 @@
 //
 // Source: ZooKeeper documentation, "The AdminServer".
 
-import { type Trace, WARN } from "../../platform/base/trace.ts";
+import { type Logger, WARN } from "../../platform/base/logger.ts";
 import type { Address } from "../../platform/host/host.ts";
-import {
-  type HttpAnswer,
-  plainAnswer,
-} from "../../platform/http/http_answer.ts";
+import { type HttpReply, plainReply } from "../../platform/http/http_reply.ts";
 import { expectMethod } from "../../platform/http/http_request.ts";
 import {
   type HttpRoute,
@@ -23,7 +20,7 @@ const MONITOR_PATHS = /^\/(metrics|livez|readyz|jolokia(\/.*)?)$/;
 export function startAdminServer(
   view: ServerView,
   address: Address,
-  trace: Trace,
+  logger: Logger,
 ): Promise<HttpServer> {
   let monitor: HttpRoute | undefined;
   const route: HttpRoute = async (request) => {
@@ -32,15 +29,15 @@ export function startAdminServer(
       return (monitor ??= monitorRoutes(view))(request);
     }
     expectMethod(request, "GET");
-    return answer(view, request.path);
+    return respond(view, request.path);
   };
   return startHttpServer(view.host, address, route, {
     hostNames: () => httpHostNames(view),
-    onFault: (error) => trace(`HTTP: ${error}`, WARN),
+    onFault: (error) => logger(`HTTP: ${error}`, WARN),
   });
 }
 
-async function answer(view: ServerView, path: string): Promise<HttpAnswer> {
+async function respond(view: ServerView, path: string): Promise<HttpReply> {
   const root = view.config["admin.commandURL"];
   const { adminCommands, runAdminCommand } = await import(
     "./admin_commands.ts"
@@ -49,14 +46,14 @@ async function answer(view: ServerView, path: string): Promise<HttpAnswer> {
     return list(root, adminCommands.map(({ names: [name] }) => name));
   }
   if (!path.startsWith(`${root}/`)) {
-    return plainAnswer(404, `Nothing is here; the commands are under ${root}.`);
+    return plainReply(404, `Nothing is here; the commands are under ${root}.`);
   }
   const { adminJson } = await import("./admin_json.ts");
   const fields = runAdminCommand(view, path.slice(root.length + 1));
   return { status: 200, type: "application/json", body: adminJson(fields) };
 }
 
-function list(root: string, names: readonly string[]): HttpAnswer {
+function list(root: string, names: readonly string[]): HttpReply {
   const links = names.map((name) =>
     `<a href="${root}/${name}">${name}</a>\n<br/>\n`
   );

@@ -158,10 +158,10 @@ Deno.test("37. paths that are none, and znodes that are the server's own", () =>
     for (const path of paths) {
       await d.ask("a", "create", { path });
       // Half of a pair cannot be written as UTF-8: it comes as another character.
-      const refused = path === "/a\ud800"
+      const rejected = path === "/a\ud800"
         ? /BAD_ARGUMENTS|NODE_EXISTS/
         : /^BAD_ARGUMENTS/;
-      match(last(), refused, path);
+      match(last(), rejected, path);
     }
     for (const path of ["/a/../b", "/a/b/"]) {
       await d.ask("a", "setData", { path });

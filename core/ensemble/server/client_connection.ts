@@ -24,7 +24,10 @@ import {
 } from "../../platform/rpc/frame_reader.ts";
 import { DecodeError, Reader } from "../../platform/wire/reader.ts";
 import { Writer } from "../../platform/wire/writer.ts";
-import { refusalCode, zkErrors } from "../../platform/wire/zookeeper/errors.ts";
+import {
+  rejectionCode,
+  zkErrors,
+} from "../../platform/wire/zookeeper/errors.ts";
 import {
   SaslError,
   type SaslLogin,
@@ -38,10 +41,10 @@ import {
 import { addressIdentity, type Identity } from "../tree/acl.ts";
 import { Durations } from "../durations.ts";
 import { isClientWrite } from "../tree/write_request.ts";
-import { writeBuffer, writeOutcome, writeText } from "./answer_bytes.ts";
+import { writeBuffer, writeOutcome, writeText } from "./reply_bytes.ts";
 import { SYNC_CONNECTED } from "./event_type.ts";
 import { type ConnectRequest, decodeConnect } from "./handshake.ts";
-import { answerRead, isRead } from "./read_request.ts";
+import { handleRead, isRead } from "./read_request.ts";
 import type { Outcome, Replica } from "./replica.ts";
 import { PASSWORD_BYTES, sessionPassword } from "./session_password.ts";
 import type { WatchTable } from "../tree/watch_table.ts";
@@ -74,8 +77,8 @@ export interface ConnectionOwner {
   /** @returns The identities that a SASL authentication proves. */
   identitiesOf(login: SaslLogin): readonly Identity[];
   /** @returns The response to a word of four letters; `null` if it is none. */
-  answerWord(word: string, peerHost: string): Promise<string> | null;
-  answered(latencyMs: number): void;
+  runFourLetterWord(word: string, peerHost: string): Promise<string> | null;
+  onResponse(latencyMs: number): void;
   received(): void;
   gone(connection: ClientConnection): void;
 }
@@ -260,13 +263,13 @@ export class ClientConnection {
     const word = String.fromCharCode(...room.subarray(0, 4));
     // It counts itself, as it may tell of itself.
     this.receivedCount = 1;
-    const answer = this.#owner.answerWord(word, this.peerHost);
-    if (answer === null) {
+    const reply = this.#owner.runFourLetterWord(word, this.peerHost);
+    if (reply === null) {
       this.receivedCount = 0;
       this.#reader.received(count);
       return false;
     }
-    const text = await answer;
+    const text = await reply;
     await this.#io.write(new TextEncoder().encode(text));
     return true;
   }
@@ -335,10 +338,10 @@ export class ClientConnection {
       return this.#order(replica, { xid, opCode, body, sinceMs });
     }
     if (opCode !== OpCode.ping && !isRead(opCode)) {
-      return this.#refuse(xid, opCode);
+      return this.#reject(xid, opCode);
     }
     const read = { xid, opCode, body, sinceMs };
-    if (this.#queue.length === 0) this.#answer(replica, read);
+    if (this.#queue.length === 0) this.#respond(replica, read);
     else this.#queue.push({ ...read, body: body.slice() });
   }
 
@@ -366,7 +369,7 @@ export class ClientConnection {
       if (outcome.errorCode === zkErrors.MARSHALLING_ERROR.code) {
         return this.finish(`malformed request of operation ${opCode}`);
       }
-      this.#answerWaiting();
+      this.#replyToWaiting();
       this.#wake?.();
     };
     if (asked !== null) replica.sync(request, done);
@@ -374,26 +377,29 @@ export class ClientConnection {
   }
 
   /** Those that stood behind the write that was just answered. */
-  #answerWaiting(): void {
+  #replyToWaiting(): void {
     const replica = this.#owner.replica();
     while (this.#queue.length > 0 && this.#queue[0] !== null) {
       const read = this.#queue.shift()!;
-      if (replica !== null) this.#answer(replica, read);
+      if (replica !== null) this.#respond(replica, read);
     }
   }
 
-  #answer(replica: Replica, { xid, opCode, body, sinceMs }: WaitingRead): void {
+  #respond(
+    replica: Replica,
+    { xid, opCode, body, sinceMs }: WaitingRead,
+  ): void {
     const { tree } = replica;
     const out = this.#out;
     const zxid = tree.lastZxid;
     // Events that the request itself brings about come before its response.
-    const answer = answerBody;
-    answer.position = 0;
+    const reply = replyBody;
+    reply.position = 0;
     let errorCode = 0;
     let isMalformed = false;
     if (opCode !== OpCode.ping) {
       try {
-        answerRead(
+        handleRead(
           opCode,
           new Reader(body),
           {
@@ -404,11 +410,11 @@ export class ClientConnection {
             identities: this.identities,
             skipsAcl: this.#owner.skipsAcl,
           },
-          answer,
+          reply,
         );
       } catch (error) {
-        answer.position = 0;
-        errorCode = refusalCode(error);
+        reply.position = 0;
+        errorCode = rejectionCode(error);
         isMalformed = error instanceof DecodeError;
       }
     }
@@ -417,7 +423,7 @@ export class ClientConnection {
       zxid,
       errorCode,
     );
-    out.raw(answer.written());
+    out.raw(reply.written());
     this.#endReply(start, xid, opCode, zxid, sinceMs);
     if (isMalformed) {
       this.finish(`malformed request of operation ${opCode}`);
@@ -425,7 +431,7 @@ export class ClientConnection {
   }
 
   /** What no server of this kind answers ends the connection. */
-  #refuse(xid: number, opCode: number): void {
+  #reject(xid: number, opCode: number): void {
     this.#endFrame(this.#beginReply(xid, -1n, zkErrors.UNIMPLEMENTED.code));
     this.finish(`there is no operation ${opCode}`);
   }
@@ -436,15 +442,15 @@ export class ClientConnection {
     this.#sasl ??= this.#owner.beginSasl();
     try {
       if (this.#sasl === null) throw new SaslError("no users are configured");
-      const answer = this.#sasl.answer(token ?? new Uint8Array(0));
+      const reply = this.#sasl.respond(token ?? new Uint8Array(0));
       // All that ZooKeeper speaks is decided at once.
-      if (answer instanceof Promise) throw new SaslError("it takes time");
-      if (answer.login !== null) {
-        this.#prove(this.#owner.identitiesOf(answer.login));
+      if (reply instanceof Promise) throw new SaslError("it takes time");
+      if (reply.login !== null) {
+        this.#prove(this.#owner.identitiesOf(reply.login));
         this.#sasl = null;
       }
       const start = this.#beginReply(xid, 0n, 0);
-      writeBuffer(this.#out, answer.token);
+      writeBuffer(this.#out, reply.token);
       this.#endFrame(start);
     } catch (error) {
       if (!(error instanceof SaslError)) throw error;
@@ -503,7 +509,7 @@ export class ClientConnection {
     this.lastZxid = zxid;
     const nowMs = this.#owner.nowMs();
     this.latency.add(nowMs - sinceMs, nowMs);
-    this.#owner.answered(nowMs - sinceMs);
+    this.#owner.onResponse(nowMs - sinceMs);
     this.#endFrame(start);
   }
 
@@ -541,7 +547,7 @@ export class ClientConnection {
 }
 
 /** Shared by all connections: a response is copied out before the next is made. */
-const answerBody = new Writer();
+const replyBody = new Writer();
 
 /** `host` of `host:port`, without the brackets of IPv6. */
 function hostOf(peer: string): string {

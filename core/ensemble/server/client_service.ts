@@ -6,7 +6,7 @@
 // Source: ZooKeeper documentation, "ZooKeeper Sessions".
 
 import { bytesEqual } from "../../platform/base/bytes.ts";
-import { type Trace, WARN } from "../../platform/base/trace.ts";
+import { type Logger, WARN } from "../../platform/base/logger.ts";
 import type { Address, Connection, Host } from "../../platform/host/host.ts";
 import { Turn } from "../../platform/host/turns.ts";
 import type { TlsListening } from "../../platform/host/tls/tls.ts";
@@ -67,9 +67,9 @@ export interface ServiceOptions {
   /** Whether ACL checks are skipped. */
   readonly skipsAcl?: boolean;
   /** Handles four-letter commands. */
-  readonly answerWord: ConnectionOwner["answerWord"];
+  readonly runFourLetterWord: ConnectionOwner["runFourLetterWord"];
   /** One line for each connection that is rejected or closed by this side. */
-  readonly trace: Trace;
+  readonly logger: Logger;
   /** Notified of what must not happen. */
   readonly onFatal: (error: unknown) => void;
 }
@@ -170,16 +170,16 @@ export class ClientService implements ConnectionOwner, ReplicaEvents {
     return this.#options.host.clock.monotonicMs();
   }
 
-  answered(latencyMs: number): void {
-    this.counts.answered(latencyMs);
+  onResponse(latencyMs: number): void {
+    this.counts.onResponse(latencyMs);
   }
 
   received(): void {
     this.counts.receivedCount++;
   }
 
-  answerWord(word: string, peerHost: string): Promise<string> | null {
-    return this.#options.answerWord(word, peerHost);
+  runFourLetterWord(word: string, peerHost: string): Promise<string> | null {
+    return this.#options.runFourLetterWord(word, peerHost);
   }
 
   certified(certificate: Uint8Array): readonly Identity[] {
@@ -251,7 +251,7 @@ export class ClientService implements ConnectionOwner, ReplicaEvents {
     }
     const { closeReason } = connection;
     if (closeReason !== null && closeReason !== "") {
-      this.#options.trace(`Closed ${connection.peer}: ${closeReason}`, WARN);
+      this.#options.logger(`Closed ${connection.peer}: ${closeReason}`, WARN);
     }
   }
 
@@ -339,14 +339,14 @@ export class ClientService implements ConnectionOwner, ReplicaEvents {
   }
 
   #accept(io: Connection): void {
-    const { limits, trace } = this.#options;
+    const { limits, logger } = this.#options;
     const connection = new ClientConnection(io, this);
     const { peerHost } = connection;
     const count = this.#countByHost.get(peerHost) ?? 0;
     const { connectionsPerHostMax: hostMax, connectionsMax } = limits;
     const isTooMany = hostMax > 0 && count >= hostMax;
     if (isTooMany || isFull(this.#connections.size, connectionsMax)) {
-      trace(
+      logger(
         `Refused ${io.peer}: ` +
           (isTooMany
             ? `it has ${count} connections already (maxClientCnxns)`

@@ -18,7 +18,7 @@ import {
   configurationFacts,
   directorySizes,
   hex,
-  leaderTermOf,
+  leaderRoleOf,
   modeOf,
   outstandingCount,
   type ServerView,
@@ -29,10 +29,10 @@ import { formatAverage } from "./format_average.ts";
 /** ZooKeeper's own mask of what it traces; kq has none to set. */
 const TRACE_MASK = "306";
 
-type Answer = (view: ServerView) => string;
+type WordHandler = (view: ServerView) => string;
 
 /** Those that answer even while the server does not serve clients. */
-const ALWAYS: { readonly [word: string]: Answer } = {
+const ALWAYS: { readonly [word: string]: WordHandler } = {
   ruok: () => "imok",
   envi: (view) => environmentLines(view).join(""),
   gtmk: () => TRACE_MASK,
@@ -41,7 +41,7 @@ const ALWAYS: { readonly [word: string]: Answer } = {
     modeOf(view) === null ? "null" : modeOf(view) === "read-only" ? "ro" : "rw",
 };
 
-const WHILE_SERVING: { readonly [word: string]: Answer } = {
+const WHILE_SERVING: { readonly [word: string]: WordHandler } = {
   srvr: (view) => serverText(view),
   stat: (view) => serverText(view, clientLines(view, connectionSummary)),
   cons: (view) => `${clientLines(view, connectionLine)}\n`,
@@ -74,7 +74,7 @@ const WHILE_SERVING: { readonly [word: string]: Answer } = {
 };
 
 /** The response to one of the words. */
-export function answerWord(view: ServerView, word: string): string {
+export function runFourLetterWord(view: ServerView, word: string): string {
   const always = ALWAYS[word];
   if (always !== undefined) return always(view);
   return modeOf(view) === null ? NOT_SERVING : WHILE_SERVING[word](view);
@@ -82,7 +82,7 @@ export function answerWord(view: ServerView, word: string): string {
 
 function serverText(view: ServerView, clients: string | null = null): string {
   const { service: { counts, connectionCount }, store: { tree } } = view;
-  const proposals = leaderTermOf(view) === null
+  const proposals = leaderRoleOf(view) === null
     ? ""
     : `Proposal sizes last/min/max: ${view.store.proposalSizes.join("/")}\n`;
   return `Zookeeper version: ${versionLine(view)}\n` +

@@ -8,7 +8,7 @@ import type { Durations } from "../durations.ts";
 import { formatAverage } from "./format_average.ts";
 import {
   approximateDataBytes,
-  leaderTermOf,
+  leaderRoleOf,
   modeOf,
   outstandingCount,
   type ServerView,
@@ -86,10 +86,10 @@ function quorumSize({ members }: ServerView): Fact[] {
 }
 
 function leaderFacts(view: ServerView): Fact[] {
-  const term = leaderTermOf(view);
+  const role = leaderRoleOf(view);
   const members = view.members();
-  if (term === null || members === null) return [];
-  const stats = term.stats();
+  if (role === null || members === null) return [];
+  const stats = role.stats();
   const [last, least, most] = view.store.proposalSizes;
   return [
     ["synced_followers", stats.followerCount],

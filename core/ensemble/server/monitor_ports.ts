@@ -1,7 +1,7 @@
 // A coordinator's monitoring ports other than the admin server: JMX, and the port of
 // ZooKeeper's Prometheus provider. Each is loaded only if enabled.
 
-import { type Trace, WARN } from "../../platform/base/trace.ts";
+import { type Logger, WARN } from "../../platform/base/logger.ts";
 import { HostError, type Listener } from "../../platform/host/host.ts";
 import type { JmxOptions } from "../../platform/monitor/jmx/jmx_server.ts";
 import { httpHostNames, type ServerView } from "./server_view.ts";
@@ -9,7 +9,7 @@ import { httpHostNames, type ServerView } from "./server_view.ts";
 /** @throws {ConfigError} */
 export async function startJmx(
   view: ServerView,
-  options: Pick<JmxOptions, "inheritedPort" | "tls" | "trace">,
+  options: Pick<JmxOptions, "inheritedPort" | "tls" | "logger">,
 ): Promise<Listener | null> {
   const { host, config } = view;
   if ((config["jmx.port"] ?? options.inheritedPort) === undefined) return null;
@@ -24,7 +24,7 @@ export async function startJmx(
 /** Metrics are not worth a server that does not start. */
 export async function startMetricsProvider(
   view: ServerView,
-  trace: Trace,
+  logger: Logger,
 ): Promise<Listener | null> {
   const { host, config } = view;
   if (!/prometheus/i.test(config["metricsProvider.className"] ?? "")) {
@@ -41,13 +41,13 @@ export async function startMetricsProvider(
   try {
     const server = await startHttpServer(host, address, monitorRoutes(view), {
       hostNames: () => httpHostNames(view),
-      onFault: (error) => trace(`HTTP: ${error}`, WARN),
+      onFault: (error) => logger(`HTTP: ${error}`, WARN),
     });
-    trace(`/metrics on ${address.host}, port ${server.address.port}`);
+    logger(`/metrics on ${address.host}, port ${server.address.port}`);
     return server;
   } catch (error) {
     if (!(error instanceof HostError)) throw error;
-    trace(`No metrics: ${error.message}; set metricsProvider.httpPort`, WARN);
+    logger(`No metrics: ${error.message}; set metricsProvider.httpPort`, WARN);
     return null;
   }
 }

@@ -5,7 +5,7 @@
 //
 // Source: ZooKeeper documentation, "ZooKeeper Monitor Guide".
 
-import { plainAnswer } from "../../platform/http/http_answer.ts";
+import { plainReply } from "../../platform/http/http_reply.ts";
 import { expectMethod } from "../../platform/http/http_request.ts";
 import type { HttpRoute } from "../../platform/http/http_server.ts";
 import { jolokiaRoute } from "../../platform/monitor/jolokia.ts";
@@ -14,7 +14,7 @@ import { Pace } from "../../platform/monitor/pace.ts";
 import { processSeries } from "../../platform/monitor/process_mbeans.ts";
 import {
   mbeanSeries,
-  metricsAnswer,
+  metricsReply,
   metricsText,
   type Naming,
   type Series,
@@ -37,21 +37,21 @@ export function monitorRoutes(view: ServerView): HttpRoute {
     expectMethod(request, "GET");
     switch (request.path) {
       case "/metrics":
-        return metricsAnswer(
+        return metricsReply(
           metricsText([...providerSeries(view), ...lasting]),
           new Pace(clock),
         );
       case "/livez":
-        return plainAnswer(200, "alive");
+        return plainReply(200, "alive");
       case "/readyz":
         return (roleOf(view) ?? "readOnly") === "readOnly"
-          ? plainAnswer(
+          ? plainReply(
             503,
             "The server has no leader: most of its ensemble must run and reach each other.",
           )
-          : plainAnswer(200, "ready");
+          : plainReply(200, "ready");
       default:
-        return plainAnswer(
+        return plainReply(
           404,
           "Available paths: /metrics, /jolokia, /livez and /readyz.",
         );

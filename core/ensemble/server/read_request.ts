@@ -28,7 +28,7 @@ import {
   writeMultiHeader,
   writeStatOf,
   writeText,
-} from "./answer_bytes.ts";
+} from "./reply_bytes.ts";
 import type { WatcherType, WatchMode } from "../tree/watch_table.ts";
 import { rearmWatches } from "./rearm_watches.ts";
 import { ReadContext } from "./read_context.ts";
@@ -62,7 +62,7 @@ export function isRead(opCode: number): boolean {
  * @throws {ZkError} NO_NODE, NO_AUTH, NO_WATCHER, BAD_ARGUMENTS; UNIMPLEMENTED for
  * an operation that is none of these.
  */
-export function answerRead<
+export function handleRead<
   W extends { event(type: number, path: string): void },
 >(
   opCode: number,

@@ -8,14 +8,16 @@ import { simHost } from "../../testing/sim/host.ts";
 import { startZnodeServer } from "../../testing/fakes/znode_server.ts";
 import { DEFAULT_RULES } from "../tree/rules.ts";
 
-const ANSWERS = new URL(
+const RESPONSES = new URL(
   "../../../testdata/conformance/zookeeper_answers.txt.gz",
   import.meta.url,
 );
 
 /** Lines by scenario. */
 function recorded(): Map<string, string[]> {
-  const text = new TextDecoder().decode(gunzipSync(Deno.readFileSync(ANSWERS)));
+  const text = new TextDecoder().decode(
+    gunzipSync(Deno.readFileSync(RESPONSES)),
+  );
   return new Map(
     text.split(/^# /m).slice(1).map((part) => {
       const [name, ...lines] = part.trimEnd().split("\n");
@@ -25,7 +27,7 @@ function recorded(): Map<string, string[]> {
 }
 
 Deno.test("requests are answered as ZooKeeper answers them", async (t) => {
-  const answers = recorded();
+  const replies = recorded();
   const sim = simHost(1);
   await sim.run(async () => {
     const server = await startZnodeServer(sim.host, {
@@ -39,7 +41,7 @@ Deno.test("requests are answered as ZooKeeper answers them", async (t) => {
       await dialogue.end();
       await t.step(name, () => {
         ok(dialogue.lines.length > 1);
-        deepEqual(dialogue.lines, answers.get(name));
+        deepEqual(dialogue.lines, replies.get(name));
       });
     }
     await server.stop();

@@ -5,7 +5,7 @@ import type { CoordinatorConfig } from "../../platform/config/coordinator/coordi
 import { sessionTimeouts } from "../../platform/config/coordinator/coordinator_config_load.ts";
 import type { Address, Host } from "../../platform/host/host.ts";
 import type { Program } from "../../platform/monitor/process_mbeans.ts";
-import type { LeaderTerm } from "../quorum/leader_term.ts";
+import type { LeaderRole } from "../quorum/leader_role.ts";
 import type { Peer } from "../quorum/peer.ts";
 import type { QuorumConfig } from "../quorum/quorum_config.ts";
 import { ROOT } from "../../platform/wire/zookeeper/znode_path.ts";
@@ -57,16 +57,16 @@ export function modeOf(view: ServerView): string | null {
 }
 
 /** The leader's term of a server that leads now. */
-export function leaderTermOf({ peer }: ServerView): LeaderTerm | null {
-  const term = peer?.term ?? null;
-  return term?.role === "leader" ? term : null;
+export function leaderRoleOf({ peer }: ServerView): LeaderRole | null {
+  const role = peer?.role ?? null;
+  return role?.role === "leader" ? role : null;
 }
 
 /** Who leads, as far as this server knows; `null` while there is no leader. */
 export function leaderIdOf({ peer }: ServerView): number | null {
-  const term = peer?.term ?? null;
-  if (term === null) return null;
-  return term.role === "leader" ? term.serverId : term.leaderId;
+  const role = peer?.role ?? null;
+  if (role === null) return null;
+  return role.role === "leader" ? role.serverId : role.leaderId;
 }
 
 /** Requests of all clients that have no response yet. */

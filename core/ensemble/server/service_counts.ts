@@ -14,7 +14,7 @@ export class ServiceCounts {
   }
 
   /** @param latencyMs From the request's arrival to its response. */
-  answered(latencyMs: number): void {
+  onResponse(latencyMs: number): void {
     const isFirst = this.sentCount++ === 0;
     this.#latencySumMs += latencyMs;
     if (isFirst || latencyMs < this.latencyMinMs) this.latencyMinMs = latencyMs;

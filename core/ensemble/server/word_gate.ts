@@ -41,13 +41,13 @@ export function wordGate(
       return Promise.resolve(word === "ruok" ? "imok" : NOT_SERVING);
     }
     seen.service.received();
-    return answerOf(seen, word);
+    return responseOf(seen, word);
   };
 }
 
-async function answerOf(view: ServerView, word: string): Promise<string> {
-  const { answerWord } = await import("./four_letter_words.ts");
-  return answerWord(view, word);
+async function responseOf(view: ServerView, word: string): Promise<string> {
+  const { runFourLetterWord } = await import("./four_letter_words.ts");
+  return runFourLetterWord(view, word);
 }
 
 function isAllowed(

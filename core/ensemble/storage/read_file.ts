@@ -42,7 +42,7 @@ export class UnknownFormError extends HostError {
  *
  * @throws {UnknownFormError}
  */
-export function refuseUnknownForm(
+export function rejectUnknownForm(
   bytes: Uint8Array,
   beginning: readonly number[],
   path: string,

@@ -1,5 +1,5 @@
 import { throws } from "node:assert/strict";
-import { refuseUnknownForm, UnknownFormError } from "./read_file.ts";
+import { rejectUnknownForm, UnknownFormError } from "./read_file.ts";
 
 const BEGINNING = [0x5a, 0x4b, 0x4c, 0x47];
 
@@ -7,12 +7,12 @@ Deno.test("refuseUnknownForm() knows a torn beginning from another one", () => {
   for (let kept = 0; kept < 2 ** BEGINNING.length; kept++) {
     const torn = BEGINNING.map((byte, at) => kept >> at & 1 ? byte : 0);
     for (let size = 0; size <= torn.length; size++) {
-      refuseUnknownForm(new Uint8Array(torn.slice(0, size)), BEGINNING, "log");
+      rejectUnknownForm(new Uint8Array(torn.slice(0, size)), BEGINNING, "log");
     }
     for (let at = 0; at < torn.length; at++) {
       const other = new Uint8Array(torn).with(at, 0x1f);
       throws(
-        () => refuseUnknownForm(other, BEGINNING, "log"),
+        () => rejectUnknownForm(other, BEGINNING, "log"),
         UnknownFormError,
       );
     }

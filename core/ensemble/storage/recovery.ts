@@ -90,10 +90,10 @@ export function readState(
   const logs = logFiles(logNames);
   if (snapshot !== null) {
     const recovered = replay(disk, logDirectory, snapshot, logs);
-    refuseLeftOut(unknown, recovered.tree.lastZxid);
+    rejectLeftOut(unknown, recovered.tree.lastZxid);
     return recovered;
   }
-  refuseLeftOut(unknown, -1n);
+  rejectLeftOut(unknown, -1n);
   const [strange] = namesWithoutZxid([...new Set([...names, ...logNames])]);
   if (strange !== undefined) {
     const isLog = !names.includes(strange);
@@ -104,7 +104,7 @@ export function readState(
   const empty = { tree: ZnodeTree.initial(), digest: null };
   const first = firstWithEntries(disk, logDirectory, logs);
   if (first !== null) {
-    refuseOrphanLogs(logDirectory, first, trustsLogsAlone);
+    rejectOrphanLogs(logDirectory, first, trustsLogsAlone);
     return {
       ...replay(disk, logDirectory, empty, logs),
       hasSnapshot: false,
@@ -153,7 +153,7 @@ function loadNewestSnapshot(
 }
 
 /** @throws {UnknownFormError} Of a snapshot that is newer than all that was read. */
-function refuseLeftOut(unknown: readonly Unknown[], lastZxid: bigint): void {
+function rejectLeftOut(unknown: readonly Unknown[], lastZxid: bigint): void {
   const [newest] = unknown;
   if (newest !== undefined && newest.zxid > lastZxid) throw newest.error;
 }
@@ -172,7 +172,7 @@ function firstWithEntries(
 }
 
 /** @throws {HostError} Unless the logs alone are all that there ever was, and are trusted. */
-function refuseOrphanLogs(
+function rejectOrphanLogs(
   directory: string,
   { path, zxid }: { path: string; zxid: bigint },
   isTrusted: boolean,
@@ -212,7 +212,7 @@ function replay(
     if (next === logs[index].zxid) continue;
     const path = `${directory}/${logs[index].name}`;
     const contents = readLogFile(disk, path);
-    refuseLoss(path, contents, next);
+    rejectLoss(path, contents, next);
     replayedCount += replayEntries(path, contents, snapshot);
     if (contents.entries.length > 0) replayed = contents.entries;
     const last = contents.entries.at(-1);
@@ -225,7 +225,7 @@ function replay(
 }
 
 /** @throws {HostError} `io` where the damage cannot be one torn write. */
-function refuseLoss(
+function rejectLoss(
   path: string,
   contents: LogContents,
   nextLog: bigint | null,

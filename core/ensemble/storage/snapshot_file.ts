@@ -26,7 +26,7 @@ import {
   packingOf,
   type SnapshotPacking,
 } from "./data_files.ts";
-import { readFile, refuseUnknownForm } from "./read_file.ts";
+import { readFile, rejectUnknownForm } from "./read_file.ts";
 import {
   decodeSnapshot,
   encodeSnapshot,
@@ -95,7 +95,7 @@ export function readSnapshot(
 /** @throws {DecodeError} As `readSnapshot`, and {HostError}. */
 function unpack(bytes: Uint8Array, path: string): Uint8Array {
   const packing = PACKINGS[packingOf(path)];
-  refuseUnknownForm(bytes, packing.beginning, path);
+  rejectUnknownForm(bytes, packing.beginning, path);
   const maxBytes = Math.min(
     UNPACKED_BYTES_MAX,
     (bytes.length + 1) * UNPACKED_SHARE_MAX,

@@ -15,7 +15,7 @@ import type { Disk, File } from "../../platform/host/host.ts";
 import { DecodeError } from "../../platform/wire/reader.ts";
 import { Writer } from "../../platform/wire/writer.ts";
 import { nameOfZxid } from "./data_files.ts";
-import { readFile, refuseUnknownForm, UnknownFormError } from "./read_file.ts";
+import { readFile, rejectUnknownForm, UnknownFormError } from "./read_file.ts";
 import { decodeTxn, encodeTxn, type LoggedTxn } from "../tree/txn.ts";
 
 const MAGIC = 0x5a4b4c47;
@@ -75,7 +75,7 @@ export interface LogContents {
  */
 export function readLogFile(disk: Disk, path: string): LogContents {
   const bytes = readFile(disk, path);
-  refuseUnknownForm(bytes, BEGINNING, path);
+  rejectUnknownForm(bytes, BEGINNING, path);
   try {
     return readLog(bytes);
   } catch (error) {

@@ -106,7 +106,7 @@ export class ZnodeStore {
     const logDirectory = options.logDirectory ?? directory;
     const files = `${directory}/version-2`;
     const logs = `${logDirectory}/version-2`;
-    refuseMisplaced(disk, new Set([directory, logDirectory]));
+    rejectMisplaced(disk, new Set([directory, logDirectory]));
     const made = [
       ...missingDirectories(disk, directory),
       ...missingDirectories(disk, logDirectory),
@@ -115,7 +115,7 @@ export class ZnodeStore {
     disk.makeDirectory(logs);
     const lock = lockBoth(disk, directory, logDirectory);
     try {
-      refuseMixed(disk, files, logs);
+      rejectMixed(disk, files, logs);
       const recovered = recover(disk, files, {
         logDirectory: logs,
         trustsLogsAlone: options.trustsLogsAlone,
@@ -438,7 +438,7 @@ function lockBoth(
 }
 
 /** Files that were left above their folder would be skipped, and an empty tree served. */
-function refuseMisplaced(disk: Disk, directories: Iterable<string>): void {
+function rejectMisplaced(disk: Disk, directories: Iterable<string>): void {
   for (const directory of directories) {
     if (disk.stat(directory) === null) continue;
     if (disk.stat(`${directory}/version-2`) !== null) continue;
@@ -454,7 +454,7 @@ function refuseMisplaced(disk: Disk, directories: Iterable<string>): void {
 }
 
 /** Logs that were left where they are not looked for would be lost. */
-function refuseMixed(disk: Disk, files: string, logs: string): void {
+function rejectMixed(disk: Disk, files: string, logs: string): void {
   if (files === logs) return;
   const isMixed = logFiles(disk.list(files)).length > 0 ||
     snapshotFiles(disk.list(logs)).length > 0;

@@ -6,7 +6,7 @@ function event(type: TreeEvent["type"], path: string): TreeEvent {
   return { type, path, aclNumber: -1n };
 }
 
-function told(
+function notified(
   table: WatchTable<string>,
   type: TreeEvent["type"],
   path: string,
@@ -18,10 +18,10 @@ Deno.test("a watch fires once, for what it is about", () => {
   const table = new WatchTable<string>();
   table.add("data", "/a", "d");
   table.add("child", "/a", "c");
-  deepEqual(told(table, "childrenChanged", "/a"), ["c"]);
-  deepEqual(told(table, "childrenChanged", "/a"), []);
-  deepEqual(told(table, "dataChanged", "/a"), ["d"]);
-  deepEqual(told(table, "dataChanged", "/a"), []);
+  deepEqual(notified(table, "childrenChanged", "/a"), ["c"]);
+  deepEqual(notified(table, "childrenChanged", "/a"), []);
+  deepEqual(notified(table, "dataChanged", "/a"), ["d"]);
+  deepEqual(notified(table, "dataChanged", "/a"), []);
   equal(table.count, 0);
   equal(table.pathCount, 0);
 });
@@ -31,7 +31,7 @@ Deno.test("a client that watches a znode in two ways hears of its end once", () 
   table.add("data", "/a", "both");
   table.add("child", "/a", "both");
   table.add("child", "/a", "one");
-  deepEqual(told(table, "deleted", "/a"), ["both", "one"]);
+  deepEqual(notified(table, "deleted", "/a"), ["both", "one"]);
   equal(table.count, 0);
 });
 
@@ -40,19 +40,19 @@ Deno.test("a persistent watch stays, a recursive one sees all that is below", ()
   table.addLasting("/a", "p", "persistent");
   table.addLasting("/a", "r", "recursive");
   for (let round = 0; round < 2; round++) {
-    deepEqual(told(table, "dataChanged", "/a"), ["p", "r"]);
-    deepEqual(told(table, "childrenChanged", "/a"), ["p"]);
-    deepEqual(told(table, "created", "/a/b"), ["r"]);
-    deepEqual(told(table, "deleted", "/a/b/c"), ["r"]);
-    deepEqual(told(table, "created", "/ab"), []);
+    deepEqual(notified(table, "dataChanged", "/a"), ["p", "r"]);
+    deepEqual(notified(table, "childrenChanged", "/a"), ["p"]);
+    deepEqual(notified(table, "created", "/a/b"), ["r"]);
+    deepEqual(notified(table, "deleted", "/a/b/c"), ["r"]);
+    deepEqual(notified(table, "created", "/ab"), []);
   }
 });
 
 Deno.test("a recursive watch on the root sees everything", () => {
   const table = new WatchTable<string>();
   table.addLasting("/", "r", "recursive");
-  deepEqual(told(table, "created", "/a/b"), ["r"]);
-  deepEqual(told(table, "dataChanged", "/"), ["r"]);
+  deepEqual(notified(table, "created", "/a/b"), ["r"]);
+  deepEqual(notified(table, "dataChanged", "/"), ["r"]);
 });
 
 Deno.test("a watch that fires once takes nothing from one that stays", () => {
@@ -60,24 +60,24 @@ Deno.test("a watch that fires once takes nothing from one that stays", () => {
   table.addLasting("/a", "w", "recursive");
   table.add("child", "/a", "w");
   // Of changed children only the one that fires once hears.
-  deepEqual(told(table, "childrenChanged", "/a"), ["w"]);
-  deepEqual(told(table, "childrenChanged", "/a"), []);
-  deepEqual(told(table, "created", "/a/b"), ["w"]);
+  deepEqual(notified(table, "childrenChanged", "/a"), ["w"]);
+  deepEqual(notified(table, "childrenChanged", "/a"), []);
+  deepEqual(notified(table, "created", "/a/b"), ["w"]);
   table.addLasting("/p", "w", "persistent");
   table.add("data", "/p", "w");
-  deepEqual(told(table, "dataChanged", "/p"), ["w"]);
-  deepEqual(told(table, "dataChanged", "/p"), ["w"]);
+  deepEqual(notified(table, "dataChanged", "/p"), ["w"]);
+  deepEqual(notified(table, "dataChanged", "/p"), ["w"]);
 });
 
 Deno.test("of two that stay at one path the newest counts", () => {
   const table = new WatchTable<string>();
   table.addLasting("/a", "w", "recursive");
   table.addLasting("/a", "w", "persistent");
-  deepEqual(told(table, "created", "/a/b"), []);
-  deepEqual(told(table, "childrenChanged", "/a"), ["w"]);
+  deepEqual(notified(table, "created", "/a/b"), []);
+  deepEqual(notified(table, "childrenChanged", "/a"), ["w"]);
   table.addLasting("/a", "w", "recursive");
-  deepEqual(told(table, "created", "/a/b"), ["w"]);
-  deepEqual(told(table, "childrenChanged", "/a"), []);
+  deepEqual(notified(table, "created", "/a/b"), ["w"]);
+  deepEqual(notified(table, "childrenChanged", "/a"), []);
 });
 
 Deno.test("watches are found and removed by what they are about", () => {
@@ -99,8 +99,8 @@ Deno.test("a client that is gone is forgotten, its recursive watches too", () =>
   table.addLasting("/b", "w", "recursive");
   table.add("data", "/a", "stays");
   table.forget("w");
-  deepEqual(told(table, "dataChanged", "/a"), ["stays"]);
-  deepEqual(told(table, "created", "/b/c"), []);
+  deepEqual(notified(table, "dataChanged", "/a"), ["stays"]);
+  deepEqual(notified(table, "created", "/b/c"), []);
   equal(table.count, 0);
 });
 

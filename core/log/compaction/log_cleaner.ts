@@ -13,7 +13,7 @@
 // Source: Kafka documentation, "Log Compaction"; KIP-226, KIP-346.
 
 import { assert } from "../../platform/base/assert.ts";
-import { ERROR, type Trace } from "../../platform/base/trace.ts";
+import { ERROR, type Logger } from "../../platform/base/logger.ts";
 import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
 import type { Host } from "../../platform/host/host.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
@@ -37,7 +37,7 @@ export interface LogCleanerOptions {
   /** All logs that are online. */
   readonly logs: () => Iterable<PartitionLog>;
   /** Notified of logs that cannot be compacted, in one line each. */
-  readonly report: Trace;
+  readonly report: Logger;
   /** Any number that changes whenever the broker has served a request. */
   readonly activity?: () => number;
 }

@@ -6,7 +6,7 @@
 // The file system is queried once a second, and also whenever half of the space above
 // the limit has been appended. An append itself only increments a counter.
 
-import { ERROR, INFO, type Trace } from "../../platform/base/trace.ts";
+import { ERROR, INFO, type Logger } from "../../platform/base/logger.ts";
 import { MIB } from "../../platform/base/units.ts";
 import { type Host, HostError } from "../../platform/host/host.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
@@ -31,14 +31,14 @@ export interface DiskRoomOptions {
   /** `log.dirs.min.free.bytes`: `null` if it is not set, 0 for no limit. */
   readonly minFreeBytes: number | null;
   /** Called when records are rejected, and when they are taken again, in one line. */
-  readonly report: Trace;
+  readonly report: Logger;
 }
 
 /** The free space of one directory. */
 export class FreeSpace {
   readonly #options: DiskRoomOptions;
   /** Why records are rejected; `null` if they are not. */
-  #refusal: string | null = null;
+  #rejection: string | null = null;
   #appendedBytes = 0;
   #isTight = false;
   #cautiousLooks = 0;
@@ -52,7 +52,7 @@ export class FreeSpace {
 
   /** Whether clients' records are rejected. */
   get isLow(): boolean {
-    return this.#refusal !== null;
+    return this.#rejection !== null;
   }
 
   /** Whether the disk is close enough to the limit that the trash has to give way. */
@@ -85,9 +85,9 @@ export class FreeSpace {
 
   /** @throws {KafkaError} KAFKA_STORAGE_ERROR where clients' records are rejected. */
   assertEnough(): void {
-    if (this.#refusal === null) return;
+    if (this.#rejection === null) return;
     this.#rejectedMs = this.#options.host.clock.monotonicMs();
-    throw new KafkaError("KAFKA_STORAGE_ERROR", this.#refusal);
+    throw new KafkaError("KAFKA_STORAGE_ERROR", this.#rejection);
   }
 
   /** Asks the file system. */
@@ -114,13 +114,13 @@ export class FreeSpace {
     );
     const wasLow = this.isLow;
     if (freeBytes < (wasLow ? limitBytes * (1 + MARGIN) : limitBytes)) {
-      this.#refusal =
+      this.#rejection =
         `Log directory "${path}" is nearly full: ${freeBytes} bytes are ` +
         `free, and log.dirs.min.free.bytes keeps ${limitBytes}; writes ` +
         "resume when there is enough free space.";
-      if (!wasLow) report(this.#refusal, ERROR);
+      if (!wasLow) report(this.#rejection, ERROR);
     } else if (wasLow) {
-      this.#refusal = null;
+      this.#rejection = null;
       report(
         `Log directory "${path}" accepts writes again: ${freeBytes} bytes ` +
           "are free.",

@@ -75,7 +75,7 @@ import {
 } from "./retired_logs.ts";
 import { SharedSync } from "../shared_sync.ts";
 import { TimeSlices } from "../time_slices.ts";
-import type { Trace } from "../../platform/base/trace.ts";
+import type { Logger } from "../../platform/base/logger.ts";
 import type { DirectoryWriter } from "../writer/directory_writer.ts";
 import { writerOf } from "../writer/queued_disk.ts";
 
@@ -89,7 +89,7 @@ export interface LogDirectoryOptions {
   readonly identity: BrokerIdentity;
   readonly topicConfig: (topic: string) => TopicConfig;
   /** Notified of what recovery found and did, in one line each. */
-  readonly report: Trace;
+  readonly report: Logger;
   /** Called before each log that a start opens: how many of the directory's are done. */
   readonly onLoading?: (path: string, done: number, count: number) => void;
   readonly onFailure: FailureListener;
@@ -297,7 +297,7 @@ export class LogDirectory {
    */
   delete(log: PartitionLog): void {
     const { clock } = this.#options.host;
-    this.#takeAway(log, deletedName);
+    this.#removeReplicas(log, deletedName);
     const cancel = clock.after(log.config["file.delete.delay.ms"], () => {
       this.#removals.delete(log.place);
       void this.#writes.run(() => this.#remove(log));
@@ -313,7 +313,7 @@ export class LogDirectory {
    * @throws {KafkaError} KAFKA_STORAGE_ERROR.
    */
   setAside(log: PartitionLog): string {
-    this.#takeAway(log, strayName);
+    this.#removeReplicas(log, strayName);
     log.abandon();
     return log.place.path;
   }
@@ -325,7 +325,7 @@ export class LogDirectory {
    */
   retire(log: PartitionLog): void {
     const { clock, disk } = this.#options.host;
-    this.#takeAway(log, strayName);
+    this.#removeReplicas(log, strayName);
     const retired = markRetired(disk, log, clock.wallMs());
     this.retired.add(retired);
     const cancel = clock.after(log.config["file.delete.delay.ms"], () => {
@@ -416,7 +416,7 @@ export class LogDirectory {
   }
 
   /** Renames a log's folder, and forgets the log. */
-  #takeAway(log: PartitionLog, nameOf: typeof deletedName): void {
+  #removeReplicas(log: PartitionLog, nameOf: typeof deletedName): void {
     const { host } = this.#options;
     const unique = host.randomBytes(16).toHex();
     const path = `${this.path}/${nameOf(log, unique)}`;

@@ -37,7 +37,7 @@ export class LogDirectoryState {
 
   /** @throws {KafkaError} KAFKA_STORAGE_ERROR where the directory is offline. */
   assertOnline(): void {
-    if (this.#failure !== null) throw this.#refusal(this.#failure);
+    if (this.#failure !== null) throw this.#rejection(this.#failure);
   }
 
   /**
@@ -74,11 +74,11 @@ export class LogDirectoryState {
   taken(error: unknown): unknown {
     if (!(error instanceof HostError)) return error;
     if (!mayPass(error)) this.fail(error);
-    if (!this.isOnline) return this.#refusal(this.#failure!);
+    if (!this.isOnline) return this.#rejection(this.#failure!);
     return new KafkaError("KAFKA_STORAGE_ERROR", error.message);
   }
 
-  #refusal(error: Error): KafkaError {
+  #rejection(error: Error): KafkaError {
     return new KafkaError(
       "KAFKA_STORAGE_ERROR",
       `Log directory "${this.path}" is offline: ${error.message}`,

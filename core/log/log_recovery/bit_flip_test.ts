@@ -32,7 +32,7 @@ const CONFIG = testTopicConfig({
 const RECORD_COUNT = 40;
 const FLIPS_A_FILE = 25;
 /** Files of numbers without a checksum: a start takes what may be true for true. */
-const TOLD_BY_VERIFY = /\.txnindex$|leader-epoch-checkpoint$/;
+const REPORTED_BY_VERIFY = /\.txnindex$|leader-epoch-checkpoint$/;
 /** Of a batch; what is before it no checksum covers. */
 const CRC_POSITION = 17;
 
@@ -165,7 +165,7 @@ Deno.test("a bit flipped in any file changes nothing that is served, or is found
       sim.disk.flipBit(path, position, bit);
       flipCount++;
       const where = `${path}, byte ${position}, bit ${bit}`;
-      const isFound = TOLD_BY_VERIFY.test(path) &&
+      const isFound = REPORTED_BY_VERIFY.test(path) &&
         verifyDirectory(sim.host.disk, "/data/logs").findings
           .some((finding) => finding.path === path);
       try {
@@ -180,9 +180,9 @@ Deno.test("a bit flipped in any file changes nothing that is served, or is found
         });
       } catch (error) {
         // Whose directory it is no log tells.
-        const isTold = error instanceof ConfigError &&
+        const isReported = error instanceof ConfigError &&
           path.endsWith("meta.properties");
-        if (!isTold) {
+        if (!isReported) {
           const text = (error as Error).message.split("\n");
           const changes = text.filter((line) => /^[+-] /.test(line));
           problems.set(path, [where, text[0], ...changes].join("; "));

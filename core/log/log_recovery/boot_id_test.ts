@@ -98,9 +98,9 @@ async function bytesReadAtStart(sim: SimHost): Promise<number> {
 
 Deno.test("after a kill a start reads headers, and makes the same of them as of all bytes", async () => {
   const found: string[] = [];
-  for (const isTold of [true, false]) {
+  for (const isReported of [true, false]) {
     const sim = await ended("kill");
-    if (!isTold) sim.disk.bootId = null;
+    if (!isReported) sim.disk.bootId = null;
     await sim.run(async () => {
       const reports: string[] = [];
       const dirs = await open(sim, reports);

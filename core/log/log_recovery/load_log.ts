@@ -321,11 +321,11 @@ class LogLoader {
       active.noteBatch(batch, batch.position, config);
       const { partitionLeaderEpoch, baseOffset } = batch;
       offset = batch.lastOffset + 1;
-      const isTold = partitionLeaderEpoch < 0 ||
+      const isReported = partitionLeaderEpoch < 0 ||
         offset <= options.logStartOffset ||
         this.#epochs.epochOf(Math.max(baseOffset, options.logStartOffset)) ===
           partitionLeaderEpoch;
-      if (!isTold) this.#savedEpochs = null;
+      if (!isReported) this.#savedEpochs = null;
     }
     const name = offsetName(active.baseOffset);
     const isWhole = [OFFSET_INDEX_SUFFIX, TIME_INDEX_SUFFIX].every((suffix) =>

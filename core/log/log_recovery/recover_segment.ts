@@ -6,7 +6,7 @@
 // it is reported and skipped, never truncated and never served. From the recovery point
 // on it is a torn tail, and the log ends before it.
 
-import { ERROR, type Trace } from "../../platform/base/trace.ts";
+import { ERROR, type Logger } from "../../platform/base/logger.ts";
 import { batchMagic, batchSize } from "../../platform/record/batch_header.ts";
 import {
   type BatchScan,
@@ -46,7 +46,7 @@ export interface RecoveryState {
   readonly reading?: RecoveryReading;
   readonly config: SegmentConfig;
   /** Reports corruption and truncation, one line each. */
-  readonly report: Trace;
+  readonly report: Logger;
 }
 
 /** Where a segment lies among the others. */

@@ -71,10 +71,10 @@ export async function repairDirectory(
   for (const name of swept.partitions.keys()) {
     if (!sound.has(name)) await repairPartition(disk, name, swept, options);
   }
-  const mended = verify(sound);
-  if (names !== undefined) return { before, after: mended };
-  await repairOwnFiles(disk, mended);
-  const after = verify(mended.partitions);
+  const fixed = verify(sound);
+  if (names !== undefined) return { before, after: fixed };
+  await repairOwnFiles(disk, fixed);
+  const after = verify(fixed.partitions);
   if (after.findings.length > 0 || after.isMarkedClean) {
     return { before, after };
   }

@@ -302,7 +302,7 @@ class Verifier {
   #verifyTransactionIndexes(): void {
     const aborts = abortsOf(this.#segments.flatMap(({ batches }) => batches));
     for (const { base, batches } of this.#segments) {
-      const told = new Set<number>();
+      const reported = new Set<number>();
       const markers = new Map(
         batches.filter((batch) => batch.isAbort)
           .map((batch) => [batch.lastOffset, batch.producerId]),
@@ -310,7 +310,7 @@ class Verifier {
       this.#forRows(base, TRANSACTION_INDEX_SUFFIX, (name, row) => {
         if (row.kind !== "transactionIndex") return;
         const { producerId, firstOffset, lastOffset, lastStableOffset } = row;
-        told.add(lastOffset);
+        reported.add(lastOffset);
         const abort = aborts.get(lastOffset);
         if (markers.get(lastOffset) !== producerId) {
           this.#find(
@@ -340,7 +340,7 @@ class Verifier {
         }
       });
       for (const [lastOffset, producerId] of markers) {
-        if (told.has(lastOffset) || !aborts.has(lastOffset)) continue;
+        if (reported.has(lastOffset) || !aborts.has(lastOffset)) continue;
         this.#find(
           offsetName(base) + TRANSACTION_INDEX_SUFFIX,
           null,

@@ -129,7 +129,8 @@ export function verifyDirectory(
   }
   const startBytes = [...partitions.values()].reduce(
     (sum, partition) =>
-      sum + (isMarkedClean ? mendedBytes(partition) : partition.recoveryBytes),
+      sum +
+      (isMarkedClean ? repairedBytes(partition) : partition.recoveryBytes),
     0,
   );
   return {
@@ -215,6 +216,6 @@ function verifyDirectoryFiles(
   }
 }
 
-function mendedBytes({ findings }: Verified): number {
+function repairedBytes({ findings }: Verified): number {
   return findings.reduce((sum, { rebuildBytes }) => sum + rebuildBytes, 0);
 }

@@ -15,7 +15,7 @@
 // Until the thread is started and ready, and on hosts without threads, callers use the
 // disk directly.
 
-import { ERROR, INFO, type Trace, WARN } from "../../platform/base/trace.ts";
+import { ERROR, INFO, type Logger, WARN } from "../../platform/base/logger.ts";
 import { MIB } from "../../platform/base/units.ts";
 import {
   type Clock,
@@ -61,7 +61,7 @@ export interface WriterOwner {
   onStallChanged(): void;
   /** A call has failed after its caller went on. */
   onFailure(error: HostError): void;
-  readonly report: Trace;
+  readonly report: Logger;
 }
 
 export class DirectoryWriter {

@@ -3,17 +3,17 @@ import { Serial } from "./serial.ts";
 
 Deno.test("Serial.run() never overlaps two jobs and keeps their order", async () => {
   const serial = new Serial();
-  const trace: string[] = [];
+  const logger: string[] = [];
   const job = (name: string, turnCount: number) => async () => {
-    trace.push(`${name} starts`);
+    logger.push(`${name} starts`);
     for (let i = 0; i < turnCount; i++) await null;
-    trace.push(`${name} ends`);
+    logger.push(`${name} ends`);
     return name;
   };
   const results = [serial.run(job("a", 9)), serial.run(job("b", 1))];
   strictEqual(serial.waitingCount, 2);
   deepStrictEqual(await Promise.all(results), ["a", "b"]);
-  deepStrictEqual(trace, ["a starts", "a ends", "b starts", "b ends"]);
+  deepStrictEqual(logger, ["a starts", "a ends", "b starts", "b ends"]);
   await serial.idle();
   strictEqual(serial.waitingCount, 0);
 });

@@ -54,7 +54,7 @@ export const PORTS = {
   "coordinator quorum port": {
     openedIn: [
       "core/ensemble/quorum/peer.ts",
-      "core/ensemble/quorum/leader_term.ts",
+      "core/ensemble/quorum/leader_role.ts",
       "core/ensemble/quorum/election_links.ts",
     ],
     fix: "set sslQuorum=true",

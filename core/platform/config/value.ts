@@ -45,7 +45,7 @@ export function parseValue(
   }
 }
 
-function refuse(row: ConfigRow, key: string, text: string): never {
+function reject(row: ConfigRow, key: string, text: string): never {
   const hint = unitHint(row, text);
   throw new ConfigValueError(key, describeRow(row), quote(text) + hint);
 }
@@ -59,15 +59,15 @@ function parseBoolean(row: ConfigRow, key: string, text: string): boolean {
   const lower = text.toLowerCase();
   if (lower === "true") return true;
   if (lower === "false") return false;
-  return refuse(row, key, text);
+  return reject(row, key, text);
 }
 
 function parseInteger(row: ConfigRow, key: string, text: string): number {
   const match = /^(?:\+|(-))?0*(\d{1,20})$/.exec(asciiDigits(text));
-  if (match === null) return refuse(row, key, text);
+  if (match === null) return reject(row, key, text);
   const exact = BigInt(`${match[1] ?? ""}${match[2]}`);
   const [low, high] = INTEGER_LIMITS[row.type as "int" | "short" | "long"];
-  if (exact < low || exact > high) return refuse(row, key, text);
+  if (exact < low || exact > high) return reject(row, key, text);
   return inLimits(row, key, text, Number(exact));
 }
 
@@ -83,7 +83,7 @@ function asciiDigits(text: string): string {
 
 function parseDouble(row: ConfigRow, key: string, text: string): number {
   const value = parseJavaDouble(text);
-  if (value === null) return refuse(row, key, text);
+  if (value === null) return reject(row, key, text);
   return inLimits(row, key, text, value);
 }
 
@@ -94,23 +94,23 @@ function inLimits(
   value: number,
 ): number {
   if (value === row.orElse) return value;
-  if (row.min !== undefined && value < row.min) return refuse(row, key, text);
-  if (row.max !== undefined && value > row.max) return refuse(row, key, text);
+  if (row.min !== undefined && value < row.min) return reject(row, key, text);
+  if (row.max !== undefined && value > row.max) return reject(row, key, text);
   return value;
 }
 
 function parseList(row: ConfigRow, key: string, text: string) {
   const all = text === "" ? [] : text.split(",").map((item) => item.trim());
   const items = all.filter((item) => item !== "");
-  if (row.nonEmpty && items.length === 0) return refuse(row, key, text);
+  if (row.nonEmpty && items.length === 0) return reject(row, key, text);
   // Kafka passes over an empty item, unless it has a list of the valid ones.
-  if (!all.every((item) => isAllowed(row, item))) return refuse(row, key, text);
+  if (!all.every((item) => isAllowed(row, item))) return reject(row, key, text);
   return items;
 }
 
 function parseText(row: ConfigRow, key: string, text: string): string {
-  if (row.nonEmpty && text === "") return refuse(row, key, text);
-  if (!isAllowed(row, text)) return refuse(row, key, text);
+  if (row.nonEmpty && text === "") return reject(row, key, text);
+  if (!isAllowed(row, text)) return reject(row, key, text);
   return text;
 }
 

@@ -33,7 +33,7 @@ export interface HttpServer {
 /** @throws {HostError} If the address cannot be listened on. */
 export type ServeHttp = (
   address: Address,
-  answer: (exchange: HttpExchange) => Promise<void>,
+  respond: (exchange: HttpExchange) => Promise<void>,
   tls?: Pick<TlsServer, "identity" | "versions"> | null,
 ) => Promise<HttpServer>;
 

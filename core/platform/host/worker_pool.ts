@@ -10,7 +10,7 @@
 
 import { assert } from "../base/assert.ts";
 import { FairQueue } from "../base/fair_queue.ts";
-import { type Trace, WARN } from "../base/trace.ts";
+import { type Logger, WARN } from "../base/logger.ts";
 import { MIB } from "../base/units.ts";
 import { type Clock, HostError } from "./host.ts";
 import { ShortWorkMeter } from "./short_work_meter.ts";
@@ -68,7 +68,7 @@ export interface WorkerPoolOptions<Jobs extends JobTable> {
   readonly jobs: Jobs;
   /** The core count is a limit too. */
   readonly threadsMax: () => number;
-  readonly trace: Trace;
+  readonly logger: Logger;
 }
 
 interface Job extends JobOptions {
@@ -377,10 +377,10 @@ export class WorkerPool<Jobs extends JobTable> {
   }
 
   #noteFailure(reason: string): void {
-    const { clock, trace } = this.#options;
+    const { clock, logger } = this.#options;
     this.totals.deaths++;
     this.#noStartBeforeMs = clock.monotonicMs() + RESTART_BACKOFF_MS;
-    trace(
+    logger(
       `A worker thread failed (${reason}). Its jobs run again on another ` +
         `thread, and no new one starts for ${RESTART_BACKOFF_MS / 1000} s`,
       WARN,

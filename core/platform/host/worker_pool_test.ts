@@ -52,7 +52,7 @@ function withPool(
     entry: "core/unused_thread.ts",
     jobs,
     threadsMax: () => limit.threads,
-    trace: (line) => lines.push(line),
+    logger: (line) => lines.push(line),
   });
   return sim.run(() => test({ pool, clock, lines, limit }));
 }

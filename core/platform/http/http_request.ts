@@ -5,7 +5,7 @@
 import { decodeLatin1, encodeUtf8 } from "../base/bytes.ts";
 import { KIB } from "../base/units.ts";
 import type { Connection } from "../host/host.ts";
-import { type AnswerForm, HttpRefusal } from "./http_answer.ts";
+import { HttpStatusError, type ResponseFormat } from "./http_reply.ts";
 
 /** What is asked for. */
 export interface HttpRequest {
@@ -27,27 +27,31 @@ const HEAD_BYTES_MAX = 8 * KIB;
 const BODY_BYTES_MAX = 256 * KIB;
 const HEAD_END = "\r\n\r\n";
 
-/** @throws {HttpRefusal} If a request comes by another method than these. */
+/** @throws {HttpStatusError} If a request comes by another method than these. */
 export function expectMethod(request: HttpRequest, ...methods: string[]): void {
   if (methods.includes(request.method)) return;
-  throw new HttpRefusal(405, `Only ${methods.join(" or ")} is answered here.`, {
-    "Allow": methods.join(", "),
-  });
+  throw new HttpStatusError(
+    405,
+    `Only ${methods.join(" or ")} is answered here.`,
+    {
+      "Allow": methods.join(", "),
+    },
+  );
 }
 
 /**
  * @returns `null` if the client has gone.
- * @throws {HttpRefusal} If it is no request, or too large.
+ * @throws {HttpStatusError} If it is no request, or too large.
  */
 export async function readRequest(
   io: Link,
-): Promise<{ request: HttpRequest; form: AnswerForm } | null> {
+): Promise<{ request: HttpRequest; form: ResponseFormat } | null> {
   const head = await readHead(io);
   if (head === null) return null;
   const [first, ...lines] = head.text.split("\r\n");
   const words = /^([A-Z]+) (\/[^ ?]*)(?:\?([^ ]*))? HTTP\/1\.(\d)$/.exec(first);
   if (words === null) {
-    throw new HttpRefusal(400, "This is no request of HTTP/1.1.");
+    throw new HttpStatusError(400, "This is no request of HTTP/1.1.");
   }
   const [, method, path, query, minor] = words;
   const headers = headersOf(lines);
@@ -81,7 +85,7 @@ async function readHead(
     const rest = bytes.subarray(end + HEAD_END.length, text.length);
     return { text: text.slice(0, end), rest };
   }
-  throw new HttpRefusal(431, "The request is too large.");
+  throw new HttpStatusError(431, "The request is too large.");
 }
 
 function headersOf(lines: readonly string[]): Map<string, string> {
@@ -89,7 +93,7 @@ function headersOf(lines: readonly string[]): Map<string, string> {
   for (const line of lines) {
     const parts = /^([\w!#$%&'*+.^`|~-]+):(.*)$/.exec(line);
     if (parts === null) {
-      throw new HttpRefusal(400, "A line of the head is not NAME: VALUE.");
+      throw new HttpStatusError(400, "A line of the head is not NAME: VALUE.");
     }
     const name = parts[1].toLowerCase();
     const before = headers.has(name) ? `${headers.get(name)}, ` : "";
@@ -118,14 +122,17 @@ async function readBody(
 
 function bodySize(headers: HttpRequest["headers"]): number {
   if (headers.has("transfer-encoding")) {
-    throw new HttpRefusal(411, "Send the body whole, with Content-Length.");
+    throw new HttpStatusError(411, "Send the body whole, with Content-Length.");
   }
-  const told = headers.get("content-length") ?? "0";
-  if (!/^\d+$/.test(told)) {
-    throw new HttpRefusal(400, "Content-Length is not a number.");
+  const declared = headers.get("content-length") ?? "0";
+  if (!/^\d+$/.test(declared)) {
+    throw new HttpStatusError(400, "Content-Length is not a number.");
   }
-  if (Number(told) > BODY_BYTES_MAX) {
-    throw new HttpRefusal(413, `A body has ${BODY_BYTES_MAX} bytes at most.`);
+  if (Number(declared) > BODY_BYTES_MAX) {
+    throw new HttpStatusError(
+      413,
+      `A body has ${BODY_BYTES_MAX} bytes at most.`,
+    );
   }
-  return Number(told);
+  return Number(declared);
 }

@@ -11,17 +11,17 @@ import {
 } from "../host/host.ts";
 import type { TlsListening, TlsServer } from "../host/tls/tls.ts";
 import {
-  answerBytes,
-  type AnswerForm,
-  type HttpAnswer,
-  HttpRefusal,
-  plainAnswer,
-} from "./http_answer.ts";
+  type HttpReply,
+  HttpStatusError,
+  plainReply,
+  replyBytes,
+  type ResponseFormat,
+} from "./http_reply.ts";
 import { type HttpRequest, readRequest } from "./http_request.ts";
 import { siteViolation } from "./site_guard.ts";
 
-/** @throws {HttpRefusal} Which is then the response. */
-export type HttpRoute = (request: HttpRequest) => Promise<HttpAnswer>;
+/** @throws {HttpStatusError} Which is then the response. */
+export type HttpRoute = (request: HttpRequest) => Promise<HttpReply>;
 
 export interface HttpOptions {
   /** Names allowed in the Host header, besides IP addresses and localhost. */
@@ -54,7 +54,7 @@ export async function startHttpServer(
       { ...request, header: (name) => request.headers.get(name) ?? null },
       { host: address.host, names: hostNames(), usesTls: tls !== null },
     );
-    if (violation !== null) throw new HttpRefusal(403, violation);
+    if (violation !== null) throw new HttpStatusError(403, violation);
     return route(request);
   };
   const clients = new Clients(clock, guarded, onFault);
@@ -87,7 +87,7 @@ function listening(server: () => TlsServer): TlsListening {
       return () => handshakes--;
     },
     // Browsers open connections ahead, and drop them: nothing to tell of.
-    refused: () => {},
+    rejected: () => {},
   };
 }
 
@@ -112,7 +112,7 @@ class Clients {
     }
     this.#open.add(io);
     try {
-      for await (const bytes of await this.#answer(io)) {
+      for await (const bytes of await this.#respond(io)) {
         await this.#await(io, io.write(bytes));
       }
     } catch (error) {
@@ -126,26 +126,26 @@ class Clients {
     for (const io of this.#open) this.#drop(io);
   }
 
-  async #answer(io: Connection): Promise<AsyncIterable<Uint8Array> | []> {
-    let form: AnswerForm = { hasBody: true, knowsChunks: false };
+  async #respond(io: Connection): Promise<AsyncIterable<Uint8Array> | []> {
+    let form: ResponseFormat = { hasBody: true, knowsChunks: false };
     try {
       const read = await this.#await(io, readRequest(io));
       if (read === null) return [];
       form = read.form;
-      return answerBytes(await this.#routed(read.request), form);
+      return replyBytes(await this.#routed(read.request), form);
     } catch (error) {
-      if (!(error instanceof HttpRefusal)) throw error;
-      return answerBytes(error.answer, form);
+      if (!(error instanceof HttpStatusError)) throw error;
+      return replyBytes(error.reply, form);
     }
   }
 
-  async #routed(request: HttpRequest): Promise<HttpAnswer> {
+  async #routed(request: HttpRequest): Promise<HttpReply> {
     try {
       return await this.route(request);
     } catch (error) {
-      if (error instanceof HttpRefusal) throw error;
+      if (error instanceof HttpStatusError) throw error;
       this.onFault(error);
-      return plainAnswer(500, "This is a fault of kq; its log tells more.");
+      return plainReply(500, "This is a fault of kq; its log tells more.");
     }
   }
 

@@ -3,7 +3,7 @@ import { decodeUtf8, encodeUtf8 } from "../base/bytes.ts";
 import { type Connection, sleep } from "../host/host.ts";
 import { askHttp, requestBytes } from "../../testing/http_client.ts";
 import { simHost } from "../../testing/sim/host.ts";
-import { jsonAnswer, plainAnswer } from "./http_answer.ts";
+import { jsonReply, plainReply } from "./http_reply.ts";
 import { type HttpRoute, startHttpServer } from "./http_server.ts";
 
 interface Scene {
@@ -31,7 +31,7 @@ async function serving(route: HttpRoute, use: (scene: Scene) => Promise<void>) {
 
 const echo: HttpRoute = ({ method, path, query, headers, body }) =>
   Promise.resolve(
-    jsonAnswer(200, [
+    jsonReply(200, [
       method,
       path,
       query.get("q"),
@@ -130,7 +130,7 @@ Deno.test("clients that never read are not worked for, and keep nobody out", () 
   const route: HttpRoute = ({ path }) =>
     Promise.resolve(
       path === "/livez"
-        ? plainAnswer(200, "alive")
+        ? plainReply(200, "alive")
         : { status: 200, type: "text/plain", body: endless() },
     );
   return serving(route, async ({ connect, wait }) => {

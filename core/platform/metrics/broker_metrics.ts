@@ -76,7 +76,7 @@ export class SessionMetrics {
 /** Totals since the broker started. */
 export class BrokerMetrics {
   connectionsAccepted = 0;
-  connectionsRefused = 0;
+  connectionsRejected = 0;
   connectionsOpen = 0;
   bytesReceived = 0;
   bytesSent = 0;

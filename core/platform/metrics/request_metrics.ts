@@ -12,7 +12,7 @@ export interface RequestTimes {
   /** All is done that needs no waiting for records, replicas, disks or members. */
   readonly handledMs: number;
   /** Its response is ready. */
-  readonly answeredMs: number;
+  readonly respondedMs: number;
   /** The responses before it have been sent. */
   readonly sendingMs: number;
   /** The system has taken the response's last byte. */
@@ -33,8 +33,8 @@ export function phasesOf(
   return [
     ["requestQueue", times.receivedMs, times.beganMs],
     ["local", times.beganMs, times.handledMs],
-    ["remote", times.handledMs, times.answeredMs],
-    ["responseQueue", times.answeredMs, times.sendingMs],
+    ["remote", times.handledMs, times.respondedMs],
+    ["responseQueue", times.respondedMs, times.sendingMs],
     ["send", times.sendingMs, times.sentMs],
   ];
 }
@@ -71,8 +71,8 @@ export class RequestMetrics {
     this.total.add(times.sentMs - times.receivedMs);
     this.requestQueue.add(times.beganMs - times.receivedMs);
     this.local.add(times.handledMs - times.beganMs);
-    this.remote.add(times.answeredMs - times.handledMs);
-    this.responseQueue.add(times.sendingMs - times.answeredMs);
+    this.remote.add(times.respondedMs - times.handledMs);
+    this.responseQueue.add(times.sendingMs - times.respondedMs);
     this.responseSend.add(times.sentMs - times.sendingMs);
     this.throttle.add(throttleMs);
   }

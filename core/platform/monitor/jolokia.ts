@@ -36,7 +36,7 @@ export function jolokiaRoute(table: MbeanTable, clock: Clock): HttpRoute {
     Promise.resolve({
       status: 200,
       type: "application/json",
-      body: new Agent(table, clock).answerAll(requestsIn(request)),
+      body: new Agent(table, clock).respondToAll(requestsIn(request)),
     });
 }
 
@@ -51,14 +51,16 @@ class Agent {
     this.#pace = new Pace(clock);
   }
 
-  async *answerAll(asked: unknown): AsyncGenerator<string> {
+  async *respondToAll(asked: unknown): AsyncGenerator<string> {
     const isBulk = Array.isArray(asked);
     if (isBulk) yield "[";
     for (const [index, request] of (isBulk ? asked : [asked]).entries()) {
       if (index > 0) yield ",";
       const timestamp = Math.floor(this.clock.wallMs() / 1000);
-      const answer = { request, ...await this.#outcome(request), timestamp };
-      yield* this.#pace.pieces(jsonParts(new Entries(Object.entries(answer))));
+      const response = { request, ...await this.#outcome(request), timestamp };
+      yield* this.#pace.pieces(
+        jsonParts(new Entries(Object.entries(response))),
+      );
     }
     if (isBulk) yield "]";
   }

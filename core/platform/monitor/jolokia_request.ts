@@ -8,11 +8,11 @@
 // Source: Jolokia reference manual, "Jolokia Protocol".
 
 import { decodeUtf8 } from "../base/bytes.ts";
-import { HttpRefusal } from "../http/http_answer.ts";
+import { HttpStatusError } from "../http/http_reply.ts";
 import { expectMethod, type HttpRequest } from "../http/http_request.ts";
 
 const TYPES = ["read", "search", "list", "version"] as const;
-const REFUSED_TYPES = ["write", "exec", "notification"];
+const REJECTED_TYPES = ["write", "exec", "notification"];
 
 export interface JolokiaRequest {
   readonly type: typeof TYPES[number];
@@ -41,7 +41,7 @@ export function invalid(message: string): JolokiaError {
 /**
  * One request or a list, as they are given back in the response.
  *
- * @throws {HttpRefusal} If they cannot be read.
+ * @throws {HttpStatusError} If they cannot be read.
  */
 export function requestsIn(request: HttpRequest): unknown {
   expectMethod(request, "GET", "POST");
@@ -50,7 +50,7 @@ export function requestsIn(request: HttpRequest): unknown {
     // With a reviver, what is nested too deeply to be written again fails here.
     return JSON.parse(decodeUtf8(request.body), (_key, value) => value);
   } catch (error) {
-    throw new HttpRefusal(
+    throw new HttpStatusError(
       400,
       `Invalid Jolokia request: ${(error as Error).message}`,
     );
@@ -84,7 +84,7 @@ function partsOf(path: string): string[] {
 export function requestOf(sent: unknown): JolokiaRequest {
   const fields = Object(sent);
   const word = textOf("type", fields.type).toLowerCase();
-  if (REFUSED_TYPES.includes(word) || fields.target) {
+  if (REJECTED_TYPES.includes(word) || fields.target) {
     throw new JolokiaError(
       403,
       "java.lang.SecurityException",

@@ -57,10 +57,10 @@ Deno.test("each request of a list is given back, with its own status", async () 
     [403, { type: "write", mbean: MEMORY }],
     [403, { type: "read", mbean: MEMORY, target: { url: "elsewhere" } }],
   ];
-  const answers: { status: number; request: unknown }[] = await post(
+  const responses: { status: number; request: unknown }[] = await post(
     cases.map(([, sent]) => sent),
   );
-  deepEqual(answers.map(({ status, request }) => [status, request]), cases);
+  deepEqual(responses.map(({ status, request }) => [status, request]), cases);
 });
 
 Deno.test("what is no request of Jolokia's is refused, never a fault", async () => {

@@ -126,10 +126,10 @@ function confluentRate(
   if (subjects.tags.length === 0 && isTraffic) {
     return [plain(`${name}_alltopics`)];
   }
-  const isTold = isTraffic ||
+  const isReported = isTraffic ||
     [IDLE, DEPRECATED, "RequestsPerSec"].includes(keys.name) ||
     (keys.name.startsWith("Total") && subjects.tags.length > 0);
-  return isTold ? [plain(name)] : [];
+  return isReported ? [plain(name)] : [];
 }
 
 function confluentLabel(tag: string, name: string): string {

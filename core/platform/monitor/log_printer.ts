@@ -3,7 +3,7 @@
 //
 // Source: sd-daemon(3), for the prefixes.
 
-import type { LineFacts, Trace } from "../base/trace.ts";
+import type { LineFacts, Logger } from "../base/logger.ts";
 import type { Clock } from "../host/host.ts";
 import { oneLine } from "./server_log.ts";
 
@@ -22,14 +22,14 @@ const PRIORITIES = { error: "<3>", warn: "<4>", info: "<6>", debug: "<7>" };
 const AGAIN_MS = 60_000;
 const COMPLAINTS_MAX = 1000;
 
-/** Returns a `Trace` that prints log lines as text or JSON. */
-export function logPrinter(options: PrinterOptions): Trace {
+/** Returns a `Logger` that prints log lines as text or JSON. */
+export function logPrinter(options: PrinterOptions): Logger {
   const { clock, isJson, isJournal, identity, print } = options;
   const complaints = new Complaints();
   return (line, { level = "info", logger = options.logger, fields } = {}) => {
     const isComplaint = level === "error" || level === "warn";
     const message = isComplaint
-      ? complaints.told(line, clock.monotonicMs())
+      ? complaints.admit(line, clock.monotonicMs())
       : line;
     if (message === null) return;
     const prefix = isJournal ? PRIORITIES[level] : "";
@@ -44,7 +44,7 @@ class Complaints {
   readonly #printed = new Map<string, { atMs: number; heldCount: number }>();
 
   /** What to print of it now, if anything. */
-  told(line: string, nowMs: number): string | null {
+  admit(line: string, nowMs: number): string | null {
     const before = this.#printed.get(line);
     if (before !== undefined && nowMs - before.atMs < AGAIN_MS) {
       before.heldCount++;

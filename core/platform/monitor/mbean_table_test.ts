@@ -10,7 +10,7 @@ import { samplesOf } from "../../testing/fixtures/samples.ts";
 import { strimzi } from "./kafka_names.ts";
 import { fits, MalformedNameError, parseName } from "./object_name.ts";
 import { Pace } from "./pace.ts";
-import { mbeanSeries, metricsAnswer, metricsText } from "./prometheus.ts";
+import { mbeanSeries, metricsReply, metricsText } from "./prometheus.ts";
 
 const pace = new Pace(systemHost.clock);
 
@@ -65,7 +65,7 @@ Deno.test("whatever a client is called, it has one MBean by its name, and one sa
         const [{ name }] = await table.query(parseName("kafka.log:*"), pace);
         equal(table.find(parseName(name))?.name, name);
         const lines = await textOf(
-          metricsAnswer(
+          metricsReply(
             metricsText(mbeanSeries(table.rows, strimzi.naming)),
             pace,
           ),

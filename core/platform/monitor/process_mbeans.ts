@@ -120,14 +120,14 @@ export function processSeries(program: Program): Series[] {
 function runtimeSeries(vitals: Vitals): Series[] {
   const areas = subjects(() => ["heap", "nonheap"], { area: (area) => area });
   const memory = (["used", "committed", "max"] as const).flatMap((part) => {
-    const told = [
+    const reported = [
       "Memory of the V8 heap and of external buffers.",
       (area: string) => usageOf(area, vitals)[part],
     ] as const;
     // The second is the name before jmx_exporter 1.0.
     return seriesOf("jvm_memory_", areas, {
-      [`${part}_bytes`]: told,
-      [`bytes_${part}`]: told,
+      [`${part}_bytes`]: reported,
+      [`bytes_${part}`]: reported,
     });
   });
   const help = "V8 garbage collections since the first scrape.";

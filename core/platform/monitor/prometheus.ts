@@ -3,7 +3,7 @@
 // Source: Prometheus documentation, "Exposition formats".
 
 import { encodeUtf8 } from "../base/bytes.ts";
-import type { HttpAnswer } from "../http/http_answer.ts";
+import type { HttpReply } from "../http/http_reply.ts";
 import type { Attribute, MbeanRow, Subjects } from "./mbean.ts";
 import { type Keys, keysText } from "./object_name.ts";
 import { type Pace, PIECE_LENGTH } from "./pace.ts";
@@ -95,7 +95,7 @@ export function metricsText(
 }
 
 /** The response to a scrape. */
-export function metricsAnswer(text: MetricsText, pace: Pace): HttpAnswer {
+export function metricsReply(text: MetricsText, pace: Pace): HttpReply {
   return { status: 200, type: METRICS_TYPE, body: text(pace) };
 }
 

@@ -2,7 +2,7 @@
 // cannot break. Text from clients cannot inject lines, and each logger is limited to a
 // number of lines per second.
 
-import type { Level, LineFacts, Trace } from "../base/trace.ts";
+import type { Level, LineFacts, Logger } from "../base/logger.ts";
 import { SECOND_MS } from "../base/units.ts";
 import {
   ROOT_LOGGER,
@@ -17,17 +17,17 @@ const LINES_PER_SECOND_MAX = { error: 50, warn: 50, info: 50, debug: 5000 };
 /** Filters, sanitizes and rate-limits a server's log lines. */
 export class ServerLog {
   readonly #clock: Clock;
-  readonly #write: Trace;
+  readonly #write: Logger;
   readonly #seconds = new Map<string, { startMs: number; lineCount: number }>();
   /** Of each logger that was asked for, the levels that it tells. */
-  readonly #told = new Map<string, ReadonlySet<string>>();
+  readonly #logged = new Map<string, ReadonlySet<string>>();
   #levels: ReadonlyMap<string, Threshold>;
 
   /** @param write Gets each line with its level and its logger. */
   constructor(
     clock: Clock,
     levels: ReadonlyMap<string, Threshold>,
-    write: Trace,
+    write: Logger,
   ) {
     this.#clock = clock;
     this.#levels = levels;
@@ -41,7 +41,7 @@ export class ServerLog {
 
   set levels(levels: ReadonlyMap<string, Threshold>) {
     this.#levels = levels;
-    this.#told.clear();
+    this.#logged.clear();
   }
 
   /** Its own, or that of the nearest above it: `kafka` is above `kafka.log`. */
@@ -55,20 +55,20 @@ export class ServerLog {
 
   /** Cheap enough to be asked for each request. */
   tells(logger: string, level: Level): boolean {
-    let told = this.#told.get(logger);
-    if (told === undefined) {
+    let logged = this.#logged.get(logger);
+    if (logged === undefined) {
       const upTo = THRESHOLDS.slice(
         0,
         THRESHOLDS.indexOf(this.levelOf(logger)) + 1,
       );
-      told = new Set(upTo.map((each) => each.toLowerCase()));
-      this.#told.set(logger, told);
+      logged = new Set(upTo.map((each) => each.toLowerCase()));
+      this.#logged.set(logger, logged);
     }
-    return told.has(level);
+    return logged.has(level);
   }
 
   /** A trace whose lines are of this logger and level, unless they say otherwise. */
-  trace(logger: string, level: Level): Trace {
+  loggerFor(logger: string, level: Level): Logger {
     return (line, own) => {
       const facts = { logger, level, ...own };
       if (this.tells(facts.logger, facts.level)) this.#bounded(line, facts);

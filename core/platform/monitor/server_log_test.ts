@@ -1,5 +1,5 @@
 import { deepEqual, equal, throws } from "node:assert/strict";
-import { ERROR, INFO, WARN } from "../base/trace.ts";
+import { ERROR, INFO, WARN } from "../base/logger.ts";
 import { BrokerLogger, logLevels } from "../config/log_levels.ts";
 import type { Clock } from "../host/host.ts";
 import { logPrinter } from "./log_printer.ts";
@@ -18,7 +18,7 @@ function scene(levels: string, { isJson = false, isJournal = false } = {}) {
     print: (line) => lines.push(line),
   });
   const log = new ServerLog(clock, logLevels(levels, BrokerLogger), printer);
-  return { time, lines, log, trace: log.trace("kafka.log", "warn") };
+  return { time, lines, log, loggerFor: log.loggerFor("kafka.log", "warn") };
 }
 
 Deno.test("oneLine() leaves nothing that a terminal or a log would obey", () => {
@@ -32,11 +32,11 @@ Deno.test("oneLine() leaves nothing that a terminal or a log would obey", () => 
 });
 
 Deno.test("a flood is cut and counted, and hides no error", () => {
-  const { time, lines, trace } = scene("");
-  for (let i = 0; i < 80; i++) trace(`${i}`);
-  trace("disk", ERROR);
+  const { time, lines, loggerFor } = scene("");
+  for (let i = 0; i < 80; i++) loggerFor(`${i}`);
+  loggerFor("disk", ERROR);
   time.nowMs = 1000;
-  trace("later");
+  loggerFor("later");
   deepEqual(lines.slice(49), [
     "49",
     "disk",
@@ -46,12 +46,14 @@ Deno.test("a flood is cut and counted, and hides no error", () => {
 });
 
 Deno.test("a logger has the level of the nearest above it, as of now", () => {
-  const { lines, log, trace } = scene("debug, kafka=warn", { isJournal: true });
-  trace("a", INFO);
-  trace("b", WARN);
-  trace("c", { logger: "org.apache.zookeeper", level: "debug" });
+  const { lines, log, loggerFor } = scene("debug, kafka=warn", {
+    isJournal: true,
+  });
+  loggerFor("a", INFO);
+  loggerFor("b", WARN);
+  loggerFor("c", { logger: "org.apache.zookeeper", level: "debug" });
   log.levels = logLevels("error,kafka.log=info", BrokerLogger);
-  trace("d", INFO);
+  loggerFor("d", INFO);
   deepEqual(lines, ["<4>b", "<7>c", "<6>d"]);
   throws(
     () => scene("loud"),
@@ -64,15 +66,15 @@ Deno.test("a logger has the level of the nearest above it, as of now", () => {
 });
 
 Deno.test("the same complaint is printed once a minute", () => {
-  const { time, lines, trace } = scene("");
-  for (; time.nowMs <= 60_000; time.nowMs += 20_000) trace("full");
+  const { time, lines, loggerFor } = scene("");
+  for (; time.nowMs <= 60_000; time.nowMs += 20_000) loggerFor("full");
   deepEqual(lines, ["full", "full (3 times since it was last logged)"]);
 });
 
 Deno.test("as JSON a client's text stays text, on one line", () => {
-  const { lines, trace } = scene("", { isJson: true });
+  const { lines, loggerFor } = scene("", { isJson: true });
   const clientId = '"\n\x1b\x9b\u2028';
-  trace("a\nb", { fields: { clientId } });
+  loggerFor("a\nb", { fields: { clientId } });
   equal(lines[0].replace(/[ -~]/g, ""), "");
   deepEqual(JSON.parse(lines[0]), {
     time: "1970-01-01T00:00:00.000Z",

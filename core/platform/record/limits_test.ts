@@ -180,8 +180,8 @@ Deno.test("the offsets of a batch ascend, within 32 bits of the first", () => {
     decodeBatch(at(5, last)()).map(({ offset }) => offset),
     [5, last],
   );
-  for (const refused of [at(5, last + 1), at(5, 5), at(6, 5), at(4)]) {
-    throws(refused, /do not ascend/);
+  for (const rejected of [at(5, last + 1), at(5, 5), at(6, 5), at(4)]) {
+    throws(rejected, /do not ascend/);
   }
 });
 

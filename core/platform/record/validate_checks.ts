@@ -166,12 +166,12 @@ export function checkBatchRecords(
   const maxMs = appendTimeMs ??
     addInt64(baseTimestampMs, walk.maxTimestampDelta);
   const isStamped = appendTimeMs !== null;
-  const isStampRefused = options.origin !== "coordinator" &&
-    isRefusedStamp(isStamped, maxMs, options);
+  const isStampRejected = options.origin !== "coordinator" &&
+    isRejectedStamp(isStamped, maxMs, options);
   // Records become objects only where one of them is refused.
   if (
     isOutOfRange(minMs, options) || isOutOfRange(maxMs, options) ||
-    isStampRefused || options.requireKeys && walk.lacksKey
+    isStampRejected || options.requireKeys && walk.lacksKey
   ) {
     checkRecordsOfSet(
       readAll(content, header, { baseTimestampMs, appendTimeMs }),
@@ -243,7 +243,7 @@ function isOutOfRange(timestampMs: Int64, options: ValidateOptions): boolean {
 }
 
 /** Where records keep their own times, Kafka takes the stamp for a time like others. */
-function isRefusedStamp(
+function isRejectedStamp(
   isStamped: boolean,
   timestampMs: Int64,
   { timestampType }: ValidateOptions,
@@ -332,7 +332,7 @@ function stampProblem(
   isStamped: boolean,
   options: ValidateOptions,
 ): string | null {
-  return isRefusedStamp(isStamped, timestampMs, options)
+  return isRejectedStamp(isStamped, timestampMs, options)
     ? "Invalid timestamp type in message. Producer should not set timestamp type to LogAppendTime."
     : null;
 }

@@ -125,7 +125,7 @@ export class KafkaConnection {
   #cancelLoginTimer: () => void = () => {};
   /** While it is in progress, requests wait; `null` if none is. */
   #login: Promise<void> | null = null;
-  #answerCount = 0;
+  #responseCount = 0;
   #closedBecause: Error | null = null;
   readonly #onClose: (() => void)[] = [];
 
@@ -349,7 +349,7 @@ export class KafkaConnection {
    * Sends a request that has no response (Produce with acks=0); resolves when it has
    * left.
    */
-  async sendUnanswered<Q extends MessageSchema, R extends MessageSchema>(
+  async sendWithoutResponse<Q extends MessageSchema, R extends MessageSchema>(
     api: Exchange<Q, R>,
     request: InferInput<Q>,
     options: SendOptions = {},
@@ -425,8 +425,8 @@ export class KafkaConnection {
   }
 
   #closeHint(): string {
-    if (this.#answerCount > 1) return "";
-    return this.#answerCount === 0 && this.#options.tls
+    if (this.#responseCount > 1) return "";
+    return this.#responseCount === 0 && this.#options.tls
       ? CLOSED_AFTER_HANDSHAKE
       : CLOSED_EARLY;
   }
@@ -441,14 +441,14 @@ export class KafkaConnection {
             `the broker closed the connection${this.#closeHint()}`,
           );
         }
-        this.#answer(frame);
+        this.#respond(frame);
       }
     } catch (error) {
       this.#fail(error);
     }
   }
 
-  #answer(frame: Uint8Array): void {
+  #respond(frame: Uint8Array): void {
     const pending = this.#inFlight[0];
     const api = pending?.api;
     if (api === null) {
@@ -483,7 +483,7 @@ export class KafkaConnection {
   }
 
   #settle(pending: Pending, response: unknown): void {
-    this.#answerCount++;
+    this.#responseCount++;
     this.#inFlight.shift();
     pending.cancelTimer();
     this.#lastUsedMs = this.#host.clock.monotonicMs();

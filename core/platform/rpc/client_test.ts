@@ -52,8 +52,8 @@ Deno.test("KafkaConnection.send() uses the highest version that both sides know"
   await withBroker(async (fake, open) => {
     fake.broker(1).ranges.set(apiKeys.Metadata, [0, 7]);
     const connection = await open();
-    const answer = await connection.send(METADATA, NOTHING);
-    strictEqual(answer.clusterId, fake.state.clusterId);
+    const response = await connection.send(METADATA, NOTHING);
+    strictEqual(response.clusterId, fake.state.clusterId);
     strictEqual(fake.broker(1).seen(apiKeys.Metadata)[0].apiVersion, 7);
     strictEqual(fake.broker(1).seen(apiKeys.Metadata)[0].clientId, "test");
     strictEqual(connection.versionOf(metadataRequest), 7);
@@ -100,10 +100,10 @@ Deno.test("KafkaConnection.send() pipelines, and gives each caller its own answe
     const connection = await open({ inFlightMax: 2 });
     const ask = async (name: string) => {
       const topicId = "AAAAAAAAAAAAAAAAAAAAAA";
-      const answer = await connection.send(METADATA, {
+      const response = await connection.send(METADATA, {
         topics: [{ topicId, name }],
       });
-      return answer.topics[0].name;
+      return response.topics[0].name;
     };
     const names = [ask("a"), ask("b"), ask("c")];
     strictEqual(connection.inFlightCount, 3);
@@ -206,13 +206,13 @@ Deno.test("KafkaConnection survives any cutting of the stream", async () => {
         { host: "broker1", port: 9092 },
         { clientId: null },
       );
-      const answers = await Promise.all(
+      const replies = await Promise.all(
         Array.from(
           { length: 3 },
           () => connection.send(METADATA, { topics: null }),
         ),
       );
-      for (const { topics } of answers) strictEqual(topics.length, 30);
+      for (const { topics } of replies) strictEqual(topics.length, 30);
       connection.close();
     });
     fake.stop();

@@ -56,29 +56,34 @@ export async function negotiate(
   },
   options: { readonly timeoutMs: number },
 ): Promise<Negotiated> {
-  let answer = await connection.sendAs(
+  let response = await connection.sendAs(
     API_VERSIONS,
     FIRST_GUESS,
     SOFTWARE,
     options,
   );
-  if (answer.errorCode === UNSUPPORTED_VERSION_CODE) {
-    const own = answer.apiKeys.find((api) => api.apiKey === API_VERSIONS.key);
+  if (response.errorCode === UNSUPPORTED_VERSION_CODE) {
+    const own = response.apiKeys.find((api) => api.apiKey === API_VERSIONS.key);
     const version = Math.min(own?.maxVersion ?? 0, FIRST_GUESS);
-    answer = await connection.sendAs(API_VERSIONS, version, SOFTWARE, options);
+    response = await connection.sendAs(
+      API_VERSIONS,
+      version,
+      SOFTWARE,
+      options,
+    );
   }
-  if (answer.errorCode !== 0) {
+  if (response.errorCode !== 0) {
     throw KafkaError.ofCode(
-      answer.errorCode,
+      response.errorCode,
       `${connection.address} refused ApiVersions`,
     );
   }
   const ranges = new Map<number, ApiRange>();
-  for (const { apiKey, minVersion, maxVersion } of answer.apiKeys) {
+  for (const { apiKey, minVersion, maxVersion } of response.apiKeys) {
     ranges.set(apiKey, { minVersion, maxVersion });
   }
   const features = new Map(
-    answer.finalizedFeatures.map(({ name, maxVersionLevel }) => [
+    response.finalizedFeatures.map(({ name, maxVersionLevel }) => [
       name,
       maxVersionLevel,
     ]),

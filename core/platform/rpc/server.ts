@@ -46,7 +46,7 @@ export interface ServerLimits extends ConnectionLimits {
 /** What the server counts; the owner shows it. */
 export interface ServerCounts {
   connectionsAccepted: number;
-  connectionsRefused: number;
+  connectionsRejected: number;
   connectionsOpen: number;
   bytesReceived: number;
   bytesSent: number;
@@ -59,12 +59,12 @@ export interface ServerOptions {
   readonly counts: ServerCounts;
   readonly handler: FrameHandler;
   /** One line for each connection that this side closes or rejects. */
-  readonly trace: (line: string) => void;
+  readonly logger: (line: string) => void;
   /** Called when a handler fails in a way that it must not. */
   readonly onFatal: (error: unknown) => void;
 }
 
-const ANSWER_ROOM_MIN_BYTES = 64 * KIB;
+const RESPONSE_BUDGET_MIN_BYTES = 64 * KIB;
 const CHECK_INTERVAL_MS = SECOND_MS;
 
 /** TLS handshakes at once: each holds some 60 kB and can be begun by anybody. */
@@ -140,9 +140,9 @@ export class RpcServer {
    * clients that do not read their responses cannot fill it. Never so little that
    * nothing gets through.
    */
-  get answerRoomBytes(): number {
+  get responseBudgetBytes(): number {
     const leftBytes = this.#options.limits.memoryMaxBytes - this.pool.lentBytes;
-    return Math.max(ANSWER_ROOM_MIN_BYTES, Math.floor(leftBytes / 4));
+    return Math.max(RESPONSE_BUDGET_MIN_BYTES, Math.floor(leftBytes / 4));
   }
 
   /**
@@ -209,7 +209,7 @@ export class RpcServer {
           ? `${this.#handshakes} TLS handshakes are already in progress`
           : this.#whyFull(listenerName, host);
         if (this.#isClosing || reason !== null) {
-          if (reason !== null) this.#refuse(peer, reason);
+          if (reason !== null) this.#reject(peer, reason);
           return null;
         }
         this.#handshakes++;
@@ -219,7 +219,7 @@ export class RpcServer {
           this.#countPlace(listenerName, host, -1);
         };
       },
-      refused: (peer, reason) => this.#refuse(peer, reason),
+      rejected: (peer, reason) => this.#reject(peer, reason),
     };
   }
 
@@ -238,7 +238,7 @@ export class RpcServer {
     if (this.#isClosing) return io.close();
     const reason = this.#whyFull(connection.listenerName, connection.peerHost);
     if (reason !== null) {
-      this.#refuse(io.peer, reason);
+      this.#reject(io.peer, reason);
       return io.close();
     }
     this.#countPlace(connection.listenerName, connection.peerHost, 1);
@@ -284,9 +284,9 @@ export class RpcServer {
       : null;
   }
 
-  #refuse(peer: string, reason: string): void {
-    this.#options.counts.connectionsRefused++;
-    this.#options.trace(`Refused ${peer}: ${reason}`);
+  #reject(peer: string, reason: string): void {
+    this.#options.counts.connectionsRejected++;
+    this.#options.logger(`Refused ${peer}: ${reason}`);
   }
 
   #count({ listenerName }: ServerConnection, what: "opened" | "closed"): void {
@@ -343,7 +343,7 @@ export class RpcServer {
     this.#count(connection, "closed");
     this.#countPlace(connection.listenerName, connection.peerHost, -1);
     if (connection.closeReason !== null && !this.#isClosing) {
-      this.#options.trace(
+      this.#options.logger(
         `Closed ${connection.peer}: ${connection.closeReason}`,
       );
     }

@@ -25,7 +25,7 @@ import type { MemoryBudget } from "./memory_budget.ts";
 import type { ResponseBatch } from "./response_batch.ts";
 
 /** Bytes to send; `release` is called once, when the last of them has gone. */
-export interface Answer {
+export interface Reply {
   readonly bytes: Uint8Array;
   /** What belongs between them and is sent from files; only where the connection does that. */
   readonly leftOut?: readonly LeftOut[];
@@ -40,25 +40,25 @@ export interface SendWatch {
 
 /** Turns what a request has waited for into its response. Both methods may throw as a `FrameHandler` does. */
 export interface Completion {
-  complete(result: unknown): Answer | null;
-  recover(error: unknown): Answer | null;
+  complete(result: unknown): Reply | null;
+  recover(error: unknown): Reply | null;
 }
 
 const AS_IT_IS: Completion = {
-  complete: (result) => result as Answer | null,
+  complete: (result) => result as Reply | null,
   recover: (error) => {
     throw error;
   },
 };
 
 /** A response that takes time. */
-export class PendingAnswer {
+export class PendingReply {
   readonly result: Promise<unknown>;
   /** True if the connection's next request may start before this response is ready. */
   readonly letsNextStart: boolean;
   readonly completion: Completion;
 
-  constructor(answer: Promise<Answer | null>, letsNextStart: boolean);
+  constructor(reply: Promise<Reply | null>, letsNextStart: boolean);
   /** Saves a promise for each request, compared with `result.then(…)`. */
   constructor(
     result: Promise<unknown>,
@@ -76,7 +76,7 @@ export class PendingAnswer {
   }
 
   /** The response, for a caller that takes the connection's place. Call it once. */
-  answer(): Promise<Answer | null> {
+  respond(): Promise<Reply | null> {
     return this.result.then(
       (result) => this.completion.complete(result),
       (error) => this.completion.recover(error),
@@ -85,7 +85,7 @@ export class PendingAnswer {
 }
 
 /** `null` if the request gets no response. */
-export type Outcome = Answer | PendingAnswer | null;
+export type Outcome = Reply | PendingReply | null;
 
 /**
  * Serves one frame; its bytes hold until the outcome is there.
@@ -133,7 +133,7 @@ export interface ServerShared {
 /** A place in the order of responses. */
 interface Slot {
   isReady: boolean;
-  answer: Answer | null;
+  reply: Reply | null;
 }
 
 /** How long a connection that is ending waits for its last answers. */
@@ -227,7 +227,7 @@ export class ServerConnection {
   }
 
   /** Responses that wait for those before them. */
-  get queuedAnswerCount(): number {
+  get queuedResponseCount(): number {
     return this.#slots.filter(({ isReady }) => isReady).length;
   }
 
@@ -315,7 +315,7 @@ export class ServerConnection {
     if (this.#successor !== null && isFlushed && this.#closeReason === null) {
       this.#successor(this.#io);
     } else this.#io.close();
-    if (!this.#isWriting) this.#dropAnswers();
+    if (!this.#isWriting) this.#dropReplies();
     this.#tellClosed();
   }
 
@@ -420,16 +420,16 @@ export class ServerConnection {
       throw error;
     }
     this.#hasServed = true;
-    if (!(outcome instanceof PendingAnswer)) {
+    if (!(outcome instanceof PendingReply)) {
       this.#release(frame);
-      if (outcome !== null) this.#queue({ isReady: true, answer: outcome });
+      if (outcome !== null) this.#queue({ isReady: true, reply: outcome });
       return null;
     }
     return this.#await(frame, outcome);
   }
 
-  #await(frame: Frame, pending: PendingAnswer): Promise<void> | null {
-    const slot: Slot = { isReady: false, answer: null };
+  #await(frame: Frame, pending: PendingReply): Promise<void> | null {
+    const slot: Slot = { isReady: false, reply: null };
     this.#slots.push(slot);
     const done = pending.result.then(
       (result) => this.#settle(slot, frame, pending, true, result),
@@ -442,13 +442,13 @@ export class ServerConnection {
   #settle(
     slot: Slot,
     frame: Frame,
-    { completion, letsNextStart }: PendingAnswer,
+    { completion, letsNextStart }: PendingReply,
     isResolved: boolean,
     value: unknown,
   ): void {
-    let answer: Answer | null = null;
+    let reply: Reply | null = null;
     try {
-      answer = isResolved
+      reply = isResolved
         ? completion.complete(value)
         : completion.recover(value);
     } catch (error) {
@@ -459,13 +459,13 @@ export class ServerConnection {
       this.#release(frame);
       slot.isReady = true;
     }
-    if (answer !== null && !this.#isOpen) {
-      answer.release();
-      answer = null;
+    if (reply !== null && !this.#isOpen) {
+      reply.release();
+      reply = null;
     }
-    slot.answer = answer;
-    this.#unsentBytes += answer === null ? 0 : sizeOf(answer);
-    if (!this.#isOpen) this.#dropAnswers();
+    slot.reply = reply;
+    this.#unsentBytes += reply === null ? 0 : sizeOf(reply);
+    if (!this.#isOpen) this.#dropReplies();
     else this.#flushInBatch(this.#shared.nowMs());
   }
 
@@ -478,11 +478,11 @@ export class ServerConnection {
 
   #queue(slot: Slot): void {
     if (!this.#isOpen) {
-      slot.answer?.release();
+      slot.reply?.release();
       return;
     }
     this.#slots.push(slot);
-    this.#unsentBytes += sizeOf(slot.answer!);
+    this.#unsentBytes += sizeOf(slot.reply!);
   }
 
   /** Whether there is something to send at the head of the order, and no write in progress. */
@@ -503,31 +503,31 @@ export class ServerConnection {
    */
   #flush(isOneOfMany = false): void {
     if (!this.#canFlush) return;
-    const answers = this.#takeReady();
-    if (answers.length === 0) return this.#goOn();
+    const replies = this.#takeReady();
+    if (replies.length === 0) return this.#goOn();
     this.#isWriting = true;
-    const piece = this.#join(answers);
+    const piece = this.#join(replies);
     const sendingMs = this.#shared.nowMs();
     const writing = this.#write(piece, isOneOfMany);
     if (writing === WRITTEN) {
-      return this.#written(piece, null, answers, sendingMs);
+      return this.#written(piece, null, replies, sendingMs);
     }
-    this.#awaitWrite(writing, piece, answers, sendingMs);
+    this.#awaitWrite(writing, piece, replies, sendingMs);
   }
 
   #awaitWrite(
     writing: Promise<void>,
-    piece: Answer,
-    answers: readonly Answer[],
+    piece: Reply,
+    replies: readonly Reply[],
     sendingMs: number,
   ): void {
     writing.then(
-      () => this.#written(piece, null, answers, sendingMs),
-      (error) => this.#written(piece, error, answers, sendingMs),
+      () => this.#written(piece, null, replies, sendingMs),
+      (error) => this.#written(piece, error, replies, sendingMs),
     );
   }
 
-  #write({ bytes, leftOut }: Answer, isOneOfMany: boolean): Promise<void> {
+  #write({ bytes, leftOut }: Reply, isOneOfMany: boolean): Promise<void> {
     if (!leftOut?.length) return this.#io.write(bytes, isOneOfMany);
     const pieces: (Uint8Array | FileRange)[] = [];
     let from = 0;
@@ -540,17 +540,17 @@ export class ServerConnection {
   }
 
   #written(
-    piece: Answer,
+    piece: Reply,
     error: unknown,
-    answers: readonly Answer[],
+    replies: readonly Reply[],
     sendingMs: number,
   ): void {
     try {
       if (error === null) {
         this.#shared.counts.bytesSent += sizeOf(piece);
         this.#movedMs = this.#shared.nowMs();
-        for (const answer of answers) {
-          answer.watch?.sent(sizeOf(answer), sendingMs, this.#movedMs);
+        for (const reply of replies) {
+          reply.watch?.sent(sizeOf(reply), sendingMs, this.#movedMs);
         }
       } else if (error instanceof HostError) this.close();
       else this.#shared.onFatal(error);
@@ -559,7 +559,7 @@ export class ServerConnection {
       this.#budget.gaveBack(this);
       this.#isWriting = false;
       if (this.#isOpen) this.#goOn();
-      else this.#dropAnswers();
+      else this.#dropReplies();
     } catch (fault) {
       this.#shared.onFatal(fault);
     }
@@ -574,37 +574,37 @@ export class ServerConnection {
   }
 
   /** Takes the answers that make one write: one large, or small ones together. */
-  #takeReady(): Answer[] {
+  #takeReady(): Reply[] {
     if (this.#slots.length === 1) {
-      const { answer } = this.#slots.pop()!;
-      return answer === null ? [] : [answer];
+      const { reply } = this.#slots.pop()!;
+      return reply === null ? [] : [reply];
     }
-    const answers: Answer[] = [];
+    const replies: Reply[] = [];
     let byteCount = 0;
     while (this.#slots.length > 0 && this.#slots[0].isReady) {
-      const answer = this.#slots[0].answer;
-      if (answer !== null) {
-        byteCount += sizeOf(answer);
-        if (answers.length > 0 && byteCount > JOINED_MAX_BYTES) break;
-        answers.push(answer);
+      const reply = this.#slots[0].reply;
+      if (reply !== null) {
+        byteCount += sizeOf(reply);
+        if (replies.length > 0 && byteCount > JOINED_MAX_BYTES) break;
+        replies.push(reply);
       }
       this.#slots.shift();
     }
-    return answers;
+    return replies;
   }
 
   /** Answers as one piece of bytes. */
-  #join(answers: Answer[]): Answer {
-    if (answers.length === 1) return answers[0];
+  #join(replies: Reply[]): Reply {
+    if (replies.length === 1) return replies[0];
     let byteCount = 0;
-    for (const { bytes } of answers) byteCount += bytes.length;
+    for (const { bytes } of replies) byteCount += bytes.length;
     const { pool } = this.#shared;
     const joined = pool.take(byteCount);
     let position = 0;
-    for (const answer of answers) {
-      joined.set(answer.bytes, position);
-      position += answer.bytes.length;
-      answer.release();
+    for (const reply of replies) {
+      joined.set(reply.bytes, position);
+      position += reply.bytes.length;
+      reply.release();
     }
     return {
       bytes: joined.subarray(0, byteCount),
@@ -612,14 +612,14 @@ export class ServerConnection {
     };
   }
 
-  #dropAnswers(): void {
-    for (const slot of this.#slots) slot.answer?.release();
+  #dropReplies(): void {
+    for (const slot of this.#slots) slot.reply?.release();
     this.#slots.length = 0;
     this.#unsentBytes = 0;
   }
 }
 
-function sizeOf({ bytes, leftOut }: Answer): number {
+function sizeOf({ bytes, leftOut }: Reply): number {
   if (!leftOut?.length) return bytes.length;
   let size = bytes.length;
   for (const { file } of leftOut) size += file.sizeBytes;

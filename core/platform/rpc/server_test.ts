@@ -5,9 +5,9 @@ import { type Connection, sleep } from "../host/host.ts";
 import { FrameError } from "./frame_reader.ts";
 import { RpcServer, type ServerCounts, type ServerLimits } from "./server.ts";
 import {
-  type Answer,
   type FrameHandler,
-  PendingAnswer,
+  PendingReply,
+  type Reply,
 } from "./server_connection.ts";
 
 const host = denoHost();
@@ -46,7 +46,7 @@ async function start(
   const lines: string[] = [];
   const counts = {
     connectionsAccepted: 0,
-    connectionsRefused: 0,
+    connectionsRejected: 0,
     connectionsOpen: 0,
     bytesReceived: 0,
     bytesSent: 0,
@@ -56,7 +56,7 @@ async function start(
     limits: { ...LIMITS, ...limits },
     counts,
     handler,
-    trace: (line) => lines.push(line),
+    logger: (line) => lines.push(line),
     onFatal: (error) => lines.push(`fatal ${error}`),
   });
   const address = await server.listen("PLAINTEXT", {
@@ -74,7 +74,7 @@ function frame(first: number, size = 1): Uint8Array {
   return bytes;
 }
 
-function answer(...bytes: number[]): Answer {
+function respond(...bytes: number[]): Reply {
   return { bytes: Uint8Array.from(bytes), release() {} };
 }
 
@@ -111,9 +111,9 @@ Deno.test("RpcServer answers in the order asked, though a later answer is ready 
   const { server, connect } = await start((bytes) => {
     const first = bytes[0];
     started.push(first);
-    if (first !== 1) return answer(first);
-    return new PendingAnswer(
-      new Promise((done) => releases.push(() => done(answer(1)))),
+    if (first !== 1) return respond(first);
+    return new PendingReply(
+      new Promise((done) => releases.push(() => done(respond(1)))),
       true,
     );
   });
@@ -132,8 +132,8 @@ Deno.test("RpcServer starts the next request only when the one before lets it", 
   const { server, connect } = await start((bytes) => {
     const first = bytes[0];
     started.push(first);
-    return new PendingAnswer(
-      new Promise((done) => releases.push(() => done(answer(first)))),
+    return new PendingReply(
+      new Promise((done) => releases.push(() => done(respond(first)))),
       false,
     );
   });
@@ -153,8 +153,8 @@ Deno.test("RpcServer starts the next request only when the one before lets it", 
 Deno.test("RpcServer reads no further than the requests in flight allow", async () => {
   const releases: (() => void)[] = [];
   const { server, connect, counts } = await start(() =>
-    new PendingAnswer(
-      new Promise((done) => releases.push(() => done(answer(7)))),
+    new PendingReply(
+      new Promise((done) => releases.push(() => done(respond(7)))),
       true,
     )
   );
@@ -181,7 +181,7 @@ Deno.test("RpcServer reads no further than the requests in flight allow", async 
 
 Deno.test("RpcServer reads no further while a client leaves its answers unread", async () => {
   let served = 0;
-  const large: Answer = { bytes: new Uint8Array(300_000), release() {} };
+  const large: Reply = { bytes: new Uint8Array(300_000), release() {} };
   const { server, connect } = await start(() => {
     served++;
     return large;
@@ -196,7 +196,7 @@ Deno.test("RpcServer reads no further while a client leaves its answers unread",
 });
 
 Deno.test("RpcServer answers what came before a bad frame, then closes and says why", async () => {
-  const { server, connect, lines } = await start((bytes) => answer(bytes[0]));
+  const { server, connect, lines } = await start((bytes) => respond(bytes[0]));
   const cases: [bytes: number[], line: RegExp][] = [
     [[0x7f, 0xff, 0xff, 0xff], /frame of 2147483647 bytes exceeds/],
     [
@@ -218,7 +218,7 @@ Deno.test("RpcServer answers what came before a bad frame, then closes and says 
 Deno.test("RpcServer closes a connection whose request makes no sense", async () => {
   const { server, connect, lines } = await start((bytes) => {
     if (bytes[0] === 1) throw new FrameError("unknown api key 9999");
-    return new PendingAnswer(Promise.reject(new FrameError("late")), false);
+    return new PendingReply(Promise.reject(new FrameError("late")), false);
   });
   for (const first of [1, 2]) {
     const io = await connect();
@@ -232,7 +232,7 @@ Deno.test("RpcServer closes a connection whose request makes no sense", async ()
 });
 
 Deno.test("RpcServer closes what is idle, and what does not finish its first request", async () => {
-  const { server, connect, lines } = await start(() => answer(1), {
+  const { server, connect, lines } = await start(() => respond(1), {
     idleMs: 2500,
     handshakeMs: 500,
   });
@@ -250,7 +250,7 @@ Deno.test("RpcServer closes what is idle, and what does not finish its first req
 });
 
 Deno.test("RpcServer refuses connections over its limits", async () => {
-  const { server, connect, lines, counts } = await start(() => answer(1), {
+  const { server, connect, lines, counts } = await start(() => respond(1), {
     connectionsPerHostMax: () => 2,
   });
   const open = [await connect(), await connect()];
@@ -261,7 +261,7 @@ Deno.test("RpcServer refuses connections over its limits", async () => {
   const third = await connect();
   ok(await isClosed(third));
   ok(lines[0].includes("has 2 connections already"), lines[0]);
-  strictEqual(counts.connectionsRefused, 1);
+  strictEqual(counts.connectionsRejected, 1);
   open[0].close();
   await until(() => server.connectionCount === 1);
   const fourth = await connect();
@@ -273,19 +273,19 @@ Deno.test("RpcServer refuses connections over its limits", async () => {
 Deno.test("RpcServer gets frames through, one after another, where memory is short", async () => {
   const { server, connect, lines } = await start(
     (bytes) =>
-      bytes[0] % 2 === 0 ? answer(bytes[0]) : new PendingAnswer(
-        sleep(host.clock, 5).then(() => answer(bytes[0])),
+      bytes[0] % 2 === 0 ? respond(bytes[0]) : new PendingReply(
+        sleep(host.clock, 5).then(() => respond(bytes[0])),
         true,
       ),
     { memoryMaxBytes: 100_000 },
   );
   const clients = await Promise.all([0, 1, 2, 3, 4, 5].map(connect));
-  const answers = await Promise.all(clients.map(async (io, i) => {
+  const replies = await Promise.all(clients.map(async (io, i) => {
     const reading = readBytes(io, 3);
     for (let round = 0; round < 3; round++) await io.write(frame(i, 900_000));
     return await reading;
   }));
-  deepStrictEqual(answers, [0, 1, 2, 3, 4, 5].map((i) => [i, i, i]));
+  deepStrictEqual(replies, [0, 1, 2, 3, 4, 5].map((i) => [i, i, i]));
   clients.forEach((io) => io.close());
   await server.close(1000);
   strictEqual(server.pool.lentBytes, 0);
@@ -293,7 +293,7 @@ Deno.test("RpcServer gets frames through, one after another, where memory is sho
 });
 
 Deno.test("RpcServer serves new connections no faster than it may", async () => {
-  const { server, connect } = await start(() => answer(1), {
+  const { server, connect } = await start(() => respond(1), {
     connectionsPerSecondMax: 20,
   });
   const startMs = host.clock.monotonicMs();
@@ -311,8 +311,8 @@ Deno.test("RpcServer serves new connections no faster than it may", async () => 
 Deno.test("RpcServer.close() lets what is under way be answered", async () => {
   let release = () => {};
   const { server, connect } = await start(() =>
-    new PendingAnswer(
-      new Promise((done) => release = () => done(answer(5))),
+    new PendingReply(
+      new Promise((done) => release = () => done(respond(5))),
       false,
     )
   );
@@ -334,13 +334,13 @@ Deno.test("RpcServer releases every answer once, whether it is sent or not", asy
   const { server, connect } = await start(() => {
     const id = number++;
     open.add(id);
-    const made: Answer = {
+    const made: Reply = {
       bytes: new Uint8Array(20_000),
       release: () => ok(open.delete(id), `answer ${id} is released twice`),
     };
     return id % 3 === 0
       ? made
-      : new PendingAnswer(sleep(host.clock, id % 7).then(() => made), true);
+      : new PendingReply(sleep(host.clock, id % 7).then(() => made), true);
   }, { inFlightMax: 50 });
   for (let round = 0; round < 6; round++) {
     const io = await connect();

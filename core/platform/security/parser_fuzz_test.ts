@@ -71,13 +71,13 @@ const scramServer = () =>
     decoyKey: randomBytes(32),
   });
 const scramClient = new ScramClient({ ...alice, mechanism, isToken: true });
-const scramChallenge = (await scramServer().answer(scramClient.first())).token;
+const scramChallenge = (await scramServer().respond(scramClient.first())).token;
 
 /** A server that has sent its challenge. */
 function digestServer() {
   const users = new Map([[alice.user, alice.password]]);
   const server = new DigestServer({ place: CLIENT_PLACE, users, randomBytes });
-  return { server, challenge: server.answer(new Uint8Array(0)).token };
+  return { server, challenge: server.respond(new Uint8Array(0)).token };
 }
 const digestClient = () => new DigestClient({ ...alice, place: CLIENT_PLACE });
 
@@ -138,12 +138,12 @@ const PARSERS: Record<
         rules: {} as never,
         wallMs: () => 0,
       }))
-        .answer(encodeLatin1(text)),
+        .respond(encodeLatin1(text)),
   ],
   "SCRAM client-first": [
     decodeLatin1(scramClient.first()),
     "SaslError",
-    (text) => scramServer().answer(encodeLatin1(text)),
+    (text) => scramServer().respond(encodeLatin1(text)),
   ],
   "SCRAM server-first": [
     decodeLatin1(scramChallenge),
@@ -155,8 +155,8 @@ const PARSERS: Record<
     "SaslError",
     async (text) => {
       const server = scramServer();
-      await server.answer(scramClient.first());
-      await server.answer(encodeLatin1(text));
+      await server.respond(scramClient.first());
+      await server.respond(encodeLatin1(text));
       throw new Error("an unknown user is authenticated");
     },
   ],
@@ -168,7 +168,7 @@ const PARSERS: Record<
   "DIGEST-MD5 response": [
     decodeLatin1(digestClient().next(digestServer().challenge)!),
     "SaslError",
-    (text) => digestServer().server.answer(encodeLatin1(text)),
+    (text) => digestServer().server.respond(encodeLatin1(text)),
   ],
   JMX: [
     Array.from(serialized(0, JMX_VALUES), (piece) => decodeLatin1(piece)).join(
@@ -182,7 +182,7 @@ const PARSERS: Record<
   ],
   "HTTP request": [
     "POST /a?b=c HTTP/1.1\r\nHost: h\r\nContent-Length: 3\r\n\r\nabc",
-    "HttpRefusal",
+    "HttpStatusError",
     (text) => readRequest(sending(text)),
   ],
   "HTTP response": [

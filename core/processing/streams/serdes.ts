@@ -36,7 +36,7 @@ export function isWindowedSerde(
   return "inner" in serde;
 }
 
-function refuse(expected: string, got: unknown): never {
+function reject(expected: string, got: unknown): never {
   const type = got === null ? "null" : typeof got;
   const shown = type === "object" ? Object.prototype.toString.call(got) : got;
   throw new TypeError(
@@ -53,16 +53,16 @@ function expectSize(bytes: Uint8Array, size: number, what: string): void {
 const string: Serde<string> = {
   isImmutable: true,
   encode: (value) =>
-    typeof value === "string" ? encodeUtf8(value) : refuse("a text", value),
+    typeof value === "string" ? encodeUtf8(value) : reject("a text", value),
   decode: decodeUtf8,
   identity: (value) =>
-    typeof value === "string" ? value.toWellFormed() : refuse("a text", value),
+    typeof value === "string" ? value.toWellFormed() : reject("a text", value),
 };
 
 const int32: Serde<number> = {
   isImmutable: true,
   encode(value) {
-    if (value !== (value | 0)) refuse("a whole number of 32 bits", value);
+    if (value !== (value | 0)) reject("a whole number of 32 bits", value);
     const bytes = newBytes(4);
     writeInt32(bytes, 0, value);
     return bytes;
@@ -77,7 +77,7 @@ const long: Serde<number> = {
   isImmutable: true,
   encode(value) {
     if (!Number.isSafeInteger(value)) {
-      refuse("a whole number within ±2^53 (serdes.bigint takes more)", value);
+      reject("a whole number within ±2^53 (serdes.bigint takes more)", value);
     }
     const bytes = newBytes(8);
     writeInt64(bytes, 0, value);
@@ -99,7 +99,7 @@ const bigint: Serde<bigint> = {
   isImmutable: true,
   encode(value) {
     if (typeof value !== "bigint" || BigInt.asIntN(64, value) !== value) {
-      refuse("a bigint of 64 bits", value);
+      reject("a bigint of 64 bits", value);
     }
     const bytes = newBytes(8);
     writeInt64(bytes, 0, toInt64(value));
@@ -114,7 +114,7 @@ const bigint: Serde<bigint> = {
 const double: Serde<number> = {
   isImmutable: true,
   encode(value) {
-    if (typeof value !== "number") refuse("a number", value);
+    if (typeof value !== "number") reject("a number", value);
     const bytes = newBytes(8);
     new DataView(bytes.buffer, bytes.byteOffset).setFloat64(0, value);
     return bytes;
@@ -127,7 +127,7 @@ const double: Serde<number> = {
 
 const bytes: Serde<Uint8Array> = {
   encode: (value) =>
-    value instanceof Uint8Array ? value : refuse("bytes", value),
+    value instanceof Uint8Array ? value : reject("bytes", value),
   decode: (value) => value,
 };
 
@@ -141,7 +141,7 @@ function json<T>(): Serde<T> {
         JSON.stringify(value, (_, part) => settled(part));
       }
       return text === undefined
-        ? refuse("a value that JSON can hold", value)
+        ? reject("a value that JSON can hold", value)
         : encodeUtf8(text);
     },
     decode: (value) => JSON.parse(decodeUtf8(value)),

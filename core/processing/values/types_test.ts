@@ -69,7 +69,7 @@ Deno.test("expressions have the types and results of SQL", () => {
 
 Deno.test("what makes no sense is refused, and named", () => {
   const session = new SqlSession();
-  const refusals: readonly (readonly [string, RegExp])[] = [
+  const rejections: readonly (readonly [string, RegExp])[] = [
     ["1 + TRUE", /calculate 1 \(INTEGER\) \+ TRUE \(BOOLEAN\)/],
     ["1 = 'x'", /compare 1 \(INTEGER\) = 'x'/],
     ["1 = NULL", /1 IS NULL/],
@@ -88,7 +88,7 @@ Deno.test("what makes no sense is refused, and named", () => {
     ["(STRUCT(A := 1))->B", /no field B, only A/],
     ["9223372036854775808", /beyond what a BIGINT holds/],
   ];
-  for (const [expression, message] of refusals) {
+  for (const [expression, message] of rejections) {
     throws(() => session.evaluate(expression), { message }, expression);
   }
 });

@@ -29,7 +29,7 @@ export class BrokerZnode {
 
   /** @returns The broker's epoch. */
   async create(): Promise<number> {
-    const { host, znodes, trace } = this.#options;
+    const { host, znodes, logger } = this.#options;
     const writes = await this.#prepareStart();
     return this.#epoch = await registerBroker(
       { host, znodes },
@@ -40,7 +40,7 @@ export class BrokerZnode {
         timeoutMs: this.timeoutMs,
         endedEpoch: this.#options.endedEpoch?.() ?? null,
         onWait: (address) =>
-          trace?.(
+          logger?.(
             `Broker ${this.#brokerId} is already registered at ${address}; ` +
               "waiting for that session to expire",
           ),

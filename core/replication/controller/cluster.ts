@@ -14,7 +14,7 @@
 //
 // Errors of the admin calls are `KafkaError`s with Kafka's codes and wording.
 
-import { type Trace } from "../../platform/base/trace.ts";
+import { type Logger } from "../../platform/base/logger.ts";
 import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
 import type { Host } from "../../platform/host/host.ts";
 import type { KafkaError } from "../../platform/wire/kafka/errors.ts";
@@ -79,7 +79,7 @@ export interface ClusterOptions {
    */
   readonly beforeJoining?: (cluster: ClusterMembership) => Promise<void>;
   /** Logs errors that cannot be returned to a client: one line, no secrets. */
-  readonly trace?: Trace;
+  readonly logger?: Logger;
   /**
    * Whether this broker has lost its replica of a partition with a log directory; none
    * if omitted.

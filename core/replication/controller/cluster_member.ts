@@ -2,7 +2,7 @@
 // controller and admin calls. The contract is in cluster.ts.
 
 import { Serial } from "../../platform/base/serial.ts";
-import { ERROR, INFO } from "../../platform/base/trace.ts";
+import { ERROR, INFO } from "../../platform/base/logger.ts";
 import { BrokerZnode, quietly } from "./broker_znode.ts";
 import type { ClusterMembership, ClusterOptions } from "./cluster.ts";
 import {
@@ -35,7 +35,7 @@ import { allocateProducerIds } from "./producer_ids.ts";
 import {
   ensureCluster,
   generateBrokerId,
-  refuseKraft,
+  rejectKraft,
 } from "../metadata/registration.ts";
 import type { ControllerEpoch } from "./fenced_writes.ts";
 import { TopicAdmin } from "./topics/topic_admin.ts";
@@ -98,7 +98,7 @@ export class ClusterMember implements ClusterMembership {
     this.#znode = new BrokerZnode(options, ids.brokerId);
     this.brokerId = ids.brokerId;
     this.clusterId = ids.clusterId;
-    const trace = options.trace ?? (() => {});
+    const logger = options.logger ?? (() => {});
     const onFailure = (error: unknown) => this.#lost(error);
     const { host, znodes } = options;
     this.#foreign = new ApacheBrokers(znodes);
@@ -110,7 +110,7 @@ export class ClusterMember implements ClusterMembership {
       onStored: (image, before) => this.#controller.imageChanged(image, before),
       onRefreshed: () => this.#lookAgain(),
       onFailure,
-      trace,
+      logger,
     });
     this.#news = new ControllerUpdates({
       clock: host.clock,
@@ -132,7 +132,7 @@ export class ClusterMember implements ClusterMembership {
       onElected: options.onElected,
       recovery: options.recovery,
       wantedReplicas: options.wantedReplicas ?? (() => NONE_WANTED),
-      trace,
+      logger,
       onFailure,
     });
     const seen = {
@@ -164,8 +164,9 @@ export class ClusterMember implements ClusterMembership {
       ...seen,
       clock: host.clock,
       image: () => this.#follower.stored,
-      asController: <T>(run: (term: ControllerEpoch) => Promise<T>) =>
-        this.#controller.change(run),
+      asController: <T>(
+        run: (controllerEpoch: ControllerEpoch) => Promise<T>,
+      ) => this.#controller.change(run),
     };
     const electing = { ...asked, recovery: this.#controller.recovery };
     this.electLeader = (wanted) => within(electLeader(electing, wanted));
@@ -189,7 +190,8 @@ export class ClusterMember implements ClusterMembership {
   }
 
   #controlLinks(brokerId: number): ChannelManager | null {
-    const { host, endpointBetweenBrokers, linkSecurity, trace } = this.#options;
+    const { host, endpointBetweenBrokers, linkSecurity, logger } =
+      this.#options;
     if (endpointBetweenBrokers === undefined) return null;
     return new ChannelManager({
       host,
@@ -198,14 +200,14 @@ export class ClusterMember implements ClusterMembership {
       security: linkSecurity,
       timeoutMs: this.#options.controlTimeoutMs ?? (() => CONTROL_TIMEOUT_MS),
       onNews: () => this.#controller.replicasLost(),
-      trace: trace ?? (() => {}),
+      logger: logger ?? (() => {}),
     });
   }
 
   /** See `openCluster`. */
   static async open(options: ClusterOptions): Promise<ClusterMember> {
     const { host, znodes } = options;
-    await refuseKraft(znodes);
+    await rejectKraft(znodes);
     const clusterId = await ensureCluster(
       host,
       znodes,
@@ -299,9 +301,9 @@ export class ClusterMember implements ClusterMembership {
 
   replicasLost(): void {
     if (this.isController) return this.#controller.replicasLost();
-    const { znodes, trace } = this.#options;
+    const { znodes, logger } = this.#options;
     reportLostDirectory(znodes, this.brokerId).catch((error) =>
-      trace?.(
+      logger?.(
         `The controller may not know that a log directory is lost: ${
           error instanceof Error ? error.message : error
         }`,
@@ -331,17 +333,17 @@ export class ClusterMember implements ClusterMembership {
     this.#stopListening();
     this.#follower.close();
     this.#lookAgain();
-    const term = await this.#controller.close();
+    const controllerEpoch = await this.#controller.close();
     if (!wasOpen) return;
     const { znodes } = this.#options;
     await Promise.all([
       this.#znode.remove(),
       // Not one that another broker has put in its place.
-      term === null ? null : quietly(
+      controllerEpoch === null ? null : quietly(
         writeFenced(
           znodes,
           [{ kind: "delete", path: CONTROLLER, version: -1 }],
-          term,
+          controllerEpoch,
         ),
       ),
     ]);
@@ -403,7 +405,7 @@ export class ClusterMember implements ClusterMembership {
     this.#shownTo = news.controllerEpoch;
     await this.#znode.remove();
     this.#brokerEpoch = await this.#znode.create();
-    this.#options.trace?.(
+    this.#options.logger?.(
       `Broker ${this.brokerId} re-registered: the controller did not know ` +
         "that it was offline",
       INFO,
@@ -413,12 +415,12 @@ export class ClusterMember implements ClusterMembership {
   /** There is a connection again: of the same session, or of a new one. */
   #connected(): void {
     this.#rejoining.run(async () => {
-      const { znodes, trace } = this.#options;
+      const { znodes, logger } = this.#options;
       if (znodes.sessionId === this.#registeredBy) return;
       if (this.#registeredBy === null || this.#state !== "open") return;
       this.#controller.resign();
       await this.#register();
-      trace?.(`Broker ${this.brokerId} re-registered`, INFO);
+      logger?.(`Broker ${this.brokerId} re-registered`, INFO);
     }).catch((error) => this.#lost(error));
   }
 
@@ -481,7 +483,7 @@ export class ClusterMember implements ClusterMembership {
     const why = error instanceof Error
       ? error.message
       : "the session has ended";
-    this.#options.trace?.(
+    this.#options.logger?.(
       `Broker ${this.brokerId} has left its cluster: ${why}`,
       ERROR,
     );

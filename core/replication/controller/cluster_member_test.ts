@@ -86,15 +86,15 @@ Deno.test("a broker knows when others may take its session for dead, and leads n
 Deno.test("who asks for something while there is no coordinator is told so", async () => {
   await withCoordinator(async (sim, coordinator, join) => {
     const real = await coordinator.connect();
-    let isAway = false;
+    let isUnreachable = false;
     const znodes = sessionWith(real, {
       livesUntilMs: Number.MAX_VALUE,
       get: (path, watch) =>
-        isAway ? new Promise<never>(() => {}) : real.get(path, watch),
+        isUnreachable ? new Promise<never>(() => {}) : real.get(path, watch),
     });
     const { cluster } = await join(1, { znodes });
     equal((await cluster.allocateProducerIds()).firstId, 0);
-    isAway = true;
+    isUnreachable = true;
     const startMs = sim.host.clock.monotonicMs();
     await rejects(cluster.allocateProducerIds(), {
       errorName: "REQUEST_TIMED_OUT",
@@ -155,10 +155,10 @@ async function withThree(
 ): Promise<void> {
   await withCoordinator(async (_sim, _coordinator, join) => {
     const lines: string[] = [];
-    const trace = (line: string) => lines.push(line);
+    const logger = (line: string) => lines.push(line);
     const brokers: ClusterMembership[] = [];
     for (const id of [1, 2, 3]) {
-      brokers.push((await join(id, { ...options, trace })).cluster);
+      brokers.push((await join(id, { ...options, logger })).cluster);
     }
     for (const [name, replicas] of Object.entries(topics)) {
       const assignments = new Map([[0, replicas]]);

@@ -537,7 +537,7 @@ Deno.test("a coordinator that cannot write any more loses the broker", async () 
 Deno.test("znodes that hold nonsense count as absent", async () => {
   await withCoordinator(async (_sim, coordinator, join) => {
     const lines: string[] = [];
-    const { cluster } = await join(1, { trace: (line) => lines.push(line) });
+    const { cluster } = await join(1, { logger: (line) => lines.push(line) });
     const other = await coordinator.connect();
     // Kafka makes a registration empty, and fills it at once.
     await other.create("/brokers/ids/7", null, "ephemeral");
@@ -562,8 +562,8 @@ const topicNames = Array.from({ length: 300 }, (_, i) => `many.${i}`);
 Deno.test("topics that are deleted together go in a few writes, whatever holds one of them", async () => {
   await withCoordinator(async (_sim, _coordinator, join) => {
     const lines: string[] = [];
-    const trace = (line: string) => lines.push(line);
-    const { cluster, znodes } = await join(1, { trace });
+    const logger = (line: string) => lines.push(line);
+    const { cluster, znodes } = await join(1, { logger });
     const shape = { partitionCount: 1, replicationFactor: 1 };
     await Promise.all(
       topicNames.map((name) => cluster.createTopic({ name, ...shape })),

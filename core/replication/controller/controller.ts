@@ -61,7 +61,7 @@ import {
   statePath,
 } from "../metadata/znode_layout.ts";
 import { assert } from "../../platform/base/assert.ts";
-import type { Trace } from "../../platform/base/trace.ts";
+import type { Logger } from "../../platform/base/logger.ts";
 import { effectiveMinIsr } from "../metadata/eligible_replicas.ts";
 import { assertNextState } from "./election/state_invariants.ts";
 import {
@@ -101,7 +101,7 @@ export interface ControllerOptions {
   readonly recovery?: RecoveryOptions;
   /** How many replicas some topics are to have once there are brokers for them. */
   readonly wantedReplicas: () => ReadonlyMap<string, number>;
-  readonly trace: Trace;
+  readonly logger: Logger;
   /** Called where the znodes cannot be read or written any more. */
   readonly onFailure: (error: unknown) => void;
 }
@@ -149,30 +149,31 @@ export class Controller {
           this.#undecided.add(topics);
           this.#scheduleReconcile();
         },
-        trace: options.trace,
+        logger: options.logger,
       });
     this.#stopLooking = this.#balance.everyLook(() => {
-      if (this.#term !== null) this.#scheduleReconcile();
+      if (this.#controllerEpoch !== null) this.#scheduleReconcile();
     });
   }
 
-  get #term(): ControllerEpoch | null {
+  get #controllerEpoch(): ControllerEpoch | null {
     return this.#present;
   }
 
-  set #term(term: ControllerEpoch | null) {
+  set #controllerEpoch(controllerEpoch: ControllerEpoch | null) {
     assert(
-      term === null || term.epoch >= (this.#present?.epoch ?? 0),
+      controllerEpoch === null ||
+        controllerEpoch.epoch >= (this.#present?.epoch ?? 0),
       "The controller epoch never decreases",
     );
-    this.#present = term;
-    if (term !== null) return;
+    this.#present = controllerEpoch;
+    if (controllerEpoch !== null) return;
     this.#options.links?.close();
     this.recovery?.clear();
   }
 
   get isActive(): boolean {
-    return this.#term !== null;
+    return this.#controllerEpoch !== null;
   }
 
   /** Tries to become controller; does nothing where there is one. */
@@ -187,8 +188,11 @@ export class Controller {
     const { brokerId } = this.#options;
     const isOther = image.controllerId !== brokerId;
     // An image from before this controller epoch says nothing about it.
-    if (isOther && image.controllerEpoch >= (this.#term?.epoch ?? Infinity)) {
-      this.#term = null;
+    if (
+      isOther &&
+      image.controllerEpoch >= (this.#controllerEpoch?.epoch ?? Infinity)
+    ) {
+      this.#controllerEpoch = null;
     }
     if (image.controllerId === -1) this.#soon(() => this.#elect());
     this.#scheduleReconcile();
@@ -199,17 +203,19 @@ export class Controller {
    *
    * @throws {KafkaError} NOT_CONTROLLER.
    */
-  change<T>(run: (term: ControllerEpoch) => Promise<T>): Promise<T> {
+  change<T>(run: (controllerEpoch: ControllerEpoch) => Promise<T>): Promise<T> {
     return this.#serial.run(async () => {
-      const term = this.#term;
-      if (term === null) throw new KafkaError("NOT_CONTROLLER");
+      const controllerEpoch = this.#controllerEpoch;
+      if (controllerEpoch === null) throw new KafkaError("NOT_CONTROLLER");
       try {
-        return await run(term);
+        return await run(controllerEpoch);
       } catch (error) {
         if (!(error instanceof ZkError) || error.operationIndex !== 0) {
           throw error;
         }
-        if (this.#term === term) this.#term = null;
+        if (this.#controllerEpoch === controllerEpoch) {
+          this.#controllerEpoch = null;
+        }
         throw new KafkaError("NOT_CONTROLLER");
       }
     });
@@ -222,7 +228,7 @@ export class Controller {
   ): Promise<IsrOutcome[]> {
     const { brokers, topics } = this.#options.image();
     // Older leaders do not say under which registration a follower fetches.
-    const told = proposals.map((proposal) => ({
+    const reported = proposals.map((proposal) => ({
       ...proposal,
       isr: proposal.isr.map(({ brokerId, brokerEpoch }) => ({
         brokerId,
@@ -234,7 +240,7 @@ export class Controller {
     return changeIsrs(
       {
         znodes: this.#znodes,
-        term: () => this.#term,
+        controllerEpoch: () => this.#controllerEpoch,
         isDeleted: (topic) =>
           this.#deleted.has(topics.get(topic)?.topicId ?? ""),
         minIsr: (name, index) => {
@@ -250,7 +256,7 @@ export class Controller {
           this.#absent.mayJoin(brokerId),
       },
       leaderId,
-      told,
+      reported,
     );
   }
 
@@ -259,7 +265,7 @@ export class Controller {
     brokerId: number,
     brokerEpoch: number,
   ): Promise<PartitionReference[]> {
-    if (this.#term === null) throw new KafkaError("NOT_CONTROLLER");
+    if (this.#controllerEpoch === null) throw new KafkaError("NOT_CONTROLLER");
     const known = this.#options.image().brokers.get(brokerId);
     if (known === undefined) throw new KafkaError("BROKER_NOT_AVAILABLE");
     if (brokerEpoch >= 0 && brokerEpoch < known.epoch) {
@@ -282,7 +288,7 @@ export class Controller {
   /** See `ClusterMembership.brokerEnded`. */
   brokerEnded(brokerId: number, epoch: number): void {
     if (!this.#absent.suspect(brokerId, epoch) || this.#isClosed) return;
-    const { host, image, trace } = this.#options;
+    const { host, image, logger } = this.#options;
     this.#undecided.addAll();
     const { controllerId, brokers } = image();
     if (controllerId !== brokerId) return this.#scheduleReconcile();
@@ -293,15 +299,15 @@ export class Controller {
     ) => a - b).indexOf(this.#options.brokerId);
     host.clock.after(rank * TAKE_OVER_STEP_MS, () =>
       this.#soon(async () => {
-        if (this.#term !== null || this.#isClosed) return;
+        if (this.#controllerEpoch !== null || this.#isClosed) return;
         if (image().controllerId !== brokerId) return;
         const own = { znodes: this.#znodes, brokerId: this.#options.brokerId };
-        this.#term = await takeOver(
+        this.#controllerEpoch = await takeOver(
           { ...own, wallMs: host.clock.wallMs() },
           { brokerId, epoch },
         );
-        if (this.#term === null) return;
-        trace(
+        if (this.#controllerEpoch === null) return;
+        logger(
           `Took over from controller ${brokerId}, which is down or unreachable`,
         );
         this.#undecided.addAll();
@@ -322,7 +328,7 @@ export class Controller {
 
   /** Resigns because the session has ended: another broker may be the controller now. */
   resign(): void {
-    this.#term = null;
+    this.#controllerEpoch = null;
   }
 
   /**
@@ -335,9 +341,9 @@ export class Controller {
     this.#isClosed = true;
     this.#stopLooking();
     await this.#serial.idle();
-    const term = this.#term;
-    this.#term = null;
-    return term;
+    const controllerEpoch = this.#controllerEpoch;
+    this.#controllerEpoch = null;
+    return controllerEpoch;
   }
 
   #scheduleReconcile(): void {
@@ -353,7 +359,7 @@ export class Controller {
   }
 
   async #elect(): Promise<void> {
-    if (this.#term !== null || this.#isClosed) return;
+    if (this.#controllerEpoch !== null || this.#isClosed) return;
     const { host, brokerId } = this.#options;
     const { data, stat } = await this.#znodes.get(CONTROLLER_EPOCH);
     const epoch = parseEpoch(data) + 1;
@@ -372,16 +378,16 @@ export class Controller {
           version: stat.version,
         },
       ]);
-      this.#term = { epoch, epochVersion: set.stat!.version };
+      this.#controllerEpoch = { epoch, epochVersion: set.stat!.version };
     } catch (error) {
       if (!isZkError(error, "NODE_EXISTS", "BAD_VERSION")) throw error;
       // Another broker was faster, and its end is watched; or a response was lost.
-      this.#term = await this.#ownTerm();
+      this.#controllerEpoch = await this.#ownEpoch();
     }
   }
 
   /** The controller epoch of this very session, if it has one. */
-  async #ownTerm(): Promise<ControllerEpoch | null> {
+  async #ownEpoch(): Promise<ControllerEpoch | null> {
     const controller = await this.#znodes.exists(CONTROLLER);
     if (controller?.ephemeralOwner !== this.#znodes.sessionId) return null;
     // No other broker can raise it for as long as that znode is there.
@@ -392,19 +398,21 @@ export class Controller {
   async #reconcile(): Promise<void> {
     this.#isScheduled = false;
     // Held fast: it may end while the coordinator is asked, and its check fails then.
-    const term = this.#term;
-    if (term === null || this.#isClosed) return this.#undecided.addAll();
+    const controllerEpoch = this.#controllerEpoch;
+    if (controllerEpoch === null || this.#isClosed) {
+      return this.#undecided.addAll();
+    }
     const image = this.#options.image();
     // The election may be newer than the image: the one that shows it comes here.
-    if (image.controllerEpoch !== term.epoch) return;
+    if (image.controllerEpoch !== controllerEpoch.epoch) return;
     const topics = [...this.#undecided.take(image)];
     this.#moves.note(topics);
     try {
-      const deleted = await this.#deleteTopics(image, term);
+      const deleted = await this.#deleteTopics(image, controllerEpoch);
       // Until the image shows that they are gone, their deletion may be taken back.
       this.#undecided.add(deleted);
       const named = await assignTopicIds(this.#znodes, topics, image, {
-        term,
+        controllerEpoch,
         randomBytes: (count) => this.#options.host.randomBytes(count),
       });
       const leaving = this.#absent.now(this.#options.brokerId);
@@ -439,18 +447,21 @@ export class Controller {
       for (const { topic, index, state } of changes) {
         assertNextState(partitionOf(image, topic, index)!, state);
       }
-      await this.#write(changes, term);
+      await this.#write(changes, controllerEpoch);
       for (const { announce } of recovered) announce();
       if (urgent.length > 0) onElected?.(clock.monotonicMs() - beganMs);
       if (changes.length === 0) {
-        await this.#moves.advance(image, term, { isLeftAlone, leaving });
-        await this.#toolNotes.move(image, term, this.#watchNotes);
+        await this.#moves.advance(image, controllerEpoch, {
+          isLeftAlone,
+          leaving,
+        });
+        await this.#toolNotes.move(image, controllerEpoch, this.#watchNotes);
         await this.#toolNotes.elect(
           image,
-          (changes) => this.#write(changes, term),
+          (changes) => this.#write(changes, controllerEpoch),
           this.#watchNotes,
         );
-        await this.throttles.lift(image, term);
+        await this.throttles.lift(image, controllerEpoch);
       }
       await this.#purgeConfigChanges();
       await this.#askThoseWithoutDirectories();
@@ -460,9 +471,11 @@ export class Controller {
       // The image was behind, by our own last write or by another broker's: the one
       // that shows it comes here again, so there is nothing to log.
       if (!BEHIND.includes(error.errorName)) {
-        this.#options.trace(`Controller: ${error.message}`);
+        this.#options.logger(`Controller: ${error.message}`);
       }
-      if (error.operationIndex === 0 && this.#term === term) this.#term = null;
+      if (
+        error.operationIndex === 0 && this.#controllerEpoch === controllerEpoch
+      ) this.#controllerEpoch = null;
     }
   }
 
@@ -496,22 +509,28 @@ export class Controller {
   /** Changes of existing partitions go first and together, because clients wait for them. */
   async #write(
     changes: readonly PartitionChange[],
-    term: ControllerEpoch,
+    controllerEpoch: ControllerEpoch,
   ): Promise<void> {
     const created = changes.filter(isNew);
     if (created.length <= NEW_PARTITIONS_PER_WRITE) {
-      return await this.#writePart(changes, term);
+      return await this.#writePart(changes, controllerEpoch);
     }
-    await this.#writePart(changes.filter((change) => !isNew(change)), term);
+    await this.#writePart(
+      changes.filter((change) => !isNew(change)),
+      controllerEpoch,
+    );
     while (created.length > 0) {
       await giveWay(this.#options.host.clock);
-      await this.#writePart(created.splice(0, NEW_PARTITIONS_PER_WRITE), term);
+      await this.#writePart(
+        created.splice(0, NEW_PARTITIONS_PER_WRITE),
+        controllerEpoch,
+      );
     }
   }
 
   async #writePart(
     changes: readonly PartitionChange[],
-    term: ControllerEpoch,
+    controllerEpoch: ControllerEpoch,
   ): Promise<void> {
     const parents = new Set<string>();
     for (const { topic, index } of changes.filter(isNew)) {
@@ -521,7 +540,10 @@ export class Controller {
     const operations = changes.flatMap((change): ZnodeOperation[] => {
       const { topic, index, state, partitionEpoch } = change;
       const path = statePath(topic, index);
-      const data = encodeState({ ...state, controllerEpoch: term.epoch });
+      const data = encodeState({
+        ...state,
+        controllerEpoch: controllerEpoch.epoch,
+      });
       if (!isNew(change)) {
         return [{ kind: "set", path, data, version: partitionEpoch }];
       }
@@ -532,13 +554,13 @@ export class Controller {
         { kind: "create", path, data, mode: "persistent" },
       ];
     });
-    await writeFenced(this.#znodes, operations, term);
+    await writeFenced(this.#znodes, operations, controllerEpoch);
   }
 
   /** Topics whose deletion was asked for go; gives their names. */
   async #deleteTopics(
     image: ClusterImage,
-    term: ControllerEpoch,
+    controllerEpoch: ControllerEpoch,
   ): Promise<ReadonlySet<string>> {
     for (const id of this.#deleted) {
       if (!image.topicsById.has(id)) this.#deleted.delete(id);
@@ -548,7 +570,7 @@ export class Controller {
       this.#watchNotes,
     );
     const { links } = this.#options;
-    links?.publish(term.epoch, image, names);
+    links?.publish(controllerEpoch.epoch, image, names);
     const gone = names.filter((name) => {
       const topic = image.topics.get(name);
       return topic === undefined || links?.isGone(topic, image) !== false;
@@ -558,7 +580,7 @@ export class Controller {
       ended.map((name) => image.topics.get(name)!.topicId),
     );
     const { clock } = this.#options.host;
-    await deleteTopics(this.#znodes, gone, image, term, clock);
+    await deleteTopics(this.#znodes, gone, image, controllerEpoch, clock);
     // A topic of the same name may be there before the image shows that this one went.
     for (const name of gone) {
       const topic = image.topics.get(name);

@@ -44,8 +44,8 @@ async function withController(
 Deno.test("the place of a controller that has ended is taken in the next term", () =>
   withController(async (_former, znodes, { one }) => {
     const self = { znodes, brokerId: 3, wallMs: 5 };
-    const term = await takeOver(self, { brokerId: 1, epoch: one });
-    deepStrictEqual(term, { epoch: 1, epochVersion: 1 });
+    const controllerEpoch = await takeOver(self, { brokerId: 1, epoch: one });
+    deepStrictEqual(controllerEpoch, { epoch: 1, epochVersion: 1 });
     const { data, stat } = await znodes.get(CONTROLLER);
     strictEqual(JSON.parse(decodeUtf8(data)).brokerid, 3);
     strictEqual(stat.ephemeralOwner, znodes.sessionId);

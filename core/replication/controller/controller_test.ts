@@ -54,7 +54,7 @@ Deno.test("the broker of the lowest id takes an ended controller's place, and it
     const others = [];
     for (const id of [10, 3, 2]) {
       others.push(
-        await join(id, { trace: (line) => lines.push(`${id}: ${line}`) }),
+        await join(id, { logger: (line) => lines.push(`${id}: ${line}`) }),
       );
     }
     for (const { cluster } of others) cluster.brokerEnded(1, first.brokerEpoch);
@@ -92,8 +92,8 @@ Deno.test("a move is written again where another wrote first, but not for ever",
     await join(2);
     await cluster.createTopic(ON_ONE);
     crossings.left = Infinity;
-    const [refusal] = await moveIn(cluster, "t", TO_TWO);
-    match(refusal!.message, /Topic 't' is being modified concurrently/);
+    const [rejection] = await moveIn(cluster, "t", TO_TWO);
+    match(rejection!.message, /Topic 't' is being modified concurrently/);
     crossings.left = 2;
     deepEqual(await moveIn(cluster, "t", TO_TWO), [null]);
     equal(cluster.isController, true);
@@ -142,7 +142,7 @@ Deno.test("a broker registers anew in a new session, and only then", () =>
     const lines: string[] = [];
     const { cluster } = await join(2, {
       znodes,
-      trace: (line) => lines.push(line),
+      logger: (line) => lines.push(line),
     });
     connect();
     await sleep(sim.host.clock, 100);
@@ -256,7 +256,7 @@ Deno.test("a topic that cannot go keeps no other from it, and is named", () =>
   withCoordinator(async (sim, _coordinator, join) => {
     const lines: string[] = [];
     const { cluster, znodes } = await join(1, {
-      trace: (line) => lines.push(line),
+      logger: (line) => lines.push(line),
     });
     const ask = async (...names: string[]) => {
       await znodes.multi(

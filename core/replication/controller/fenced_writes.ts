@@ -32,11 +32,15 @@ export async function missingOf(
 export async function writeFenced(
   znodes: ZnodeClient,
   operations: readonly ZnodeOperation[],
-  term: ControllerEpoch,
+  controllerEpoch: ControllerEpoch,
 ): Promise<void> {
   for (const part of inTransactions(operations)) {
     await znodes.multi([
-      { kind: "check", path: CONTROLLER_EPOCH, version: term.epochVersion },
+      {
+        kind: "check",
+        path: CONTROLLER_EPOCH,
+        version: controllerEpoch.epochVersion,
+      },
       ...part,
     ]);
   }

@@ -16,6 +16,6 @@ Deno.test("who was registered anew since it was counted in sync is of a former l
 
 Deno.test("a state that does not tell counts whoever was there when it was written", () => {
   deepStrictEqual(isrEpochsOf({ isr: [2, 1] }, { mzxid: 77n }), [77, 77]);
-  const told = { isr: [2, 1], isrEpochs: [50, 40] };
-  deepStrictEqual(isrEpochsOf(told, { mzxid: 77n }), [50, 40]);
+  const reported = { isr: [2, 1], isrEpochs: [50, 40] };
+  deepStrictEqual(isrEpochsOf(reported, { mzxid: 77n }), [50, 40]);
 });

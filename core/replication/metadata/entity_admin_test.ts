@@ -83,9 +83,9 @@ Deno.test("a change sees what somebody else has just changed, and may refuse it"
       return new Map([["k", `${now.get("k")}0`]]);
     });
     deepStrictEqual(seen, ["1", "2"]);
-    const refuse = () => {
+    const reject = () => {
       throw new Error("no");
     };
-    await rejects(changeClientEntity(znodes, entity, refuse), /no/);
+    await rejects(changeClientEntity(znodes, entity, reject), /no/);
     strictEqual((await readClientEntity(znodes, entity)).get("k"), "20");
   }));

@@ -62,7 +62,7 @@ export interface FollowerOptions {
    * Notified of znodes that hold what Kafka would not have written; what they said
    * before holds.
    */
-  readonly trace: (line: string) => void;
+  readonly logger: (line: string) => void;
 }
 
 /** What has to be read again. */
@@ -377,7 +377,7 @@ export class MetadataFollower {
       return parse();
     } catch (error) {
       if (!(error instanceof LayoutError)) throw error;
-      this.#options.trace(error.message);
+      this.#options.logger(error.message);
       return null;
     }
   }

@@ -21,20 +21,20 @@ import { CONFIG_CHANGES, statePath, topicPath } from "./znode_layout.ts";
 const ONE = { partitionCount: 1, replicationFactor: 1 };
 
 async function following(znodes: ZnodeClient) {
-  const told: string[] = [];
+  const reported: string[] = [];
   const follower = new MetadataFollower({
     clock: systemHost.clock,
     znodes,
     clusterId: "c",
-    onImage: () => told.push("image"),
-    onStored: () => told.push("stored"),
+    onImage: () => reported.push("image"),
+    onStored: () => reported.push("stored"),
     onRefreshed: () => {},
-    onFailure: (error) => told.push((error as Error).message),
-    trace: () => {},
+    onFailure: (error) => reported.push((error as Error).message),
+    logger: () => {},
   });
   await follower.start();
-  told.length = 0;
-  return { follower, told };
+  reported.length = 0;
+  return { follower, reported };
 }
 
 Deno.test("a look reads new topics and those named, before any watch tells of them", () =>
@@ -42,7 +42,7 @@ Deno.test("a look reads new topics and those named, before any watch tells of th
     const { cluster } = await join(1);
     for (const name of ["a", "b"]) await cluster.createTopic({ name, ...ONE });
     const real = await coordinator.connect();
-    const { follower, told } = await following(sessionWith(real, {
+    const { follower, reported } = await following(sessionWith(real, {
       get: (path) => real.get(path),
       exists: (path) => real.exists(path),
       children: (path) => real.children(path),
@@ -56,12 +56,12 @@ Deno.test("a look reads new topics and those named, before any watch tells of th
     const countOf = (name: string) =>
       follower.image.topics.get(name)?.partitions.length;
     deepEqual(["a", "b", "c"].map(countOf), [2, 1, 1]);
-    deepEqual(told.splice(0), ["image", "stored"]);
+    deepEqual(reported.splice(0), ["image", "stored"]);
     await follower.look([]);
     follower.hear(() => {});
     follower.close();
     await follower.look(["b"]);
-    deepEqual(told, []);
+    deepEqual(reported, []);
   }));
 
 Deno.test("the watchers of a topic go with it", () =>
@@ -87,7 +87,7 @@ Deno.test("a state without an assignment adds no partition, also if a deleted to
   withCoordinator(async (sim, coordinator, join) => {
     const { cluster } = await join(1);
     const znodes = await coordinator.connect();
-    const { follower, told } = await following(znodes);
+    const { follower, reported } = await following(znodes);
     await cluster.createTopic({ name: "t", ...ONE, partitionCount: 3 });
     const path = statePath("t", 2);
     const { data } = await znodes.get(path);
@@ -106,7 +106,7 @@ Deno.test("a state without an assignment adds no partition, also if a deleted to
       await sleep(sim.host.clock, 100);
     }
     deepEqual(follower.image.topics.get("t")!.partitions, []);
-    deepEqual(new Set(told), new Set(["image", "stored"]));
+    deepEqual(new Set(reported), new Set(["image", "stored"]));
   }));
 
 Deno.test("znodes that cannot be read any more are reported", () =>
@@ -114,14 +114,14 @@ Deno.test("znodes that cannot be read any more are reported", () =>
     await join(1);
     const real = await coordinator.connect();
     let isBroken = false;
-    const { told } = await following(sessionWith(real, {
+    const { reported } = await following(sessionWith(real, {
       get: (path, watch) =>
         isBroken ? Promise.reject(new Error("broken")) : real.get(path, watch),
     }));
     isBroken = true;
     await join(2);
     await sleep(sim.host.clock, 100);
-    deepEqual(told, ["broken"]);
+    deepEqual(reported, ["broken"]);
   }));
 
 Deno.test("a topic that goes while another comes is forgotten", () =>

@@ -36,7 +36,7 @@ import {
  *
  * @throws {KafkaError} UNSUPPORTED_VERSION.
  */
-export async function refuseKraft(znodes: ZnodeClient): Promise<void> {
+export async function rejectKraft(znodes: ZnodeClient): Promise<void> {
   const epoch = await kraftEpoch(znodes);
   if (epoch < 0) return;
   throw new KafkaError(
@@ -182,7 +182,7 @@ export async function registerBroker(
       return Number(present.czxid);
     }
     if (Number(present.czxid) === wait.endedEpoch) {
-      await endFormerLife(znodes, path, present);
+      await deleteStaleRegistration(znodes, path, present);
       continue;
     }
     if (round === 0) wait.onWait?.(await addressOf(znodes, path));
@@ -201,7 +201,7 @@ export async function registerBroker(
 }
 
 /** Takes away what the session of a process that has ended still holds. */
-async function endFormerLife(
+async function deleteStaleRegistration(
   znodes: ZnodeClient,
   path: string,
   { ephemeralOwner, version }: ZnodeStat,

@@ -104,10 +104,10 @@ export class Partition {
   #leadership: Leadership;
   #log: PartitionLog | null = null;
   /** `null` if this broker does not lead. */
-  #term: LeaderState | null = null;
+  #leaderState: LeaderState | null = null;
   /** Where this broker's part of the log ends, as far as it counts. */
   #safeEnd = 0;
-  #tenure = 0;
+  #leadershipId = 0;
   #leadershipStart = { leaderEpoch: -1, offset: 0 };
   /** The end of the last append that was acknowledged with acks=1; -1 if none counts. */
   #leaderAckedEnd = -1;
@@ -149,7 +149,7 @@ export class Partition {
 
   /** Counts how often this broker began to lead it: in between, others may have written. */
   get leadershipId(): number {
-    return this.#tenure;
+    return this.#leadershipId;
   }
 
   /** The leader epoch and the log end offset when this broker last began to lead. */
@@ -162,7 +162,7 @@ export class Partition {
 
   /** This broker's leader state; `null` if it is not the leader. */
   get leaderState(): LeaderState | null {
-    return this.#term;
+    return this.#leaderState;
   }
 
   /**
@@ -177,7 +177,7 @@ export class Partition {
     const isNews = state.leaderEpoch !== before.leaderEpoch ||
       state.leaderId !== before.leaderId || log !== this.#log;
     this.#leadership = state;
-    if (log !== this.#log || !this.isLeader) this.#term = null;
+    if (log !== this.#log || !this.isLeader) this.#leaderState = null;
     this.#log = log;
     if (log !== null) {
       log.leaderClock = this.isLeader ? null : this.#leaderWallMs;
@@ -187,10 +187,10 @@ export class Partition {
       (state.leaderId >= 0 && state.isr.includes(this.#brokerId));
     if (!this.isLeader && isPlanned) this.forgetAcknowledged();
     if (log !== null && this.isLeader) {
-      if (isNews || this.#term === null) this.#becomeLeader(log);
-      else this.#term.update(state, this.#surroundings.monotonicMs());
+      if (isNews || this.#leaderState === null) this.#becomeLeader(log);
+      else this.#leaderState.update(state, this.#surroundings.monotonicMs());
     }
-    if (log !== null && this.#term !== null) {
+    if (log !== null && this.#leaderState !== null) {
       this.#advanceHighWatermark(log);
       this.maybeExpandIsr();
     }
@@ -229,17 +229,17 @@ export class Partition {
   #becomeLeader(log: PartitionLog): void {
     const { leaderEpoch } = this.#leadership;
     log.assignLeaderEpoch(leaderEpoch);
-    if (this.#term === null) {
-      this.#tenure += 1;
+    if (this.#leaderState === null) {
+      this.#leadershipId += 1;
       this.#leadershipStart = { leaderEpoch, offset: log.logEndOffset };
       this.#settle(log);
     }
-    this.#term = new LeaderState({
+    this.#leaderState = new LeaderState({
       brokerId: this.#brokerId,
       state: this.#leadership,
       epochStartOffset: log.logEndOffset,
       nowMs: this.#surroundings.monotonicMs(),
-      former: this.#term,
+      former: this.#leaderState,
     });
   }
 
@@ -248,16 +248,16 @@ export class Partition {
     const endOffset = log.logEndOffset;
     const durable = log.settle();
     this.#safeEnd = durable === null ? endOffset : log.recoveryPoint;
-    const tenure = this.#tenure;
+    const leadershipId = this.#leadershipId;
     durable?.then(() => {
-      if (tenure === this.#tenure) this.#onDurable(log, endOffset);
+      if (leadershipId === this.#leadershipId) this.#onDurable(log, endOffset);
     }, () => {});
   }
 
   /** The partition is gone: everyone who waits for it looks again and finds nothing. */
   close(): void {
     this.#log = null;
-    this.#term = null;
+    this.#leaderState = null;
     this.#leadership = { ...this.#leadership, leaderId: -1, replicas: [] };
     this.#surroundings.tellFollowers(this, true);
     this.deleters.wake();
@@ -288,7 +288,7 @@ export class Partition {
     const { isCutOff, isFollowing } = this.#surroundings;
     if (!isCutOff()) return false;
     const isr = new Set(this.#leadership.isr)
-      .union(new Set(this.#term?.proposed));
+      .union(new Set(this.#leaderState?.proposed));
     isr.delete(this.#brokerId);
     return isr.size === 0 || config["unclean.leader.election.enable"] ||
       ![...isr].every((id) => isFollowing(this, id));
@@ -415,10 +415,12 @@ export class Partition {
           "Delete this copy of the topic and mirror it again.",
       );
     }
-    const term = this.#term;
-    await log.truncate(offset, () => this.#term === term);
-    if (this.#term !== term) throw new KafkaError("NOT_LEADER_OR_FOLLOWER");
-    this.#term = null;
+    const leaderState = this.#leaderState;
+    await log.truncate(offset, () => this.#leaderState === leaderState);
+    if (this.#leaderState !== leaderState) {
+      throw new KafkaError("NOT_LEADER_OR_FOLLOWER");
+    }
+    this.#leaderState = null;
     this.#becomeLeader(log);
     this.#surroundings.tellFollowers(this, true);
     this.#wakeAll();
@@ -449,7 +451,10 @@ export class Partition {
   /** Called before an append. */
   #growing(log: PartitionLog): void {
     if (!this.#hasFollowers) return;
-    this.#term?.growing(log.writtenEndOffset, this.#surroundings.heardMs);
+    this.#leaderState?.growing(
+      log.writtenEndOffset,
+      this.#surroundings.heardMs,
+    );
   }
 
   /**
@@ -461,9 +466,9 @@ export class Partition {
    */
   followerFetched(fetch: FollowerFetch, epoch: number): void {
     const log = this.leaderLog(-1);
-    const term = this.#term;
+    const leaderState = this.#leaderState;
     const nowMs = this.#surroundings.monotonicMs();
-    if (term?.fetched(fetch, log.writtenEndOffset, nowMs) !== true) {
+    if (leaderState?.fetched(fetch, log.writtenEndOffset, nowMs) !== true) {
       throw new KafkaError(
         epoch >= 0 ? "UNKNOWN_LEADER_EPOCH" : "NOT_LEADER_OR_FOLLOWER",
         `Broker ${fetch.brokerId} is not a known replica of ` +
@@ -474,18 +479,24 @@ export class Partition {
     this.deleters.wake();
     const { brokerId } = fetch;
     this.#proposeIsr(
-      term.proposeExpand(brokerId, log.highWatermark, this.#surroundings),
+      leaderState.proposeExpand(
+        brokerId,
+        log.highWatermark,
+        this.#surroundings,
+      ),
     );
   }
 
   /** Proposes a follower that could not join when it last fetched: with nothing new, it does not say again where it is. */
   maybeExpandIsr(): void {
-    if (this.#term === null || this.#log === null || !this.#hasFollowers) {
+    if (
+      this.#leaderState === null || this.#log === null || !this.#hasFollowers
+    ) {
       return;
     }
     const { highWatermark } = this.#log;
     this.#proposeIsr(
-      this.#term.proposeAnyExpand(highWatermark, this.#surroundings),
+      this.#leaderState.proposeAnyExpand(highWatermark, this.#surroundings),
     );
   }
 
@@ -507,14 +518,14 @@ export class Partition {
   lowWatermark(): number {
     return lowWatermark(
       this.leaderLog(-1).earliestOffset,
-      this.#term?.followers.values() ?? [],
+      this.#leaderState?.followers.values() ?? [],
       this.#surroundings.isLive,
     );
   }
 
   /** The set of live brokers has changed: no request waits for an offline one. */
   brokersChanged(): void {
-    if (this.#term !== null && this.#log !== null) {
+    if (this.#leaderState !== null && this.#log !== null) {
       this.#advanceHighWatermark(this.#log);
     }
     this.maybeExpandIsr();
@@ -523,12 +534,17 @@ export class Partition {
 
   /** Waits no more for replicas that have been behind for too long, and proposes to go on without them. */
   maybeShrinkIsr(): void {
-    if (this.#term === null || this.#log === null || !this.#hasFollowers) {
+    if (
+      this.#leaderState === null || this.#log === null || !this.#hasFollowers
+    ) {
       return;
     }
     this.#advanceHighWatermark(this.#log);
     this.#proposeIsr(
-      this.#term.proposeShrink(this.#log.writtenEndOffset, this.#rules()),
+      this.#leaderState.proposeShrink(
+        this.#log.writtenEndOffset,
+        this.#rules(),
+      ),
     );
   }
 
@@ -545,7 +561,7 @@ export class Partition {
 
   /** The controller has rejected the proposed ISR, or was unreachable. */
   isrChangeRejected(): void {
-    this.#term?.rejected();
+    this.#leaderState?.rejected();
     if (this.#log !== null) this.#advanceHighWatermark(this.#log);
   }
 
@@ -561,7 +577,7 @@ export class Partition {
   /** Raises the high watermark as far as all that count have the log. */
   #advanceHighWatermark(log: PartitionLog): void {
     const end = this.#hasFollowers
-      ? this.#term?.highWatermark(
+      ? this.#leaderState?.highWatermark(
         this.#safeEnd,
         this.#minIsr(log),
         this.#rules(),
@@ -606,13 +622,14 @@ export class Partition {
     endOffset: number,
     isLeaderAck: boolean,
   ): Promise<void> {
-    const tenure = this.#tenure;
+    const leadershipId = this.#leadershipId;
     const { leaderEpoch } = this.#leadership;
     const acknowledged = new Promise<void>((resolve, reject) => {
       this.#waitingAcks.add(reject);
       durable.then(() => {
         this.#waitingAcks.delete(reject);
-        const hasLed = tenure === this.#tenure && this.#term !== null;
+        const hasLed = leadershipId === this.#leadershipId &&
+          this.#leaderState !== null;
         if (hasLed) this.#onDurable(log, endOffset, isLeaderAck);
         // As a follower, this broker may have truncated the records by now.
         if (hasLed || leaderEpoch === this.#leadership.leaderEpoch) resolve();
@@ -662,7 +679,7 @@ export class Partition {
 
   /** What is before an offset is as safe here as the topic asks for. */
   #onDurable(log: PartitionLog, offset: number, isLeaderAck = false): void {
-    if (log !== this.#log || this.#term === null) return;
+    if (log !== this.#log || this.#leaderState === null) return;
     const endOffset = Math.min(offset, log.writtenEndOffset);
     if (isLeaderAck) {
       this.#leaderAckedEnd = Math.max(this.#leaderAckedEnd, endOffset);
@@ -674,7 +691,10 @@ export class Partition {
   /** Raises the high watermark, never lowers it, and tells who waits for it. */
   #advance(log: PartitionLog, endOffset: number): void {
     if (endOffset <= log.highWatermark) return;
-    assert(this.#term !== null, "Only a leader advances the high watermark");
+    assert(
+      this.#leaderState !== null,
+      "Only a leader advances the high watermark",
+    );
     log.highWatermark = endOffset;
     if (this.#hasFollowers) this.#surroundings.tellFollowers(this, false);
     this.#wakeAll();
@@ -682,7 +702,7 @@ export class Partition {
 
   /** Takes over how far the leader lets readers see; this broker follows it. */
   followHighWatermark(endOffset: number): void {
-    if (this.#log === null || this.#term !== null) return;
+    if (this.#log === null || this.#leaderState !== null) return;
     const offset = Math.min(endOffset, this.#log.writtenEndOffset);
     if (offset <= this.#log.highWatermark) return;
     this.#log.highWatermark = offset;

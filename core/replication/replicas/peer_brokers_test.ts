@@ -45,8 +45,8 @@ Deno.test("one connection serves all questions to a broker, until it is back in 
   withBrokers(2, async (world) => {
     const { peers, connects, ask } = peersOf(world);
     const { clusterId } = world.broker(1).broker;
-    const answers = await Promise.all([ask(), ask(), ask()]);
-    equal(answers.every((each) => each.clusterId === clusterId), true);
+    const responses = await Promise.all([ask(), ask(), ask()]);
+    equal(responses.every((each) => each.clusterId === clusterId), true);
     equal((await ask()).clusterId, clusterId);
     equal(connects.length, 1);
     const { brokerEpoch } = world.broker(2).broker.cluster;

@@ -8,7 +8,7 @@
 // - A broker that hears fewer than half of the cluster accuses nobody.
 // - A broker that came back twice within a minute gets a longer timeout.
 
-import { INFO, type Trace, WARN } from "../../platform/base/trace.ts";
+import { INFO, type Logger, WARN } from "../../platform/base/logger.ts";
 import type { ClusterMembership } from "../controller/cluster.ts";
 import type { Clock } from "../../platform/host/host.ts";
 import { exchange } from "../../platform/rpc/exchange.ts";
@@ -40,7 +40,7 @@ export interface PeerHeartbeatsOptions {
   readonly onReturned: (brokerId: number) => void;
   /** Called on every tick on which some broker is silent. */
   readonly whileSilent: () => void;
-  readonly trace: Trace;
+  readonly logger: Logger;
 }
 
 interface Peer {
@@ -149,14 +149,14 @@ export class PeerHeartbeats {
 
   #judge(brokerId: number, peer: Peer, nowMs: number): void {
     if (peer.isSilent || (peer.missedTicks ?? 0) < TICKS_PER_TIMEOUT) return;
-    const { timeoutMs, onSilent, trace } = this.#options;
+    const { timeoutMs, onSilent, logger } = this.#options;
     peer.falseAlarmsMs = peer.falseAlarmsMs.filter((atMs) =>
       nowMs - atMs < FALSE_ALARM_MEMORY_MS
     );
     const factor = 2 ** Math.max(0, peer.falseAlarmsMs.length - 1);
     if (peer.missedTicks! < TICKS_PER_TIMEOUT * factor) return;
     peer.isSilent = true;
-    trace(
+    logger(
       `Broker ${brokerId} has not responded for ${
         timeoutMs() * factor
       } ms (controller.fast.failover.timeout.ms); it loses its leaderships and leaves the ISRs`,
@@ -183,10 +183,10 @@ export class PeerHeartbeats {
   #heard(brokerId: number, peer: Peer): void {
     peer.missedTicks = 0;
     if (!peer.isSilent) return;
-    const { clock, onReturned, trace } = this.#options;
+    const { clock, onReturned, logger } = this.#options;
     peer.isSilent = false;
     peer.falseAlarmsMs.push(clock.monotonicMs());
-    trace(`Broker ${brokerId} responds again`, INFO);
+    logger(`Broker ${brokerId} responds again`, INFO);
     onReturned(brokerId);
   }
 }

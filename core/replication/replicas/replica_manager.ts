@@ -16,7 +16,7 @@ import type { Partitions } from "./partitions.ts";
 import { PeerBrokers } from "./peer_brokers.ts";
 import { ReplicaFetcherManager } from "./follower/replica_fetcher_manager.ts";
 import { ReplicationThrottle } from "./throttle/replication_throttle.ts";
-import type { Trace } from "../../platform/base/trace.ts";
+import type { Logger } from "../../platform/base/logger.ts";
 import { PeerHeartbeats } from "./peer_heartbeats.ts";
 
 export interface ReplicaManagerOptions {
@@ -30,7 +30,7 @@ export interface ReplicaManagerOptions {
   readonly metrics: ReplicationMetrics;
   /** Called when another broker has stopped responding. */
   readonly onSilent: (brokerId: number) => void;
-  readonly trace: Trace;
+  readonly logger: Logger;
 }
 
 export class ReplicaManager {
@@ -48,7 +48,7 @@ export class ReplicaManager {
 
   constructor(options: ReplicaManagerOptions) {
     this.#options = options;
-    const { host, cluster, config, security, followerReads, trace } = options;
+    const { host, cluster, config, security, followerReads, logger } = options;
     this.#controller = new PeerBrokers({
       host,
       cluster,
@@ -77,14 +77,14 @@ export class ReplicaManager {
         config,
       }),
       metrics: options.metrics,
-      trace,
+      logger,
     });
     const reports = this.#reports = new AlterPartitionManager({
       clock: host.clock,
       cluster,
       peers: this.#controller,
       metrics: options.metrics,
-      trace,
+      logger,
     });
     const timeoutMs = () => config()["controller.fast.failover.timeout.ms"];
     this.#heartbeatPeers = new PeerBrokers({
@@ -112,7 +112,7 @@ export class ReplicaManager {
       whileSilent: () => {
         for (const partition of options.partitions) partition.maybeShrinkIsr();
       },
-      trace,
+      logger,
     });
     this.surroundings = {
       monotonicMs: () => host.clock.monotonicMs(),

@@ -58,9 +58,9 @@ Deno.test("what is acknowledged by all is on all replicas, and outlives its lead
     });
     const next = brokers[stateOf(one, "t").leaderId - 1];
     const again = await next.connect();
-    const answer = await produceOne(again, "t", batchOf(["d"]));
-    equal(answer.errorCode, ErrorCode.NONE);
-    equal(answer.baseOffset, 3);
+    const response = await produceOne(again, "t", batchOf(["d"]));
+    equal(response.errorCode, ErrorCode.NONE);
+    equal(response.baseOffset, 3);
     ok(rest.every((each) => logEnd(each, "t") === 4));
     world.machines[leaderId - 1].restart();
     await world.start(leaderId);
@@ -71,8 +71,8 @@ Deno.test("a broker that comes back catches up, and is in sync again", () =>
     const { brokers } = world;
     await brokers[0].createTopic("t", { replicationFactor: 3 });
     const { leaderId } = stateOf(brokers[0], "t");
-    const away = leaderId % 3 + 1;
-    await brokers[away - 1].stop();
+    const offline = leaderId % 3 + 1;
+    await brokers[offline - 1].stop();
     const leader = brokers[leaderId - 1];
     await until(
       world.host(leaderId),
@@ -83,7 +83,7 @@ Deno.test("a broker that comes back catches up, and is in sync again", () =>
       const { errorCode } = await produceOne(client, "t", batchOf([`${i}`]));
       equal(errorCode, ErrorCode.NONE);
     }
-    const back = await world.start(away);
+    const back = await world.start(offline);
     await until(
       world.host(leaderId),
       () => stateOf(leader, "t").isr.length === 3,
@@ -98,9 +98,9 @@ Deno.test("a broker that was stopped leads again once it is in sync", () =>
     const { leaderId } = stateOf(brokers[0], "t");
     const other = brokers[leaderId % 3];
     equal(await brokers[leaderId - 1].stop(), true);
-    const whileAway = stateOf(other, "t");
-    ok(whileAway.leaderId > 0 && whileAway.leaderId !== leaderId);
-    equal(whileAway.isr.length, 2);
+    const whileOffline = stateOf(other, "t");
+    ok(whileOffline.leaderId > 0 && whileOffline.leaderId !== leaderId);
+    equal(whileOffline.isr.length, 2);
     await world.start(leaderId);
     await until(world.zk.host, () => stateOf(other, "t").leaderId === leaderId);
     deepEqual(stateOf(other, "t").isr, [1, 2, 3]);
@@ -137,10 +137,10 @@ Deno.test("another broker leads what lies on a log directory that was lost", () 
       ({ action, path }) => action === "sync" && path.startsWith("/data/one/"),
     );
     const client = await lame.connect();
-    const refused = await produceOne(client, "t", batchOf(["a"]), {
+    const rejected = await produceOne(client, "t", batchOf(["a"]), {
       partition: lost,
     });
-    equal(refused.errorCode, ErrorCode.KAFKA_STORAGE_ERROR);
+    equal(rejected.errorCode, ErrorCode.KAFKA_STORAGE_ERROR);
     await world.untilAll(({ broker }) => {
       const { leaderId } = broker.partitions.get("t", lost).leadership;
       return leaderId !== brokerId && leaderId > 0;
@@ -179,7 +179,7 @@ Deno.test("a follower whose log has parted from its leader's is not taken for fu
     await produceOne(client, "t", batchOf(["a"]));
     const followerId = 3 - leaderId;
     world.machines[followerId - 1].crash("power");
-    const { leadership, leaderState: term } = leader.broker.partitions.get(
+    const { leadership, leaderState } = leader.broker.partitions.get(
       "t",
       0,
     );
@@ -200,7 +200,7 @@ Deno.test("a follower whose log has parted from its leader's is not taken for fu
           }],
         }],
       });
-      return term?.followers.get(followerId)?.endOffset;
+      return leaderState?.followers.get(followerId)?.endOffset;
     };
     equal(await asked(9), 1);
     equal(await asked(0), 0);

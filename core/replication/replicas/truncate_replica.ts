@@ -1,7 +1,7 @@
 // Truncates a replica's log: logs why, and first keeps records that may have been
 // acknowledged.
 
-import { ERROR, INFO, type Trace, WARN } from "../../platform/base/trace.ts";
+import { ERROR, INFO, type Logger, WARN } from "../../platform/base/logger.ts";
 import { type Host, HostError } from "../../platform/host/host.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
 import { keepTail } from "../../log/log_recovery/keep_tail.ts";
@@ -21,12 +21,12 @@ export interface Truncation {
 export class ReplicaTruncator {
   readonly #host: Host;
   readonly #losses: DataLosses;
-  readonly #trace: Trace;
+  readonly #logger: Logger;
 
-  constructor(host: Host, losses: DataLosses, trace: Trace) {
+  constructor(host: Host, losses: DataLosses, logger: Logger) {
     this.#host = host;
     this.#losses = losses;
-    this.#trace = trace;
+    this.#logger = logger;
   }
 
   /** Whether the records from an offset on may be the last copy of acknowledged ones. */
@@ -64,11 +64,11 @@ export class ReplicaTruncator {
       return;
     }
     partition.forgetAcknowledged();
-    if (path === null) return this.#trace(summary, INFO);
+    if (path === null) return this.#logger(summary, INFO);
     const kept =
       `The records are kept in "${path}"; read them with kq log dump`;
     if (offset >= acknowledgedEnd) {
-      return this.#trace(
+      return this.#logger(
         `${summary}. They may have been acknowledged. ${kept}`,
         WARN,
       );
@@ -76,7 +76,7 @@ export class ReplicaTruncator {
     const message = `${summary}. Offsets ${offset} to ${
       acknowledgedEnd - 1
     } were acknowledged. ${kept}`;
-    this.#trace(message, ERROR);
+    this.#logger(message, ERROR);
     this.#losses.add({
       topic: log.topic,
       partition: log.partition,

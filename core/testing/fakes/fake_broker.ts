@@ -54,8 +54,8 @@ export type ScriptedAction =
   | "pass"
   | { readonly delayMs: number }
   /** Does what was asked at once, and says so later. */
-  | { readonly answerAfterMs: number }
-  | { readonly answer: (request: SeenRequest) => unknown };
+  | { readonly respondAfterMs: number }
+  | { readonly respond: (request: SeenRequest) => unknown };
 
 export class FakeBroker {
   readonly id: number;
@@ -144,9 +144,9 @@ export class FakeBroker {
       for (;;) {
         const frame = frames.take() ?? await frames.next();
         if (frame === null) break;
-        const answer = await this.#answer(frame);
-        if (answer === "close") break;
-        if (answer !== null) await connection.write(answer);
+        const response = await this.#respond(frame);
+        if (response === "close") break;
+        if (response !== null) await connection.write(response);
       }
     } catch {
       // The client has gone, or the test has ended.
@@ -155,7 +155,7 @@ export class FakeBroker {
     connection.close();
   }
 
-  async #answer(frame: Uint8Array): Promise<Uint8Array | null | "close"> {
+  async #respond(frame: Uint8Array): Promise<Uint8Array | null | "close"> {
     const reader = new Reader(frame);
     const header = decodeRequestHeader(reader);
     const { apiKey, apiVersion } = header;
@@ -176,8 +176,8 @@ export class FakeBroker {
     if (action === "close") return "close";
     if (action === "silence") return null;
     if (typeof action === "object") {
-      if ("answer" in action) {
-        return this.#encode(header, apiVersion, action.answer(request));
+      if ("respond" in action) {
+        return this.#encode(header, apiVersion, action.respond(request));
       }
       if ("delayMs" in action) await sleep(this.host.clock, action.delayMs);
     }
@@ -189,8 +189,8 @@ export class FakeBroker {
         apiVersion,
       });
     if (action === "closeAfter") return "close";
-    if (typeof action === "object" && "answerAfterMs" in action) {
-      await sleep(this.host.clock, action.answerAfterMs);
+    if (typeof action === "object" && "respondAfterMs" in action) {
+      await sleep(this.host.clock, action.respondAfterMs);
     }
     if (response === null) return null;
     return this.#encode(header, apiVersion, response);

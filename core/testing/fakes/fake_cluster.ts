@@ -70,8 +70,8 @@ export class FakePartition {
     };
     if (producerId >= 0 && written.baseSequence >= 0) {
       const epoch = batchProducerEpoch(batch);
-      const refusal = this.#checkSequence(producerId, epoch, written);
-      if (refusal !== null) return refusal;
+      const rejection = this.#checkSequence(producerId, epoch, written);
+      if (rejection !== null) return rejection;
     }
     const copy = batch.slice();
     setBaseOffset(copy, 0, this.endOffset);
@@ -134,13 +134,13 @@ export class FakePartition {
       return { errorCode: 0, baseOffset: duplicate.baseOffset };
     }
     if (known !== undefined && epoch < known.epoch) {
-      return refused(ErrorCode.INVALID_PRODUCER_EPOCH);
+      return rejected(ErrorCode.INVALID_PRODUCER_EPOCH);
     }
     const isNewEpoch = known === undefined || epoch > known.epoch;
     const expected = isNewEpoch ? 0 : known.nextSequence;
     // A producer that is not known may start anywhere, as in Kafka.
     if (known !== undefined && written.baseSequence !== expected) {
-      return refused(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
+      return rejected(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
     }
     const last = isNewEpoch ? [] : known.last;
     last.push(written);
@@ -154,7 +154,7 @@ export class FakePartition {
   }
 }
 
-function refused(errorCode: number) {
+function rejected(errorCode: number) {
   return { errorCode, baseOffset: -1 };
 }
 

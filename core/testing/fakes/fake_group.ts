@@ -35,13 +35,13 @@ import {
 import type { InferInput } from "../../platform/wire/kafka/schema.ts";
 import type { FakeBroker, FakeCluster } from "./fake_broker.ts";
 
-type JoinAnswer = InferInput<typeof joinGroupResponse>;
-type SyncAnswer = InferInput<typeof syncGroupResponse>;
+type JoinResponse = InferInput<typeof joinGroupResponse>;
+type SyncResponse = InferInput<typeof syncGroupResponse>;
 
 interface FakeMember {
   request: JoinGroupRequest;
-  answerJoin: ((answer: JoinAnswer) => void) | null;
-  answerSync: ((answer: SyncAnswer) => void) | null;
+  completeJoin: ((response: JoinResponse) => void) | null;
+  completeSync: ((response: SyncResponse) => void) | null;
 }
 
 const NO_BYTES = new Uint8Array();
@@ -76,18 +76,18 @@ export class FakeGroup {
   startRebalance(): void {
     this.state = "joining";
     for (const member of this.members.values()) {
-      member.answerSync?.({
+      member.completeSync?.({
         errorCode: ErrorCode.REBALANCE_IN_PROGRESS,
         assignment: NO_BYTES,
       });
-      member.answerSync = null;
+      member.completeSync = null;
     }
   }
 
-  join(memberId: string, request: JoinGroupRequest): Promise<JoinAnswer> {
-    return new Promise((answerJoin) => {
+  join(memberId: string, request: JoinGroupRequest): Promise<JoinResponse> {
+    return new Promise((completeJoin) => {
       if (this.state !== "joining") this.startRebalance();
-      this.members.set(memberId, { request, answerJoin, answerSync: null });
+      this.members.set(memberId, { request, completeJoin, completeSync: null });
       this.#endJoin();
     });
   }
@@ -98,42 +98,42 @@ export class FakeGroup {
       readonly memberId: string;
       readonly assignment: Uint8Array;
     }[],
-  ): Promise<SyncAnswer> {
-    return new Promise((answerSync) => {
+  ): Promise<SyncResponse> {
+    return new Promise((completeSync) => {
       if (this.state === "joining") {
-        return answerSync({
+        return completeSync({
           errorCode: ErrorCode.REBALANCE_IN_PROGRESS,
           assignment: NO_BYTES,
         });
       }
-      this.members.get(memberId)!.answerSync = answerSync;
+      this.members.get(memberId)!.completeSync = completeSync;
       if (memberId !== this.#leader) {
-        if (this.state === "stable") this.#answerSyncs();
+        if (this.state === "stable") this.#completeSyncs();
         return;
       }
       this.#given = new Map(
         assignments.map((entry) => [entry.memberId, entry.assignment]),
       );
       this.state = "stable";
-      this.#answerSyncs();
+      this.#completeSyncs();
     });
   }
 
-  #answerSyncs(): void {
+  #completeSyncs(): void {
     for (const [memberId, member] of this.members) {
-      member.answerSync?.({
+      member.completeSync?.({
         errorCode: 0,
         protocolType: "consumer",
         protocolName: this.#protocol,
         assignment: this.#given.get(memberId) ?? NO_BYTES,
       });
-      member.answerSync = null;
+      member.completeSync = null;
     }
   }
 
   #endJoin(): void {
     const all = [...this.members];
-    if (all.some(([, { answerJoin }]) => answerJoin === null)) return;
+    if (all.some(([, { completeJoin }]) => completeJoin === null)) return;
     this.generationId++;
     this.state = "syncing";
     this.#given = new Map();
@@ -145,7 +145,7 @@ export class FakeGroup {
         )
       )!.name;
     for (const [memberId, member] of all) {
-      member.answerJoin!({
+      member.completeJoin!({
         errorCode: 0,
         generationId: this.generationId,
         protocolType: "consumer",
@@ -160,7 +160,7 @@ export class FakeGroup {
           )!.metadata,
         })),
       });
-      member.answerJoin = null;
+      member.completeJoin = null;
     }
   }
 }
@@ -216,7 +216,7 @@ function serveMembership(
     (request, { apiVersion }) => {
       const group = groupOf(request.groupId);
       const { memberId } = request;
-      const refuse = (errorCode: number, id: string) => ({
+      const reject = (errorCode: number, id: string) => ({
         errorCode,
         memberId: id,
         protocolName: "",
@@ -224,7 +224,7 @@ function serveMembership(
         members: [],
       });
       if (memberId === "" && apiVersion >= 4) {
-        return refuse(ErrorCode.MEMBER_ID_REQUIRED, group.newMemberId());
+        return reject(ErrorCode.MEMBER_ID_REQUIRED, group.newMemberId());
       }
       return group.join(memberId || group.newMemberId(), request);
     },

@@ -62,7 +62,7 @@ function led(
   return found;
 }
 
-function answerMetadata(
+function handleMetadata(
   request: Infer<typeof metadata.metadataRequest>,
   { state }: FakeContext,
 ): InferInput<typeof metadata.metadataResponse> {
@@ -104,7 +104,7 @@ function answerMetadata(
   };
 }
 
-function answerProduce(
+function handleProduce(
   request: Infer<typeof produce.produceRequest>,
   context: FakeContext,
 ): InferInput<typeof produce.produceResponse> | null {
@@ -116,12 +116,12 @@ function answerProduce(
       const batch = context.apiVersion < BATCH_PRODUCE_VERSION
         ? upConvert(readMessages(records!).flatMap((m) => recordsOfMessage(m)))
         : records!;
-      const refusal = typeof partition === "number"
+      const rejection = typeof partition === "number"
         ? partition
         : context.state.checkProduced(partition, batch, request);
       const { errorCode, baseOffset } = typeof partition === "number" ||
-          refusal !== 0
-        ? { errorCode: refusal, baseOffset: -1 }
+          rejection !== 0
+        ? { errorCode: rejection, baseOffset: -1 }
         : partition.append(batch);
       return { index, errorCode, baseOffset };
     }),
@@ -137,7 +137,7 @@ function readable(bytes: Uint8Array, fetchVersion: number): Uint8Array {
   return fetchVersion < BATCH_FETCH_VERSION ? downConvert(bytes, 1) : bytes;
 }
 
-async function answerFetch(
+async function handleFetch(
   request: Infer<typeof fetch.fetchRequest>,
   context: FakeContext,
 ): Promise<InferInput<typeof fetch.fetchResponse>> {
@@ -209,7 +209,7 @@ async function answerFetch(
   return { sessionId: 0, responses };
 }
 
-function answerListOffsets(
+function handleListOffsets(
   request: Infer<typeof listOffsets.listOffsetsRequest>,
   context: FakeContext,
 ): InferInput<typeof listOffsets.listOffsetsResponse> {
@@ -252,7 +252,7 @@ function offsetAt(partition: FakePartition, timestamp: number) {
     : { offset: record.offset, timestamp: record.timestampMs };
 }
 
-function answerLeaderEpoch(
+function handleLeaderEpoch(
   request: Infer<typeof leaderEpoch.offsetForLeaderEpochRequest>,
   context: FakeContext,
 ): InferInput<typeof leaderEpoch.offsetForLeaderEpochResponse> {
@@ -290,15 +290,15 @@ export const defaultHandlers: readonly Row[] = [
     metadata.metadataRequest,
     metadata.metadataResponse,
     [0, 12],
-    answerMetadata,
+    handleMetadata,
   ),
-  row(produce.produceRequest, produce.produceResponse, [2, 11], answerProduce),
-  row(fetch.fetchRequest, fetch.fetchResponse, [2, 17], answerFetch),
+  row(produce.produceRequest, produce.produceResponse, [2, 11], handleProduce),
+  row(fetch.fetchRequest, fetch.fetchResponse, [2, 17], handleFetch),
   row(
     listOffsets.listOffsetsRequest,
     listOffsets.listOffsetsResponse,
     [0, 9],
-    answerListOffsets,
+    handleListOffsets,
   ),
   row(
     init.initProducerIdRequest,
@@ -315,6 +315,6 @@ export const defaultHandlers: readonly Row[] = [
     leaderEpoch.offsetForLeaderEpochRequest,
     leaderEpoch.offsetForLeaderEpochResponse,
     [0, 4],
-    answerLeaderEpoch,
+    handleLeaderEpoch,
   ),
 ];

@@ -97,10 +97,10 @@ export class FakeTransactions {
       addOffsets.addOffsetsToTxnResponse,
       (request) => {
         const found = this.#current(request);
-        if (typeof found === "number") return refused(found);
+        if (typeof found === "number") return rejected(found);
         found.isOpen = true;
         found.groups.add(request.groupId);
-        return refused(0);
+        return rejected(0);
       },
     );
     broker.serve(
@@ -134,7 +134,7 @@ export class FakeTransactions {
         asked.producerEpoch !== known.producerEpoch);
     if (isOther) {
       return {
-        ...refused(ErrorCode.PRODUCER_FENCED),
+        ...rejected(ErrorCode.PRODUCER_FENCED),
         producerId: -1,
         producerEpoch: -1,
       };
@@ -166,7 +166,7 @@ export class FakeTransactions {
         }),
       }),
     );
-    const { throttleTimeMs } = refused(0);
+    const { throttleTimeMs } = rejected(0);
     return {
       throttleTimeMs,
       resultsByTransaction: [],
@@ -215,11 +215,11 @@ export class FakeTransactions {
       request.producerEpoch === known.producerEpoch - 1
     ) return identified(known);
     const found = this.#current(request);
-    if (typeof found === "number") return refused(found);
+    if (typeof found === "number") return rejected(found);
     if (!found.isOpen) {
       if (!isNewer && found.lastResult === result) return identified(found);
       if (!isNewer || result === "commit") {
-        return refused(ErrorCode.INVALID_TXN_STATE);
+        return rejected(ErrorCode.INVALID_TXN_STATE);
       }
     }
     this.#end(found, result);
@@ -312,10 +312,10 @@ export class FakeTransactions {
 }
 
 function identified({ producerId, producerEpoch }: FakeTransaction) {
-  return { ...refused(0), producerId, producerEpoch };
+  return { ...rejected(0), producerId, producerEpoch };
 }
 
-function refused(errorCode: number) {
+function rejected(errorCode: number) {
   return { throttleTimeMs: 0, errorCode };
 }
 

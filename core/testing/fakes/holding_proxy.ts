@@ -121,7 +121,7 @@ export class HoldingProxy {
     let hasLeft = false;
     let hasEnded = false;
     let wake = () => {};
-    const answering = pipe(far, near).then(() => {
+    const responding = pipe(far, near).then(() => {
       hasEnded = true;
       wake();
     });
@@ -139,7 +139,7 @@ export class HoldingProxy {
       if (hasLeft) break;
       await new Promise<void>((resolve) => wake = resolve);
     }
-    await Promise.race([answering, sleep(this.#host.clock, LAST_WORDS_MS)]);
+    await Promise.race([responding, sleep(this.#host.clock, LAST_WORDS_MS)]);
   }
 
   async #deliver(

@@ -53,10 +53,10 @@ Deno.test("HoldingProxy hands requests and answers on", async () => {
   const proxy = await proxied(async (host, connect) => {
     await serve(host, []);
     const connection = await connect();
-    const answers = new FrameStream(connection, { frameMaxBytes: 100 });
+    const responses = new FrameStream(connection, { frameMaxBytes: 100 });
     for (const apiKey of [3, 0, 3]) {
       await connection.write(requestOf(apiKey));
-      strictEqual(readInt16((await answers.next())!, 0), apiKey);
+      strictEqual(readInt16((await responses.next())!, 0), apiKey);
     }
   });
   strictEqual(proxy.counts.heldCount, 0);

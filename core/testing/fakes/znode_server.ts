@@ -56,8 +56,8 @@ export async function startZnodeServer(
     },
     superDigest: options.superDigest ?? null,
     skipsAcl: rules.skipsAcl,
-    answerWord: () => null,
-    trace: (line) => lines.push(line),
+    runFourLetterWord: () => null,
+    logger: (line) => lines.push(line),
     onFatal: fail,
   });
   const store = await ZnodeStore.open(host, directory, {

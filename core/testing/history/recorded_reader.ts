@@ -21,7 +21,7 @@ export interface RecordedReaderOptions {
   readonly partitions: readonly TopicPartition[];
   readonly history: HistoryWriter;
   readonly random: SimRandom;
-  readonly trace: (line: string) => void;
+  readonly logger: (line: string) => void;
   /** How far a session may go back behind the last one. */
   readonly backMax: number;
   /** The mean length of a session. */
@@ -78,7 +78,7 @@ export class RecordedReader {
     starts: readonly number[],
     isOver: (consumer: Consumer) => boolean | Promise<boolean>,
   ): Promise<void> {
-    const { host, config, partitions, trace } = this.#options;
+    const { host, config, partitions, logger } = this.#options;
     const session = String(this.#sessionCount++);
     const consumer = createConsumer(host, {
       ...config,
@@ -95,7 +95,7 @@ export class RecordedReader {
           }
         } catch (error) {
           if (!isPassing(error)) throw error;
-          trace(`reader ${session}: ${asError(error).message}`);
+          logger(`reader ${session}: ${asError(error).message}`);
           await sleep(host.clock, REST_MS);
         }
       } while (!await isOver(consumer));

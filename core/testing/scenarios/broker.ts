@@ -99,7 +99,7 @@ async function story(stage: BrokerStage): Promise<void> {
     supervisor.makeTrouble(TROUBLE_COUNT),
   ]);
   if (supervisor.failure !== null) throw supervisor.failure;
-  stage.trace(`healed at ${Math.round(stage.client.loop.nowMs)} ms`);
+  stage.logger(`healed at ${Math.round(stage.client.loop.nowMs)} ms`);
   await within(stage, producer.flush(), "the producer has records left");
   await producer.close();
   await within(stage, checkAll(stage, histories), "not all could be read");
@@ -107,7 +107,7 @@ async function story(stage: BrokerStage): Promise<void> {
 }
 
 async function produce(
-  { client, random, trace }: BrokerStage,
+  { client, random, logger }: BrokerStage,
   producer: Producer,
   histories: readonly History[],
 ): Promise<void> {
@@ -119,7 +119,7 @@ async function produce(
     producer.send({ topic: TOPIC, partition, value }).then(
       ({ offset }) => history.offsetByValue.set(value, offset),
       (error) => {
-        trace(`${value} of ${partition} failed: ${message(error)}`);
+        logger(`${value} of ${partition} failed: ${message(error)}`);
         const name = error instanceof KafkaError ? error.errorName : "";
         if (!ALLOWED_ERRORS.has(name)) throw error;
       },
@@ -129,7 +129,7 @@ async function produce(
 }
 
 async function checkAll(
-  { client, trace }: BrokerStage,
+  { client, logger }: BrokerStage,
   histories: readonly History[],
 ): Promise<void> {
   const consumer = createConsumer(client.host, {
@@ -150,7 +150,7 @@ async function checkAll(
         }
       }
     }
-    trace(
+    logger(
       `partition ${partition}: ${history.sent.length} sent, ${history.offsetByValue.size} acknowledged, ${values.length} read`,
     );
     checkPartition(partition, values, history);

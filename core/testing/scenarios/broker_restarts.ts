@@ -50,18 +50,18 @@ export class BrokerSupervisor {
     this.#running = await this.#start();
     await prepare(this.#running);
     this.#loop = this.#supervise().catch((error) => {
-      this.#stage.trace(`the supervisor failed: ${message(error)}`);
+      this.#stage.logger(`the supervisor failed: ${message(error)}`);
       this.failure = error;
     });
   }
 
   /** Crashes and cuts, with rests between; ends with all faults gone. */
   async makeTrouble(count: number): Promise<void> {
-    const { random, server, client, net, trace } = this.#stage;
+    const { random, server, client, net, logger } = this.#stage;
     for (let i = 0; i < count; i++) {
       await sleep(client.host.clock, random.between(50, 5000));
       const what = random.next();
-      trace(`trouble ${i} at ${Math.round(client.loop.nowMs)} ms`);
+      logger(`trouble ${i} at ${Math.round(client.loop.nowMs)} ms`);
       if (what < 0.5) server.disk.crashAtCall(1 + random.below(120));
       else if (what < 0.6) server.crash("kill");
       else if (what < 0.7) server.crash("power");
@@ -87,7 +87,7 @@ export class BrokerSupervisor {
   }
 
   async #supervise(): Promise<void> {
-    const { server, client, random, trace } = this.#stage;
+    const { server, client, random, logger } = this.#stage;
     while (!this.#isEnding) {
       const broker = this.#running;
       if (broker !== null) {
@@ -97,7 +97,7 @@ export class BrokerSupervisor {
           this.#ending.promise,
         ]);
         if (this.#isEnding) return;
-        for (const line of broker.lines) trace(`broker: ${line}`);
+        for (const line of broker.lines) logger(`broker: ${line}`);
       }
       // A broker that gave up after a failed sync takes the machine with it: no
       // process can tell what of the page cache is on the disk.
@@ -109,11 +109,11 @@ export class BrokerSupervisor {
       if (random.chance(0.2)) server.disk.crashAtCall(1 + random.below(60));
       try {
         this.#running = await this.#start();
-        trace(`started at ${Math.round(client.loop.nowMs)} ms`);
+        logger(`started at ${Math.round(client.loop.nowMs)} ms`);
       } catch (error) {
         const isFault = server.isCrashed || error instanceof HostError;
         if (!isFault) throw error;
-        trace(`did not start: ${message(error)}`);
+        logger(`did not start: ${message(error)}`);
       }
     }
   }

@@ -27,7 +27,7 @@ interface Pending {
 export const coordinatorScenario: Scenario = {
   name: "coordinator",
   shows: "acknowledged znodes survive crashes, others appear in order or not",
-  async run({ seed, random, trace }) {
+  async run({ seed, random, logger }) {
     const sim = simHost(seed, { disk: { syncDelayMs: [0.1, 5] } });
     const confirmed: Value[] = Array(KEY_COUNT).fill(null);
     let pending: Pending[] = [];
@@ -58,7 +58,7 @@ export const coordinatorScenario: Scenario = {
         });
         const znodes = await coordinator.connect();
         const found = await readAll(znodes);
-        trace(`life ${life}: ${found.join(" ")}`);
+        logger(`life ${life}: ${found.join(" ")}`);
         checkFound(found, confirmed, pending);
         found.forEach((value, key) => confirmed[key] = value);
         pending = [];

@@ -11,7 +11,7 @@ const LIFE_COUNT = 40;
 export const fileScenario: Scenario = {
   name: "files",
   shows: "a file that is replaced is the old one or the new one, whole",
-  async run({ seed, random, trace }) {
+  async run({ seed, random, logger }) {
     const sim = simHost(seed, { disk: { syncDelayMs: [0, 10] } });
     let confirmed = 0;
     let attempted = 0;
@@ -19,7 +19,7 @@ export const fileScenario: Scenario = {
     for (let life = 0; life < LIFE_COUNT; life++) {
       const bytes = readWhole(sim.host.disk, PATH);
       const found = bytes === null ? 0 : generationOf(bytes);
-      trace(`life ${life}: found ${found} of ${confirmed}..${attempted}`);
+      logger(`life ${life}: found ${found} of ${confirmed}..${attempted}`);
       check(
         found >= confirmed && found <= attempted,
         `Found generation ${found}, confirmed was ${confirmed}, attempted ${attempted}`,
@@ -40,7 +40,7 @@ export const fileScenario: Scenario = {
             );
           } catch (error) {
             if (!(error instanceof HostError)) throw error;
-            trace(error.message);
+            logger(error.message);
             return; // A failed disk ends the life; nothing is retried.
           }
           confirmed = attempted;

@@ -22,7 +22,7 @@ import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   type GroupWorld,
   MIXED_GROUP,
-  NoAnswer,
+  NoResponse,
   SHARED_PARTITION_COUNT,
   SHARED_TOPIC,
   SHARED_TOPIC_ID,
@@ -199,7 +199,7 @@ async function live(
 }
 
 function isExpected(error: unknown): boolean {
-  return error instanceof NoAnswer || error instanceof KafkaError;
+  return error instanceof NoResponse || error instanceof KafkaError;
 }
 
 /** A member of the classic protocol, over all its lives. */
@@ -346,19 +346,19 @@ export async function runConsumerMember(
   while (!isOver()) {
     try {
       const isAll = mustSayAll || identity.generation === 0;
-      const answer = await world.call((coordinator) =>
+      const response = await world.call((coordinator) =>
         coordinator.consumer.heartbeat(
           heartbeatOf(groupId, identity, isAll),
           { ...CALLER, apiVersion: 1 },
         )
       );
       mustSayAll = false;
-      world.heardGeneration(groupId, answer.memberEpoch);
-      const given = answer.assignment?.topicPartitions
+      world.heardGeneration(groupId, response.memberEpoch);
+      const given = response.assignment?.topicPartitions
         .flatMap(({ partitions }) => partitions);
       identity = {
         ...identity,
-        generation: answer.memberEpoch,
+        generation: response.memberEpoch,
         partitions: given ?? identity.partitions,
       };
       if (given !== undefined) mustSayAll = true;

@@ -41,8 +41,8 @@ export const SHARED_PARTITION_COUNT = 5;
 export const MIXED_GROUP = "mixed";
 
 /** No answer came: the coordinator is down, or the answer was lost. */
-export class NoAnswer extends Error {
-  override readonly name = "NoAnswer";
+export class NoResponse extends Error {
+  override readonly name = "NoResponse";
 }
 
 const TOPIC_FACTS = {
@@ -78,7 +78,7 @@ export class GroupWorld {
   readonly #server: SimHost;
   readonly #client: SimHost;
   readonly #random: SimRandom;
-  readonly #trace: (line: string) => void;
+  readonly #logger: (line: string) => void;
   readonly #promised = new Map<string, Promised>();
   /** Offsets of transactions that are to be aborted, by group and partition. */
   readonly #aborted = new Map<string, Set<number>>();
@@ -109,12 +109,12 @@ export class GroupWorld {
     readonly server: SimHost;
     readonly client: SimHost;
     readonly random: SimRandom;
-    readonly trace: (line: string) => void;
+    readonly logger: (line: string) => void;
   }) {
     this.#server = given.server;
     this.#client = given.client;
     this.#random = given.random;
-    this.#trace = given.trace;
+    this.#logger = given.logger;
   }
 
   /** Whether its log directory has failed in this life. */
@@ -160,7 +160,7 @@ export class GroupWorld {
       partitionCount: () => 1,
       topics: () => VIEW as never,
       hasTopic: () => true,
-      trace: this.#trace,
+      logger: this.#logger,
     });
     await coordinator.lead(this.#shardLog(log));
     this.#coordinator = coordinator;
@@ -215,14 +215,14 @@ export class GroupWorld {
   /**
    * Asks the coordinator; the state is checked before and after.
    *
-   * @throws {NoAnswer} If it crashed, or the answer was lost.
+   * @throws {NoResponse} If it crashed, or the answer was lost.
    * @throws {KafkaError} What it says.
    */
   async call<T>(
     ask: (coordinator: GroupCoordinator) => T | Promise<T>,
   ): Promise<T> {
     const coordinator = this.#coordinator;
-    if (coordinator === null || !this.isUp) throw new NoAnswer("down");
+    if (coordinator === null || !this.isUp) throw new NoResponse("down");
     // As a broker does that has lost the directory.
     if (this.hasFailed) coordinator.resign(0);
     this.counts.calls++;
@@ -230,21 +230,23 @@ export class GroupWorld {
     const late = Promise.withResolvers<never>();
     const callOff = this.#client.host.clock.after(
       CALL_TIMEOUT_MS,
-      () => late.reject(new NoAnswer("late")),
+      () => late.reject(new NoResponse("late")),
     );
     const crashed = this.#server.crashed.then((): never => {
-      throw new NoAnswer("crashed");
+      throw new NoResponse("crashed");
     });
     crashed.catch(() => {});
     try {
       const asked = (async () => await ask(coordinator))();
       asked.catch(() => {});
-      const answer = await Promise.race([asked, crashed, late.promise]);
-      if (!isAlive()) throw new NoAnswer("crashed");
-      if (this.#random.chance(0.02)) throw new NoAnswer("the answer was lost");
-      return answer;
+      const response = await Promise.race([asked, crashed, late.promise]);
+      if (!isAlive()) throw new NoResponse("crashed");
+      if (this.#random.chance(0.02)) {
+        throw new NoResponse("the answer was lost");
+      }
+      return response;
     } catch (error) {
-      if (!isAlive()) throw new NoAnswer("crashed");
+      if (!isAlive()) throw new NoResponse("crashed");
       throw error;
     } finally {
       callOff();
@@ -268,7 +270,7 @@ export class GroupWorld {
    * Writes the marker that ends a producer's transaction, and tells the groups; to be
    * repeated until it succeeds.
    *
-   * @throws {NoAnswer}
+   * @throws {NoResponse}
    * @throws {KafkaError}
    */
   endTransaction(producerId: number, isCommit: boolean): Promise<void> {

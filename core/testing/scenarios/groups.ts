@@ -55,9 +55,9 @@ async function story(
   server: SimHost,
   client: SimHost,
 ): Promise<void> {
-  const { trace } = run;
+  const { logger } = run;
   const random = run.random.fork();
-  const world = new GroupWorld({ server, client, random, trace });
+  const world = new GroupWorld({ server, client, random, logger });
   const { host } = client;
   let isOver = false;
   const stage: MemberStage = {
@@ -89,10 +89,10 @@ async function story(
   await running;
   await world.checkReplay();
   for (const groupId of GROUPS) {
-    await untilAnswered(stage, () => readOffsets(stage, groupId));
+    await untilResponse(stage, () => readOffsets(stage, groupId));
   }
   const { calls, commits, transactions, syncs, replays } = world.counts;
-  trace(
+  logger(
     `${calls} calls, ${commits} commits, ${transactions} transactions, ${syncs} syncs, ${replays} replays`,
   );
   check(
@@ -103,7 +103,7 @@ async function story(
 }
 
 /** Some answers are lost on purpose. */
-async function untilAnswered(
+async function untilResponse(
   { host }: MemberStage,
   ask: () => Promise<void>,
 ): Promise<void> {
@@ -112,7 +112,7 @@ async function untilAnswered(
       return await ask();
     } catch (error) {
       const isFailure = !(error instanceof Error) ||
-        !(error.name === "NoAnswer" || error instanceof KafkaError);
+        !(error.name === "NoResponse" || error instanceof KafkaError);
       if (isFailure || attempt === 20) throw error;
       await sleep(host.clock, 200);
     }
@@ -121,7 +121,7 @@ async function untilAnswered(
 
 /** The lives of the coordinator; the last one has no faults. */
 async function liveAll(
-  { random, trace }: ScenarioRun,
+  { random, logger }: ScenarioRun,
   { world, server, client }: {
     readonly world: GroupWorld;
     readonly server: SimHost;
@@ -132,7 +132,7 @@ async function liveAll(
   for (let life = 0; life < LIFE_COUNT; life++) {
     if (random.chance(0.3)) server.disk.crashAtCall(1 + random.below(60));
     world.lateness = random.pick([0, 0, 0.02]);
-    if (await hasStarted(world, server, trace)) {
+    if (await hasStarted(world, server, logger)) {
       if (random.chance(0.2)) server.disk.failNthCall(1 + random.below(200));
       else if (random.chance(0.5)) {
         server.disk.crashAtCall(1 + random.below(400));
@@ -148,7 +148,9 @@ async function liveAll(
     }
     // A failed sync leaves nobody sure of the page cache: the machine goes down.
     const cause = random.chance(0.7) ? "power" : "kill";
-    trace(`life ${life} ends at ${Math.round(client.loop.nowMs)} ms: ${cause}`);
+    logger(
+      `life ${life} ends at ${Math.round(client.loop.nowMs)} ms: ${cause}`,
+    );
     const hadFailed = world.hasFailed;
     world.lose();
     server.crash(hadFailed ? "power" : cause);
@@ -157,14 +159,14 @@ async function liveAll(
     await sleep(clock, random.between(0, 3000));
   }
   world.lateness = 0;
-  check(await hasStarted(world, server, trace), "It does not start any more");
-  trace(`healed at ${Math.round(client.loop.nowMs)} ms`);
+  check(await hasStarted(world, server, logger), "It does not start any more");
+  logger(`healed at ${Math.round(client.loop.nowMs)} ms`);
 }
 
 async function hasStarted(
   world: GroupWorld,
   server: SimHost,
-  trace: (line: string) => void,
+  logger: (line: string) => void,
 ): Promise<boolean> {
   const crashed = server.crashed.then((): never => {
     throw new SimCrash("It crashed while it started");
@@ -179,7 +181,7 @@ async function hasStarted(
     const isFault = server.isCrashed || error instanceof HostError ||
       error instanceof KafkaError;
     if (error instanceof SimFailure || !isFault) throw error;
-    trace(`did not start: ${String(error)}`);
+    logger(`did not start: ${String(error)}`);
     return false;
   }
 }

@@ -76,7 +76,7 @@ interface Stage extends ScenarioRun {
 }
 
 async function story(stage: Stage): Promise<void> {
-  const { server, middle, random, trace } = stage;
+  const { server, middle, random, logger } = stage;
   const broker = await TestBroker.start(server.host, {
     "listeners": "PLAINTEXT://broker:9092",
     "advertised.listeners": "PLAINTEXT://proxy:9092",
@@ -99,10 +99,10 @@ async function story(stage: Stage): Promise<void> {
   await workload.run();
   proxy.close();
   const { heldCount, lateCount } = proxy.counts;
-  trace(
+  logger(
     `${workload.endedCount} transactions ended, ${workload.replacedCount} producers replaced; ${heldCount} requests held, ${lateCount} of them past their client`,
   );
-  for (const line of broker.lines) trace(`broker: ${line}`);
+  for (const line of broker.lines) logger(`broker: ${line}`);
   const verdict = judgeHistory(readHistory(lines), { isComplete: true });
   check(
     verdict.counts.size === 0,
@@ -131,7 +131,7 @@ class Workload {
     lines: string[],
     transactionTimeoutMs: number,
   ) {
-    const { client, random, trace } = stage;
+    const { client, random, logger } = stage;
     const { host } = client;
     const nowMs = () => host.clock.monotonicMs();
     const historyOf = (name: string) =>
@@ -166,7 +166,7 @@ class Workload {
         topic: TOPIC,
         partitionCount: PARTITION_COUNT,
         isOver: () => this.#isWritten,
-        trace,
+        logger,
       });
     });
     this.#reader = new RecordedReader({
@@ -175,7 +175,7 @@ class Workload {
       partitions,
       history: historyOf("reader"),
       random: random.fork(),
-      trace,
+      logger,
       backMax: 20,
       sessionMs: 10_000,
     });

@@ -48,7 +48,7 @@ export const logScenario: Scenario = {
   name: "log",
   shows: "flushed records survive crashes in place; sequences go on",
   async run(run) {
-    const { seed, random, trace } = run;
+    const { seed, random, logger } = run;
     const sim = simHost(seed, {
       disk: {
         syncDelayMs: random.pick([0.1, [0.1, 30]]),
@@ -72,7 +72,7 @@ export const logScenario: Scenario = {
       const isAlive = await liveOn(sim, async () => {
         const dirs = await openTestLogs(sim.host, {
           topicConfig,
-          report: trace,
+          report: logger,
           broker: {
             "log.flush.offset.checkpoint.interval.ms": "3000",
             "log.flush.start.offset.checkpoint.interval.ms": "3000",
@@ -97,12 +97,12 @@ export const logScenario: Scenario = {
       sim.disk.clearFaults();
       if (isAlive && random.chance(0.4)) {
         const isClean = await sim.run(() => opened.dirs?.close());
-        trace(`closed ${isClean ? "cleanly" : "and must recover"}`);
+        logger(`closed ${isClean ? "cleanly" : "and must recover"}`);
       }
       // After a failed sync the page cache shows what the disk does not have, and
       // no process can tell; so the machine goes down with it.
       const cause = mayFail || random.chance(0.7) ? "power" : "kill";
-      trace(`${sim.isCrashed ? "crashed" : cause} after ${sim.loop.nowMs} ms`);
+      logger(`${sim.isCrashed ? "crashed" : cause} after ${sim.loop.nowMs} ms`);
       sim.crash(cause);
       sim.restart();
     }
@@ -130,7 +130,7 @@ function checkLog(
 ): void {
   const { logStartOffset, logEndOffset } = log;
   const name = `life ${life}, ${log.name}`;
-  run.trace(
+  run.logger(
     `${name}: ${logStartOffset}..${logEndOffset}, flushed ${expected.durableEnd}, attempted ${expected.attemptedEnd}`,
   );
   check(!log.isCorrupt, `${name} calls itself corrupt`);

@@ -28,7 +28,7 @@ export const metadataRecoveryScenario: Scenario = {
   run: runRecoveries,
 };
 
-async function runRecoveries({ random, trace }: ScenarioRun): Promise<void> {
+async function runRecoveries({ random, logger }: ScenarioRun): Promise<void> {
   await loadLazyModules();
   const zk = simHost(random.below(1e9), { name: "zk" });
   const { host, loop, net } = zk;
@@ -79,7 +79,7 @@ async function runRecoveries({ random, trace }: ScenarioRun): Promise<void> {
       "set",
       "delete",
     ]);
-    trace(`${action} ${name}`);
+    logger(`${action} ${name}`);
     const index = random.below(topic?.values.length ?? 1);
     if (topic === undefined) {
       await cluster().createTopic({
@@ -169,7 +169,7 @@ async function runRecoveries({ random, trace }: ScenarioRun): Promise<void> {
         else await world.broker(id).stop();
       }
       const fault = random.pick(["restored coordinator", "empty coordinator"]);
-      trace(`-- ${fault}; brokers down: ${down}`);
+      logger(`-- ${fault}; brokers down: ${down}`);
       host.disk.removeTree("/zk");
       if (fault === "restored coordinator") {
         await restore(host.disk, "/backup", {
@@ -180,8 +180,8 @@ async function runRecoveries({ random, trace }: ScenarioRun): Promise<void> {
       server = await startZnodeServer(host, SERVER);
       await sleep(host.clock, random.between(0, 8000));
       if (fault === "empty coordinator") {
-        const znodes = await brokerZnodes(host, config, trace);
-        await beginRecovery({ host, znodes, trace }, before.clusterId);
+        const znodes = await brokerZnodes(host, config, logger);
+        await beginRecovery({ host, znodes, logger }, before.clusterId);
         await znodes.close();
       }
       await Promise.all(down.map((id) => world.start(id)));

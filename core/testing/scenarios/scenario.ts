@@ -9,7 +9,7 @@ export interface ScenarioRun {
   /** For what the story draws itself, apart from what its hosts draw. */
   readonly random: SimRandom;
   /** Notes one line of what happened; shown when a check fails. */
-  readonly trace: (line: string) => void;
+  readonly logger: (line: string) => void;
 }
 
 export interface Scenario {
@@ -39,13 +39,13 @@ export async function runScenario(
   seed: number,
 ): Promise<{ failure: unknown; trace: readonly string[] }> {
   const lines: string[] = [];
-  const trace = (line: string) => {
+  const logger = (line: string) => {
     lines.push(line);
     if (lines.length > 2 * TRACE_LINE_MAX) lines.splice(0, TRACE_LINE_MAX);
   };
   let failure: unknown = null;
   try {
-    await scenario.run({ seed, random: new SimRandom(seed), trace });
+    await scenario.run({ seed, random: new SimRandom(seed), logger });
   } catch (error) {
     failure = error;
   }

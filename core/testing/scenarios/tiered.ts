@@ -68,7 +68,7 @@ class TieredRun {
   }
 
   run(): Promise<void> {
-    const { random, trace } = this.#run;
+    const { random, logger } = this.#run;
     const world = this.#world;
     return world.run(async () => {
       await world.createTiered(random.pick([[1, 2], [1, 2, 3]]), {
@@ -82,7 +82,7 @@ class TieredRun {
           await this.#disturb();
         } catch (error) {
           if (!(error instanceof KafkaError)) throw error;
-          trace(error.message);
+          logger(error.message);
         }
         await world.sleep(random.pick([50, 600, 3000]));
         this.#checkLocalStarts();
@@ -108,7 +108,7 @@ class TieredRun {
   }
 
   async #write(): Promise<void> {
-    const { random, trace } = this.#run;
+    const { random, logger } = this.#run;
     const id = this.#leaderId;
     if (id === undefined) return;
     const partition = this.#world.partition(id);
@@ -138,10 +138,10 @@ class TieredRun {
       }
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error;
-      trace(error.message);
+      logger(error.message);
     }
     if (last === null) return;
-    trace(`broker ${id} wrote up to ${last.offset} in epoch ${leaderEpoch}`);
+    logger(`broker ${id} wrote up to ${last.offset} in epoch ${leaderEpoch}`);
     if (this.#hasRetention) {
       let [kept, bytes] = [last as Written | null, 0];
       // Markers, and the estimate for a part of a segment, count towards the size.
@@ -167,7 +167,7 @@ class TieredRun {
   }
 
   async #disturb(): Promise<void> {
-    const { random, trace } = this.#run;
+    const { random, logger } = this.#run;
     const world = this.#world;
     const id = random.pick(IDS);
     const leaderId = this.#leaderId;
@@ -175,7 +175,7 @@ class TieredRun {
       ...["crash", "crash", "crash", "start", "start", "swap"] as const,
       ...["store", "heal", "heal", "delete", "reassign", "move"] as const,
     ]);
-    trace(`${action} ${id}; leader ${leaderId}, down ${[...this.#down]}`);
+    logger(`${action} ${id}; leader ${leaderId}, down ${[...this.#down]}`);
     if (action === "crash" && this.#down.size < 2) this.#crash(id);
     else if (action === "start") await this.#start([...this.#down].slice(0, 1));
     else if (action === "swap" && this.#mayLose && this.#down.size > 0) {

@@ -65,12 +65,12 @@ export interface SimProducerOptions {
   readonly isOver: () => boolean;
   /** Makes the history of one life. */
   readonly historyOf: (process: string) => HistoryWriter;
-  readonly trace: (line: string) => void;
+  readonly logger: (line: string) => void;
 }
 
 /** Something was refused for good. */
-class Refused extends Error {
-  override readonly name = "Refused";
+class RejectedError extends Error {
+  override readonly name = "RejectedError";
   readonly code: number;
 
   constructor(what: string, code: number) {
@@ -159,7 +159,7 @@ class Life {
   }
 
   async run(): Promise<"over" | "left" | "fenced"> {
-    const { random, isOver, trace } = this.#options;
+    const { random, isOver, logger } = this.#options;
     try {
       await this.#init();
       while (!isOver()) {
@@ -169,8 +169,8 @@ class Life {
       }
       return "over";
     } catch (error) {
-      if (!(error instanceof Refused)) throw error;
-      trace(`${this.#name} ended: ${error.message}`);
+      if (!(error instanceof RejectedError)) throw error;
+      logger(`${this.#name} ended: ${error.message}`);
       return "fenced";
     } finally {
       this.#caller.close();
@@ -184,7 +184,7 @@ class Life {
       await this.#send();
       await this.#end(true);
     } catch (error) {
-      if (!(error instanceof Refused)) throw error;
+      if (!(error instanceof RejectedError)) throw error;
     } finally {
       this.#caller.close();
     }
@@ -193,7 +193,7 @@ class Life {
   /** Gets its id, or another epoch of it. */
   async #init(): Promise<void> {
     const { transactionalId } = this.#options;
-    const { answer, code, isFirst } = await this.#caller.ask(
+    const { reply, code, isFirst } = await this.#caller.ask(
       INIT,
       4,
       {
@@ -206,18 +206,18 @@ class Life {
     );
     // A coordinator that starts again does not know who asked for the epoch.
     if (code === ErrorCode.PRODUCER_FENCED && !isFirst) {
-      throw new Refused("InitProducerId", code);
+      throw new RejectedError("InitProducerId", code);
     }
     check(code === 0, `${this.#name} cannot begin: ${errorByCode(code)?.name}`);
-    this.#become(answer);
-    this.#trace(`begins with time-out ${this.#timeoutMs}`);
+    this.#become(reply);
+    this.#logger(`begins with time-out ${this.#timeoutMs}`);
   }
 
-  #trace(what: string): void {
-    const { trace, host } = this.#options;
+  #logger(what: string): void {
+    const { logger, host } = this.#options;
     const { producerId, producerEpoch } = this.#identity;
     const atMs = Math.round(host.clock.monotonicMs());
-    trace(`${atMs} ${this.#name} ${producerId}/${producerEpoch} ${what}`);
+    logger(`${atMs} ${this.#name} ${producerId}/${producerEpoch} ${what}`);
   }
 
   #become(
@@ -276,7 +276,7 @@ class Life {
       offsets: [],
     });
     const version = this.#isOlder ? random.pick([3, 7, 9, 11]) : 12;
-    const { answer, code, isFirst } = await this.#caller.ask(PRODUCE, version, {
+    const { reply, code, isFirst } = await this.#caller.ask(PRODUCE, version, {
       transactionalId,
       acks: -1,
       timeoutMs: 2000,
@@ -294,9 +294,9 @@ class Life {
     }, ({ responses }) => responses[0].partitionResponses[0].errorCode);
     if (code !== 0) {
       this.#history.end(id, isFirst ? "fail" : "info");
-      throw this.#refused("Produce", code);
+      throw this.#rejected("Produce", code);
     }
-    const { baseOffset } = answer.responses[0].partitionResponses[0];
+    const { baseOffset } = reply.responses[0].partitionResponses[0];
     this.#sequences.set(partition, sequence + values.length);
     this.#history.end(id, "ok", {
       offsets: values.map((_, i) => baseOffset + i),
@@ -318,7 +318,7 @@ class Life {
         resultsByPartition[0].partitionErrorCode,
       true,
     );
-    if (code !== 0) throw this.#refused("AddPartitionsToTxn", code);
+    if (code !== 0) throw this.#rejected("AddPartitionsToTxn", code);
     this.#added.add(partition);
   }
 
@@ -336,7 +336,7 @@ class Life {
         ({ errorCode }) => errorCode,
         true,
       );
-      if (code !== 0) throw this.#refused("AddOffsetsToTxn", code);
+      if (code !== 0) throw this.#rejected("AddOffsetsToTxn", code);
     }
     const offset = this.#nextOffset();
     const id = this.#history.begin({
@@ -368,7 +368,7 @@ class Life {
       this.#isOlder,
     );
     this.#history.end(id, code === 0 ? "ok" : isFirst ? "fail" : "info");
-    if (code !== 0) throw this.#refused("TxnOffsetCommit", code);
+    if (code !== 0) throw this.#rejected("TxnOffsetCommit", code);
   }
 
   async #end(isCommit: boolean): Promise<void> {
@@ -379,7 +379,7 @@ class Life {
       isCommit,
     });
     const version = this.#isOlder ? 3 : 5;
-    const { answer, code, isFirst } = await this.#caller.ask(
+    const { reply, code, isFirst } = await this.#caller.ask(
       END,
       version,
       {
@@ -392,34 +392,34 @@ class Life {
     );
     const verb = isCommit ? "commits" : "aborts";
     const doubt = isFirst ? "" : ", asked before";
-    this.#trace(`${verb} ${this.#transaction}: code ${code}${doubt}`);
+    this.#logger(`${verb} ${this.#transaction}: code ${code}${doubt}`);
     if (code !== 0) {
       this.#history.end(id, isFirst ? "fail" : "info");
-      throw this.#refused("EndTxn", code);
+      throw this.#rejected("EndTxn", code);
     }
     this.#history.end(id, "ok");
     this.endedCount += 1;
     if (!this.#isOlder) {
       check(
-        answer.producerEpoch > this.#identity.producerEpoch ||
-          answer.producerId !== this.#identity.producerId,
+        reply.producerEpoch > this.#identity.producerEpoch ||
+          reply.producerId !== this.#identity.producerId,
         `${this.#transaction} ended and left its epoch as it was`,
       );
-      this.#become(answer);
+      this.#become(reply);
     }
   }
 
   /** Checks that there was a reason. */
-  #refused(what: string, code: number): Refused {
+  #rejected(what: string, code: number): RejectedError {
     const { host } = this.#options;
     const tookMs = host.clock.monotonicMs() - this.#begunMs;
     const isOverdue = tookMs >= this.#timeoutMs;
-    const refused = new Refused(`${what} of ${this.#transaction}`, code);
+    const rejected = new RejectedError(`${what} of ${this.#transaction}`, code);
     check(
       (FENCED.has(code) || ENDED.has(code)) && (this.#isGhost || isOverdue),
-      `${refused.message} after ${tookMs} ms, with ${this.#timeoutMs} ms to be had`,
+      `${rejected.message} after ${tookMs} ms, with ${this.#timeoutMs} ms to be had`,
     );
-    return refused;
+    return rejected;
   }
 
   #pause(maxMs: number): Promise<void> {

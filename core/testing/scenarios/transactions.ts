@@ -119,7 +119,7 @@ class Story {
     const trouble = (async () => {
       await supervisor.makeTrouble(TROUBLE_COUNT);
       if (supervisor.failure !== null) throw supervisor.failure;
-      stage.trace(`healed at ${Math.round(stage.client.loop.nowMs)} ms`);
+      stage.logger(`healed at ${Math.round(stage.client.loop.nowMs)} ms`);
       await sleep(stage.client.host.clock, CALM_MS);
       this.#isOver = true;
     })();
@@ -129,14 +129,14 @@ class Story {
     await within(stage, reading, "readers still wait");
     await within(stage, this.#readAll("last"), "not all could be read");
     const counts = producers.map(({ counts: each }) => JSON.stringify(each));
-    stage.trace(counts.join(" "));
+    stage.logger(counts.join(" "));
     this.#judge(await this.#offsets());
     await supervisor.end();
     await this.#startAgain();
   }
 
   #producer(name: string): SimTransactionProducer {
-    const { client, trace } = this.#stage;
+    const { client, logger } = this.#stage;
     return new SimTransactionProducer({
       host: client.host,
       address: ADDRESS,
@@ -147,7 +147,7 @@ class Story {
       partitionCount: PARTITION_COUNT,
       isOver: () => this.#isOver,
       historyOf: (process) => this.#historyOf(process),
-      trace,
+      logger,
     });
   }
 
@@ -296,7 +296,7 @@ class Story {
     const { counts, examples, tally } = judgeHistory(operations, {
       isComplete: true,
     });
-    this.#stage.trace(JSON.stringify(tally));
+    this.#stage.logger(JSON.stringify(tally));
     check(counts.size === 0, examples.join("\n"));
     check(
       tally.committedCount > 0 && tally.abortedCount > 0 && tally.readCount > 0,
@@ -382,7 +382,7 @@ async function endOf(
   partition: number,
   isolationLevel: number,
 ): Promise<number> {
-  const { answer, code } = await caller.ask(LIST_OFFSETS, 7, {
+  const { reply, code } = await caller.ask(LIST_OFFSETS, 7, {
     replicaId: -1,
     isolationLevel,
     topics: [{
@@ -391,7 +391,7 @@ async function endOf(
     }],
   }, ({ topics: [{ partitions }] }) => partitions[0].errorCode);
   check(code === 0, `ListOffsets: ${code}`);
-  return answer.topics[0].partitions[0].offset;
+  return reply.topics[0].partitions[0].offset;
 }
 
 async function offsetOf(
@@ -399,7 +399,7 @@ async function offsetOf(
   group: string,
   requireStable: boolean,
 ): Promise<number> {
-  const { answer, code } = await caller.ask(
+  const { reply, code } = await caller.ask(
     FETCH_OFFSETS,
     8,
     {
@@ -413,7 +413,7 @@ async function offsetOf(
       errorCode || topics[0].partitions[0].errorCode,
   );
   check(code === 0, `OffsetFetch: ${code}`);
-  return Number(answer.groups[0].topics[0].partitions[0].committedOffset);
+  return Number(reply.groups[0].topics[0].partitions[0].committedOffset);
 }
 
 /** A transaction's offset holds if, and only if, its records can be read. */

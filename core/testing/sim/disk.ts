@@ -15,7 +15,7 @@ import { SimCrash, SimLife } from "./process.ts";
 import type { SimLoop } from "./loop.ts";
 import { SimMount } from "./mount.ts";
 import type { SimRandom } from "./random.ts";
-import { refusal, SimDirectory, SimFileNode, SimTree } from "./tree.ts";
+import { rejection, SimDirectory, SimFileNode, SimTree } from "./tree.ts";
 
 export interface SimDiskOptions {
   /** What the disk holds; may be changed later. Unlimited if omitted. */
@@ -269,7 +269,9 @@ export class SimDisk {
 
   #file(path: string): SimFileNode {
     const node = this.tree.find(path);
-    if (node?.kind !== "file") throw refusal("notFound", path, "no such file");
+    if (node?.kind !== "file") {
+      throw rejection("notFound", path, "no such file");
+    }
     return node;
   }
 }

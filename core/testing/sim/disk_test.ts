@@ -213,12 +213,12 @@ Deno.test("SimDisk.crashAtCall() ends the process for good, until restart()", as
   ok(sim.host.disk.list("/").includes("data"));
   await sim.loop.run(100);
   strictEqual(hasRun, false, "timers end with the process");
-  let isAnswered = false;
+  let hasResponse = false;
   net.connect({ host: "", port: 1 }).finally(() => {
-    isAnswered = true;
+    hasResponse = true;
   });
   await sim.loop.run(1e6);
-  strictEqual(isAnswered, false, "nobody answers the dead");
+  strictEqual(hasResponse, false, "nobody answers the dead");
 });
 
 Deno.test("SimDisk ends locks with the process that held them", () => {

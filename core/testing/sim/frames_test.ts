@@ -36,7 +36,7 @@ Deno.test("randomRequest() makes frames that decode, of every API and version", 
 Deno.test("decoders meet any damage with a DecodeError, and soon", () => {
   const random = new SimRandom(2);
   let last: Uint8Array = new Uint8Array(8);
-  let refusedCount = 0;
+  let rejectedCount = 0;
   let mutatedCount = 0;
   const startMs = performance.now();
   for (let round = 0; round < 20; round++) {
@@ -54,12 +54,12 @@ Deno.test("decoders meet any damage with a DecodeError, and soon", () => {
           error instanceof DecodeError,
           `${request.name} v${version}: ${error}`,
         );
-        refusedCount += 1;
+        rejectedCount += 1;
       }
       last = bytes;
     }
   }
-  ok(refusedCount > mutatedCount / 20 && refusedCount < mutatedCount);
+  ok(rejectedCount > mutatedCount / 20 && rejectedCount < mutatedCount);
   const tookMs = performance.now() - startMs;
   ok(tookMs < 20_000, `${mutatedCount} frames took ${tookMs} ms`);
 });

@@ -13,7 +13,7 @@ import type { DiskAction, DiskCall } from "./disk_faults.ts";
 import { SimDiskThread, type SimWriters } from "./disk_thread.ts";
 import { SimCrash, type SimLife } from "./process.ts";
 import {
-  refusal,
+  rejection,
   SimDirectory,
   SimFileNode,
   type SimNode,
@@ -60,11 +60,11 @@ export class SimMount implements Disk {
     const place = this.#disk.tree.place(path);
     let { node } = place;
     if (node?.kind === "directory") {
-      throw refusal("other", path, "is a directory");
+      throw rejection("other", path, "is a directory");
     }
     if (node === undefined) {
       if (mode === "read" || mode === "write") {
-        throw refusal("notFound", path, "no such file");
+        throw rejection("notFound", path, "no such file");
       }
       node = new SimFileNode(this.#disk.nowMs());
       this.#disk.tree.put(place, node);
@@ -91,7 +91,7 @@ export class SimMount implements Disk {
   setModified(path: string, modifiedMs: number): void {
     this.#enter("setModified", path);
     const node = this.#disk.tree.find(path);
-    if (node === undefined) throw refusal("notFound", path, "not there");
+    if (node === undefined) throw rejection("notFound", path, "not there");
     node.modifiedMs = modifiedMs;
   }
 
@@ -108,9 +108,9 @@ export class SimMount implements Disk {
     this.#enter("remove", path);
     const place = this.#disk.tree.place(path);
     const { node } = place;
-    if (node === undefined) throw refusal("notFound", path, "not there");
+    if (node === undefined) throw rejection("notFound", path, "not there");
     if (node.kind === "directory" && node.entries.size > 0) {
-      throw refusal("other", path, "directory not empty");
+      throw rejection("other", path, "directory not empty");
     }
     this.#disk.tree.put(place, undefined);
     this.#release(node);
@@ -147,7 +147,7 @@ export class SimMount implements Disk {
     for (const name of path.split("/")) {
       prefix += `${name}/`;
       const node = tree.find(prefix);
-      if (node?.kind === "file") throw refusal("exists", path, "is a file");
+      if (node?.kind === "file") throw rejection("exists", path, "is a file");
       if (node === undefined) {
         tree.put(tree.place(prefix), new SimDirectory(this.#disk.nowMs()));
       }
@@ -205,7 +205,7 @@ export class SimMount implements Disk {
   #directory(path: string): SimDirectory {
     const node = this.#disk.tree.find(path);
     if (node?.kind === "directory") return node;
-    throw refusal("notFound", path, "no such directory");
+    throw rejection("notFound", path, "no such directory");
   }
 
   #enter(action: DiskAction, path: string): void {

@@ -54,7 +54,7 @@ export class SimNet {
   /** Directions that let nothing through, as `from>to`. */
   readonly #blocked = new Set<string>();
   /** Directions in which no connection is accepted, as `from>to`. */
-  readonly #refused = new Set<string>();
+  readonly #refusedConnections = new Set<string>();
   /** Added to what passes a direction, in milliseconds, as `from>to`. */
   readonly #slowMs = new Map<string, number>();
   #nextPort = 40_000;
@@ -99,8 +99,8 @@ export class SimNet {
    * Breaks connections that one node has made to another, and refuses new ones, as
    * something between them may do: it looks as if nobody listened there.
    */
-  refuse(from: string, to: string): void {
-    this.#refused.add(`${from}>${to}`);
+  refuseConnections(from: string, to: string): void {
+    this.#refusedConnections.add(`${from}>${to}`);
     this.#reset((end) => end.node === from && end.madeTo === to);
   }
 
@@ -112,7 +112,7 @@ export class SimNet {
   /** Ends all partitions, refusals and slowness; what was held up goes on its way. */
   heal(): void {
     this.#blocked.clear();
-    this.#refused.clear();
+    this.#refusedConnections.clear();
     this.#slowMs.clear();
     for (const end of this.#connections) end.outgoing.pump();
   }
@@ -195,7 +195,7 @@ export class SimNet {
         callOff();
         if (!life.isOver) run();
       };
-      const refuse = (
+      const refuseConnections = (
         kind: "unresolved" | "refused" | "timedOut",
         reason: string,
       ) =>
@@ -205,11 +205,11 @@ export class SimNet {
       const limitMs = timeoutMs ?? CONNECT_TIMEOUT_MS;
       const callOff = this.loop.schedule(
         limitMs,
-        () => refuse("timedOut", `no answer within ${limitMs} ms`),
+        () => refuseConnections("timedOut", `no answer within ${limitMs} ms`),
       );
       const target = this.#resolve(node, address.host);
       if (target === null) {
-        return refuse("unresolved", "name or service not known");
+        return refuseConnections("unresolved", "name or service not known");
       }
       const knock = () => {
         if (isSettled || life.isOver) return;
@@ -223,9 +223,9 @@ export class SimNet {
         const listening = this.#listening.get(`${target}:${address.port}`);
         if (
           listening === undefined || !isReachable(listening, node) ||
-          this.#refused.has(`${node}>${target}`)
+          this.#refusedConnections.has(`${node}>${target}`)
         ) {
-          return refuse("refused", "connection refused");
+          return refuseConnections("refused", "connection refused");
         }
         const end = this.#join({ node, life, target, address, listening });
         this.loop.schedule(

@@ -110,7 +110,7 @@ Deno.test("SimNet.refuse() breaks and refuses one node's connections to another"
     const place = { host: "b", port: 9 };
     await b.host.net.listen(place, () => {});
     await a.host.net.listen({ host: "a", port: 9 }, () => {});
-    net.refuse("a", "b");
+    net.refuseConnections("a", "b");
     await rejects(() => client.read(new Uint8Array(1)), { kind: "reset" });
     await rejects(() => a.host.net.connect(place), { kind: "refused" });
     (await b.host.net.connect({ host: "a", port: 9 })).close();
@@ -208,7 +208,7 @@ Deno.test("SimLoop runs by time, then in the order added", async () => {
 });
 
 Deno.test("simHost() replays from its seed, and differs by seed", async () => {
-  const trace = async (seed: number) => {
+  const logger = async (seed: number) => {
     const { a, b } = twoNodes(seed);
     const lines: string[] = [];
     await a.run(async () => {
@@ -224,8 +224,8 @@ Deno.test("simHost() replays from its seed, and differs by seed", async () => {
     });
     return lines.join("\n");
   };
-  strictEqual(await trace(42), await trace(42));
-  ok(await trace(42) !== await trace(43));
+  strictEqual(await logger(42), await logger(42));
+  ok(await logger(42) !== await logger(43));
 });
 
 Deno.test("a timer of a drifting SimClock is never early", async () => {

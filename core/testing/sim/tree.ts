@@ -70,10 +70,10 @@ export class SimTree {
   place(path: string): Place {
     const names = parts(path);
     const name = names.pop();
-    if (name === undefined) throw refusal("other", path, "it is the root");
+    if (name === undefined) throw rejection("other", path, "it is the root");
     const directory = this.find(names.join("/"));
     if (directory?.kind !== "directory") {
-      throw refusal("notFound", path, "no such directory");
+      throw rejection("notFound", path, "no such directory");
     }
     return { directory, name, node: directory.entries.get(name) };
   }
@@ -87,14 +87,16 @@ export class SimTree {
   rename(from: string, to: string): void {
     const source = this.place(from);
     const target = this.place(to);
-    if (source.node === undefined) throw refusal("notFound", from, "not there");
+    if (source.node === undefined) {
+      throw rejection("notFound", from, "not there");
+    }
     if (source.node === target.node) return;
     if (target.node?.kind === "directory") {
       if (source.node.kind !== "directory" || target.node.entries.size > 0) {
-        throw refusal("other", to, "a directory is in the way");
+        throw rejection("other", to, "a directory is in the way");
       }
     } else if (target.node !== undefined && source.node.kind === "directory") {
-      throw refusal("other", to, "a file is in the way");
+      throw rejection("other", to, "a file is in the way");
     }
     this.#change([
       { ...stepAt(source), after: undefined },
@@ -196,7 +198,7 @@ function parts(path: string): string[] {
   return names;
 }
 
-export function refusal(
+export function rejection(
   kind: HostErrorKind,
   path: string,
   reason: string,

@@ -48,8 +48,8 @@ const TIMEOUT_MS = 3000;
 const FORGOTTEN_MS = 15_000;
 
 /** No answer came in time, or none can come any more. */
-class NoAnswer extends Error {
-  override readonly name = "NoAnswer";
+class NoResponse extends Error {
+  override readonly name = "NoResponse";
   /** Whether what was asked may be in progress still. */
   readonly isInFlight: boolean;
 
@@ -60,8 +60,8 @@ class NoAnswer extends Error {
 }
 
 /** An answer, after as many questions as it took. */
-export interface Answered<T> {
-  readonly answer: T;
+export interface TimedResponse<T> {
+  readonly reply: T;
   readonly code: number;
   /** False if an earlier question may have been acted on. */
   readonly isFirst: boolean;
@@ -89,18 +89,18 @@ export class SimWireCaller {
     pair: readonly [Q, R],
     version: number,
     body: InferInput<Q>,
-    codeOf: (answer: Infer<R>) => number,
+    codeOf: (response: Infer<R>) => number,
     isPatient = false,
-  ): Promise<Answered<Infer<R>>> {
+  ): Promise<TimedResponse<Infer<R>>> {
     let isFirst = true;
     for (;;) {
       try {
-        const answer = await this.#call(pair, version, body);
-        const code = codeOf(answer);
-        if (!RETRIABLE.has(code)) return { answer, code, isFirst };
+        const reply = await this.#call(pair, version, body);
+        const code = codeOf(reply);
+        if (!RETRIABLE.has(code)) return { reply, code, isFirst };
         if (!CERTAIN.has(code)) isFirst = false;
       } catch (error) {
-        if (!(error instanceof NoAnswer)) throw error;
+        if (!(error instanceof NoResponse)) throw error;
         isFirst = false;
         if (isPatient && error.isInFlight) {
           await sleep(this.#host.clock, FORGOTTEN_MS);
@@ -115,7 +115,7 @@ export class SimWireCaller {
     this.#client = null;
   }
 
-  /** @throws {NoAnswer} */
+  /** @throws {NoResponse} */
   async #call<const Q extends Keyed, const R extends Keyed>(
     pair: readonly [Q, R],
     version: number,
@@ -125,7 +125,7 @@ export class SimWireCaller {
     const late = Promise.withResolvers<never>();
     const callOff = this.#host.clock.after(TIMEOUT_MS, () => {
       isLate = true;
-      late.reject(new NoAnswer("late", true));
+      late.reject(new NoResponse("late", true));
     });
     try {
       const asked = (async () => {
@@ -140,8 +140,8 @@ export class SimWireCaller {
       this.close();
       const isLost = error instanceof HostError ||
         /has closed/.test(String(error));
-      if (error instanceof NoAnswer || !isLost) throw error;
-      throw new NoAnswer(String(error), false);
+      if (error instanceof NoResponse || !isLost) throw error;
+      throw new NoResponse(String(error), false);
     } finally {
       callOff();
     }

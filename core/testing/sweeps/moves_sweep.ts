@@ -107,9 +107,9 @@ async function openAsOperator(host: Host, world: World): Promise<LogDirs> {
   try {
     return await openLogs(host);
   } catch (error) {
-    const isTold = error instanceof ConfigError &&
+    const isReported = error instanceof ConfigError &&
       error.message.includes("move one of them away");
-    if (!isTold || world.failed === undefined) throw error;
+    if (!isReported || world.failed === undefined) throw error;
     host.disk.removeTree(`${world.failed}/t-0`);
     return await openLogs(host);
   }

@@ -33,7 +33,7 @@ import {
   encodeAsked,
   opCodeOf,
   type Operation,
-  readAnswer,
+  readReply,
 } from "./requests.ts";
 
 /** How a client begins, or resumes, its session. */
@@ -177,16 +177,16 @@ export class Dialogue {
     });
     if (readOnly !== null) writer.bool(readOnly);
     await speaker.sendFrame(writer.written());
-    const answer = await speaker.frame();
+    const reply = await speaker.frame();
     const what = `${name}: connect ${asText(shownOptions(options))}`;
-    if (answer === null) {
+    if (reply === null) {
       this.lines.push(`${what} -> closed`);
       return;
     }
     const { timeOut, sessionId, passwd, protocolVersion } = juteCodec(
       connectResponse,
-    ).decode(answer);
-    const isReadOnly = answer.remaining > 0 ? answer.bool() : null;
+    ).decode(reply);
+    const isReadOnly = reply.remaining > 0 ? reply.bool() : null;
     speaker.sessionId = sessionId;
     speaker.password = passwd?.slice() ?? NO_PASSWORD;
     if (sessionId !== 0n && !this.#sessionNames.has(sessionId)) {
@@ -384,9 +384,9 @@ export class Dialogue {
       const rest = body.remaining > 0 ? ` ${body.remaining} bytes` : "";
       return `${position} ${zkErrorName(err)}${rest}`;
     }
-    const answer = readAnswer(operation, body, (reader) => this.#stat(reader));
+    const reply = readReply(operation, body, (reader) => this.#stat(reader));
     const rest = body.remaining > 0 ? ` and ${body.remaining} bytes` : "";
-    return `${position} ok${answer === "" ? "" : ` ${answer}`}${rest}`;
+    return `${position} ok${reply === "" ? "" : ` ${reply}`}${rest}`;
   }
 
   #stat(reader: Reader): string {

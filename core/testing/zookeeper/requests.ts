@@ -258,7 +258,7 @@ function writeRearming(asked: Rearming, writer: Writer, count: number): void {
 type StatText = (reader: Reader) => string;
 
 /** The text of an answer without an error. */
-export function readAnswer(
+export function readReply(
   operation: Operation,
   body: Reader,
   statText: StatText,

@@ -6,7 +6,7 @@ import type { MbeanValues } from "../../client/admin/mbeans.ts";
 import { asError } from "../../client/client_error.ts";
 import type { Traffic } from "../../broker/features/console/rows.ts";
 import { sumOf } from "./groups.ts";
-import { whereTold } from "./replica_status.ts";
+import { ifAvailable } from "./replica_status.ts";
 
 /** One broker that hangs must not hide the others for long. */
 export const ONE_BROKER = { timeoutMs: 3000 };
@@ -22,7 +22,9 @@ export async function mbeansOf(
 ): Promise<{ mbeans: MbeanValues[]; error: Error | null }> {
   try {
     return {
-      mbeans: await whereTold(admin.readMbeans(brokerId, patterns, ONE_BROKER)),
+      mbeans: await ifAvailable(
+        admin.readMbeans(brokerId, patterns, ONE_BROKER),
+      ),
       error: null,
     };
   } catch (error) {

@@ -84,7 +84,7 @@ function problemsOf(
     );
   }
   const { unavailable, underMinIsr, underReplicated } = troubled;
-  const refusing = underMinIsr.filter((each) => !unavailable.includes(each));
+  const rejecting = underMinIsr.filter((each) => !unavailable.includes(each));
   const say = (
     partitions: readonly DescribedPartition[],
     what: string,
@@ -96,7 +96,7 @@ function problemsOf(
     );
   };
   say(unavailable, "without a leader", "unavailable");
-  say(refusing, "rejecting acks=all", "under-min-isr");
+  say(rejecting, "rejecting acks=all", "under-min-isr");
   say(underReplicated, "under-replicated", "under-replicated");
   return problems;
 }

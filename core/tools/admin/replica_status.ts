@@ -42,7 +42,7 @@ export async function replicaFacts(
   const [minInSync, moves] = await Promise.all([
     minInSyncOf(admin, topics),
     // Only a controller knows; where there is none, nothing moves.
-    controllerId < 0 ? [] : whereTold(admin.listPartitionReassignments()),
+    controllerId < 0 ? [] : ifAvailable(admin.listPartitionReassignments()),
   ]);
   return {
     controllerId,
@@ -61,7 +61,7 @@ async function minInSyncOf(
 ): Promise<Map<string, number>> {
   const key = "min.insync.replicas";
   const type = ConfigResourceType.topic;
-  const described = await whereTold(admin.describeConfigs(
+  const described = await ifAvailable(admin.describeConfigs(
     topics.map((name) => ({ type, name })),
     { keys: [key] },
   ));
@@ -74,13 +74,13 @@ async function minInSyncOf(
 }
 
 /** Nothing from brokers that lack the call, or deny it to this user. */
-export async function whereTold<T>(answer: Promise<T[]>): Promise<T[]> {
+export async function ifAvailable<T>(response: Promise<T[]>): Promise<T[]> {
   try {
-    return await answer;
+    return await response;
   } catch (error) {
-    const isRefused = error instanceof KafkaError &&
+    const isRejected = error instanceof KafkaError &&
       error.errorName === "CLUSTER_AUTHORIZATION_FAILED";
-    if (isRefused || isUnsupported(error)) return [];
+    if (isRejected || isUnsupported(error)) return [];
     throw error;
   }
 }

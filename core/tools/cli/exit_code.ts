@@ -20,7 +20,7 @@ export const ExitCode = {
   INTERRUPTED: 130,
 } as const;
 
-const REFUSALS: ReadonlySet<string> = new Set([
+const REJECTIONS: ReadonlySet<string> = new Set([
   "TOPIC_ALREADY_EXISTS",
   "NON_EMPTY_GROUP",
   "GROUP_SUBSCRIBED_TO_TOPIC",
@@ -45,7 +45,7 @@ const MISSING: ReadonlySet<string> = new Set([
 /** The code for an error of the protocol, by its name. */
 export function exitCodeOfName(errorName: string): number {
   if (MISSING.has(errorName)) return ExitCode.NOT_FOUND;
-  if (REFUSALS.has(errorName)) return ExitCode.REFUSED;
+  if (REJECTIONS.has(errorName)) return ExitCode.REFUSED;
   if (errorName === "REQUEST_TIMED_OUT") return ExitCode.TIMED_OUT;
   return ExitCode.FAILED;
 }

@@ -240,8 +240,8 @@ function printError(process: Process, line: string): void {
 async function confirm(process: Process, question: string): Promise<boolean> {
   if (!process.stdinIsTerminal) return false;
   process.writeStderr(new TextEncoder().encode(`${question} [y/N] `));
-  const answer = new Uint8Array(256);
-  const size = await process.readStdin(answer);
-  const text = new TextDecoder().decode(answer.subarray(0, size ?? 0));
+  const response = new Uint8Array(256);
+  const size = await process.readStdin(response);
+  const text = new TextDecoder().decode(response.subarray(0, size ?? 0));
   return /^y(es)?$/i.test(text.trim());
 }

@@ -4,15 +4,15 @@ import { FakeProcess } from "../../testing/fakes/fake_process.ts";
 import { simHost } from "../../testing/sim/host.ts";
 import { ServiceManager } from "./service_manager.ts";
 
-/** What is told in a life of 3.5 s; the first `refusals` texts are not taken. */
-async function told(env: Record<string, string>, refusals = 0) {
+/** What is told in a life of 3.5 s; the first `rejections` texts are not taken. */
+async function reported(env: Record<string, string>, rejections = 0) {
   const sim = simHost(1);
   const { clock } = sim.host;
   const texts: string[] = [];
   const manager = new ServiceManager(
     clock,
     new FakeProcess({ env }),
-    (text) => refusals-- <= 0 && texts.push(text) > 0,
+    (text) => rejections-- <= 0 && texts.push(text) > 0,
   );
   await sim.run(async () => {
     for (let done = 0; done < 3; done++) {
@@ -31,7 +31,7 @@ const READY = "READY=1\nSTATUS=up";
 const STOPPING = "STOPPING=1\nSTATUS=stopping";
 
 Deno.test("a service manager hears of recovery, readiness, life and the stop", async () => {
-  deepStrictEqual(await told({ WATCHDOG_USEC: "3000000" }), [
+  deepStrictEqual(await reported({ WATCHDOG_USEC: "3000000" }), [
     "EXTEND_TIMEOUT_USEC=600000000\nSTATUS=recovering 0/3 in /a READY=1",
     "EXTEND_TIMEOUT_USEC=600000000\nSTATUS=recovering 2/3 in /a READY=1",
     READY,
@@ -43,5 +43,5 @@ Deno.test("a service manager hears of recovery, readiness, life and the stop", a
 
 Deno.test("readiness is told until it is taken, and another's watchdog is left alone", async () => {
   const env = { WATCHDOG_USEC: "3000000", WATCHDOG_PID: "1" };
-  deepStrictEqual(await told(env, 4), [READY, STOPPING]);
+  deepStrictEqual(await reported(env, 4), [READY, STOPPING]);
 });

@@ -55,12 +55,12 @@ export async function runJobs(
   return 0;
 }
 
-function refuse(): never {
+function reject(): never {
   throw new HostError("permission", "The console has no files or processes");
 }
 
 const NO_DISK = new Proxy({} as Disk, {
-  get: (_, name) => name === "stat" ? () => null : refuse,
+  get: (_, name) => name === "stat" ? () => null : reject,
 });
 
 function hostOf(host: Host, { token = "" }: Job): Host {
@@ -84,9 +84,9 @@ class JobProcess implements Process {
   readonly envNames = () => [];
   readonly residentBytes = () => 0;
   readonly onSignal = () => () => {};
-  readonly startAnother = refuse;
-  readonly startDaemon = refuse;
-  readonly terminate = refuse;
+  readonly startAnother = reject;
+  readonly startDaemon = reject;
+  readonly terminate = reject;
   readonly #decoder = new TextDecoder();
   readonly #stopped = Promise.withResolvers<void>();
   #hasReader = true;

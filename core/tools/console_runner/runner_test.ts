@@ -14,7 +14,7 @@ Deno.test("the runner's process lives while it is used, and is replaced when it 
   }[] = [];
   const runner = new Runner({
     clock,
-    trace: () => {},
+    logger: () => {},
     startAnother: (_, say) => {
       const { promise: ended, resolve: end } = Promise.withResolvers<number>();
       const heard: string[] = [];

@@ -120,11 +120,11 @@ export async function ofEach<T>(
 /** @param lines As a server says them at its start: what is so, then what to do. */
 export function openFindings(who: string, lines: readonly string[]): Findings {
   return lines.map((line) => {
-    const [what, ...mend] = line.split("; ");
+    const [what, ...fix] = line.split("; ");
     return {
       what: `${who}: ${what}`,
       why: "any client that reaches it can access the data",
-      mend: mend.join("; "),
+      mend: fix.join("; "),
     };
   });
 }

@@ -71,7 +71,7 @@ async function twoBrokers(scene: DoctorScene, ...keysOfSecond: string[]) {
 }
 
 /** Expects a finding, runs the command that it names, and waits for it to go. */
-async function mended(
+async function fixed(
   scene: DoctorScene,
   found: Found,
   what: RegExp,
@@ -120,16 +120,16 @@ async function ofReleases(check: string, releases: string[], names = {}) {
 
 const BREAKAGES: Record<string, Breakage> = {
   addresses: async (scene, found) => {
-    const told = another();
-    await scene.broker([`advertised.listeners=PLAINTEXT://${told}`]);
-    match(await found(), new RegExp(`to ${told}, which is unreachable`));
+    const reported = another();
+    await scene.broker([`advertised.listeners=PLAINTEXT://${reported}`]);
+    match(await found(), new RegExp(`to ${reported}, which is unreachable`));
     match(
       (await scene.run(["doctor"])).stderr,
       /health.*no broker is reachable/,
     );
-    await scene.broker([], real, told);
+    await scene.broker([], real, reported);
     match(await found(), /where another cluster responds/);
-    strictEqual(await found(["-b", told]), "");
+    strictEqual(await found(["-b", reported]), "");
   },
   bootstrap: async (scene, found) => {
     const other = another();
@@ -139,13 +139,13 @@ const BREAKAGES: Record<string, Breakage> = {
     match(await found([`-b${scene.address},${other}`]), /another cluster/);
   },
   dns: async () => {
-    const answer = <T>(value: T | null) =>
+    const respond = <T>(value: T | null) =>
       value === null ? Promise.reject(new Error()) : Promise.resolve(value);
     const found = (addresses: string[] | null, back: string | null) =>
       ofReleases("dns", ["2.3"], {
         addressesOf: (name: string) =>
-          answer(name === "other" ? [] : addresses),
-        nameOf: () => answer(back),
+          respond(name === "other" ? [] : addresses),
+        nameOf: () => respond(back),
       });
     strictEqual(await found(["127.0.0.7"], "alias"), "");
     match(await found(null, null), /does not resolve here/);
@@ -232,12 +232,12 @@ const BREAKAGES: Record<string, Breakage> = {
   replication: async (scene, found) => {
     await twoBrokers(scene);
     await scene.kq("topic create t --replication-factor 1");
-    await mended(scene, found, /topic t has one replica/);
+    await fixed(scene, found, /topic t has one replica/);
   },
   "min-insync": async (scene, found) => {
     await scene.broker();
     await scene.kq("topic create t --config min.insync.replicas=2");
-    await mended(scene, found, /t needs 2 in-sync replicas and has only 1/);
+    await fixed(scene, found, /t needs 2 in-sync replicas and has only 1/);
     const of = (factor: number) =>
       configured(
         scene,
@@ -251,7 +251,7 @@ const BREAKAGES: Record<string, Breakage> = {
     const key = "unclean.leader.election.enable=true";
     await scene.broker([key]);
     await scene.kq("topic create -- -t");
-    await mended(scene, found, /topic -t allows unclean/);
+    await fixed(scene, found, /topic -t allows unclean/);
     match(await found(configured(scene, key)), /allows unclean/);
   },
   data: async (scene, found) => {
@@ -361,7 +361,7 @@ const BREAKAGES: Record<string, Breakage> = {
   },
   "idle-groups": async (scene, found) => {
     await groupBehind(scene);
-    await mended(scene, found, /^group "g" .* a lag of 2.*$/, " --yes");
+    await fixed(scene, found, /^group "g" .* a lag of 2.*$/, " --yes");
   },
   "offset-retention": async (scene, found) => {
     await groupBehind(scene);
@@ -375,11 +375,11 @@ const BREAKAGES: Record<string, Breakage> = {
     await scene.kq(
       "config set group g errors.deadletterqueue.topic.name=dlq.t",
     );
-    await mended(scene, found, /"dlq.t" of group "g" does not exist/);
+    await fixed(scene, found, /"dlq.t" of group "g" does not exist/);
     await scene.kq(
       "config unset topic dlq.t errors.deadletterqueue.group.enable",
     );
-    await mended(
+    await fixed(
       scene,
       found,
       /does not have errors.deadletterqueue.group.enable=true/,
@@ -390,7 +390,7 @@ const BREAKAGES: Record<string, Breakage> = {
     await scene.kq("produce t", "a\n");
     await leaveHanging({ broker: scene }, { producerId: 7, ageMs: DAY_MS });
     strictEqual(await found([], ahead(-DAY_MS)), "");
-    await mended(scene, found, /hangs in t:0 from offset 1/, " --yes");
+    await fixed(scene, found, /hangs in t:0 from offset 1/, " --yes");
   },
   keys: async (scene, found) => {
     const of = (line: string) => found(configured(scene, line));
@@ -502,7 +502,7 @@ Deno.test("open-coordinators reports open znodes until kq zk secure has run", as
   const found = (...lines: string[]) =>
     scene.found("open-coordinators", configured(scene, connect, ...lines));
   strictEqual(await found(), "");
-  await mended(
+  await fixed(
     scene,
     () => found("zookeeper.set.acl=true"),
     /znodes are open despite .*\/brokers\/topics.* => kq zk secure -z /,

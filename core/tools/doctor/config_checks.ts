@@ -27,14 +27,14 @@ export const configChecks: readonly Check[] = [{
   ofCluster: differingVersions,
 }];
 
-interface Told {
+interface ReportedValue {
   readonly id: number;
   readonly value: string;
 }
 
 /** Such as `1 on broker 1, 3 but 6 on broker 2`; `null` if all agree. */
-function disagreement(told: readonly Told[]): string | null {
-  const sorted = told.toSorted((a, b) => a.id - b.id);
+function disagreement(reported: readonly ReportedValue[]): string | null {
+  const sorted = reported.toSorted((a, b) => a.id - b.id);
   const sides = [...Map.groupBy(sorted, ({ value }) => value)].map((
     [value, brokers],
   ) => `${value} on broker ${brokers.map(({ id }) => id).join(", ")}`);
@@ -42,17 +42,17 @@ function disagreement(told: readonly Told[]): string | null {
 }
 
 async function differingKeys(cluster: ExaminedCluster): Promise<Findings> {
-  const told: (Told & { key: string; isSet: boolean })[] = [];
+  const reported: (ReportedValue & { key: string; isSet: boolean })[] = [];
   const unknown = await ofEach(cluster.brokers, async ({ id }) => {
     for (const entry of await cluster.brokerEntries(id)) {
       const { name: key, value, source, isSensitive } = entry;
       if (isSensitive || OWN_KEYS.some((own) => own.test(key))) continue;
       const isSet = source !== ConfigSource.default;
-      told.push({ id, key, isSet, value: value || "not set" });
+      reported.push({ id, key, isSet, value: value || "not set" });
     }
     return [];
   });
-  const found = [...Map.groupBy(told, ({ key }) => key)].flatMap(
+  const found = [...Map.groupBy(reported, ({ key }) => key)].flatMap(
     ([key, all]) => {
       // Defaults differ between versions, which another check names.
       const sides = all.some(({ isSet }) => isSet) ? disagreement(all) : null;
@@ -68,7 +68,7 @@ async function differingKeys(cluster: ExaminedCluster): Promise<Findings> {
 }
 
 async function differingVersions(cluster: ExaminedCluster): Promise<Findings> {
-  const told: Told[] = [];
+  const reported: ReportedValue[] = [];
   const brokers = await cluster.admin.apiVersions();
   const unknown = await ofEach(
     brokers,
@@ -79,11 +79,11 @@ async function differingVersions(cluster: ExaminedCluster): Promise<Findings> {
       const value = beans === null
         ? `Kafka ${releaseServing(ranges)}`
         : `kq ${beans[0]?.attributes.Version}`;
-      told.push({ id, value });
+      reported.push({ id, value });
       return [];
     },
   );
-  const sides = disagreement(told);
+  const sides = disagreement(reported);
   return sides === null ? unknown : [...unknown, {
     what: `there is ${sides}`,
     why: "a rolling upgrade is incomplete",

@@ -28,7 +28,7 @@ import { zookeeperProperties } from "../cli/jaas_file.ts";
 import { openZnodes } from "../../client/zookeeper/znode_acl.ts";
 
 const CONNECT = "zookeeper.connect";
-const ANSWER_MS = 3000;
+const RESPONSE_TIMEOUT_MS = 3000;
 
 export const coordinatorChecks: readonly Check[] = [{
   name: "coordinators",
@@ -90,7 +90,7 @@ async function votersOf(host: Host, texts: Texts): Promise<number> {
     return (texts.get("controller.quorum.voters") ?? "").split(",").length;
   }
   const statuses = await Promise.all(
-    servers.map((address) => serverStatus(host, address, ANSWER_MS)),
+    servers.map((address) => serverStatus(host, address, RESPONSE_TIMEOUT_MS)),
   );
   return ensembleStatus(statuses).voterCount ?? servers.length;
 }
@@ -107,7 +107,11 @@ function even(count: number): Findings {
 async function letsIn(host: Host, address: Address): Promise<Findings> {
   if (isLoopback(address.host)) return [];
   const connect = serverText(address);
-  const isOpen = await connectZooKeeper({ host, connect, timeoutMs: ANSWER_MS })
+  const isOpen = await connectZooKeeper({
+    host,
+    connect,
+    timeoutMs: RESPONSE_TIMEOUT_MS,
+  })
     .then((client) => client.exists("/").finally(() => client.close()))
     .then(() => true, () => false);
   return !isOpen ? [] : [{
@@ -125,7 +129,11 @@ async function unsecuredZnodes(host: Host, texts: Texts): Promise<Findings> {
   if (
     !connect || !/^true$/i.test(texts.get("zookeeper.set.acl")?.trim() ?? "")
   ) return [];
-  const paths = await connectZooKeeper({ host, connect, timeoutMs: ANSWER_MS })
+  const paths = await connectZooKeeper({
+    host,
+    connect,
+    timeoutMs: RESPONSE_TIMEOUT_MS,
+  })
     .then((client) => openZnodes(client).finally(() => client.close()))
     .catch(() => []);
   return paths.length === 0 ? [] : [{

@@ -51,8 +51,8 @@ export async function printReport(
 function findingLines(found: readonly Outcome[], most: number): string[] {
   return [...Map.groupBy(found, ({ check }) => check)].flatMap(
     ([check, rows]) => {
-      const lines = rows.slice(0, most).map(({ what, why, mend }) =>
-        `${what}; ${why}. Fix: ${mend}`
+      const lines = rows.slice(0, most).map(({ what, why, mend: fix }) =>
+        `${what}; ${why}. Fix: ${fix}`
       );
       if (rows.length > most) {
         lines.push(`and ${rows.length - most} more (-o wide)`);

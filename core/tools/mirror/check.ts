@@ -114,7 +114,7 @@ export async function checkPartition(
   };
 }
 
-interface Terms {
+interface ComparisonOptions {
   readonly copies: Walk;
   readonly copyStart: number;
   readonly placeOf: (offset: number) => Found | null;
@@ -128,14 +128,14 @@ class Comparison {
   equal = 0;
   checksum = 0;
   skipped = 0;
-  readonly #terms: Terms;
+  readonly #options: ComparisonOptions;
   /** Offsets by key, of what the copy lacks and no later record has excused yet. */
   readonly #lacking = new Map<string, number>();
   #isAligned: boolean;
 
-  constructor(terms: Terms) {
-    this.#terms = terms;
-    this.#isAligned = terms.isAligned;
+  constructor(options: ComparisonOptions) {
+    this.#options = options;
+    this.#isAligned = options.isAligned;
   }
 
   /** @param isWhole The range goes on to the last record that was copied. */
@@ -158,7 +158,8 @@ class Comparison {
   }
 
   async #compare(record: Record): Promise<string | null> {
-    const { copies, copyStart, placeOf, isCompacted, keepsTimes } = this.#terms;
+    const { copies, copyStart, placeOf, isCompacted, keepsTimes } =
+      this.#options;
     if (this.#lacking.size > 0) this.#lacking.delete(keyOf(record));
     const found = placeOf(record.offset),
       place = found?.isExact ? found.offset : null;
@@ -192,7 +193,7 @@ class Comparison {
 
   /** Goes past records of the copy that the source has not. */
   async #passBefore(offset: number): Promise<string | null> {
-    const { copies, isCompacted } = this.#terms;
+    const { copies, isCompacted } = this.#options;
     for (
       let copy;
       (copy = await copies.peek()) !== undefined && copy.offset < offset;

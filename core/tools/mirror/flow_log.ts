@@ -31,14 +31,14 @@ export class FlowLog {
    */
   failed(subject: string, thrown: unknown, isCluster = false): void {
     const error = asError(thrown), nowMs = this.#clock.monotonicMs();
-    const isAway = error instanceof ClusterUnreachableError;
-    if (isAway && !isCluster) return;
+    const isUnreachable = error instanceof ClusterUnreachableError;
+    if (isUnreachable && !isCluster) return;
     const trouble = this.#troubles.get(subject) ??
       { sinceMs: nowMs, said: null };
     this.#troubles.set(subject, trouble);
     const isQuiet = isPassing(error)
       ? trouble.said !== null ||
-        (!isAway && nowMs - trouble.sinceMs < PATIENCE_MS)
+        (!isUnreachable && nowMs - trouble.sinceMs < PATIENCE_MS)
       : trouble.said === error.message;
     if (isQuiet) return;
     trouble.said = error.message;

@@ -29,7 +29,7 @@ export interface CheckOptions {
   readonly isForced: boolean;
 }
 
-interface Refusal {
+interface Rejection {
   readonly exitCode: number;
   readonly place: TopicPartition;
   readonly reason: string;
@@ -41,12 +41,12 @@ export function checkMoves(
   facts: MoveFacts,
   options: CheckOptions,
 ): void {
-  const refusals = plan.flatMap((item) =>
-    refusalOf(item, facts, options) ?? []
+  const rejections = plan.flatMap((item) =>
+    rejectionOf(item, facts, options) ?? []
   );
-  if (refusals.length === 0) return;
-  const [{ exitCode, place, reason }] = refusals;
-  const others = refusals.length - 1;
+  if (rejections.length === 0) return;
+  const [{ exitCode, place, reason }] = rejections;
+  const others = rejections.length - 1;
   throw new ExitError(
     exitCode,
     `${partitionKey(place)}: ${reason}${
@@ -58,13 +58,13 @@ export function checkMoves(
   );
 }
 
-function refusalOf(
+function rejectionOf(
   item: Reassignment,
   facts: MoveFacts,
   { isAdditional, isForced }: CheckOptions,
-): Refusal | null {
+): Rejection | null {
   const { topic, partition, replicas } = item;
-  const refuse = (exitCode: number, reason: string) => ({
+  const reject = (exitCode: number, reason: string) => ({
     exitCode,
     place: item,
     reason,
@@ -73,7 +73,7 @@ function refusalOf(
   const placed = found?.partitions[partition];
   if (found === undefined || found.error !== null || placed === undefined) {
     const isMissing = found?.error?.errorName === "UNKNOWN_TOPIC_OR_PARTITION";
-    return refuse(
+    return reject(
       ExitCode.NOT_FOUND,
       found === undefined || isMissing
         ? `there is no topic ${topic} (kq topic list)`
@@ -88,7 +88,7 @@ function refusalOf(
     !facts.liveBrokers.has(id) && !placed.replicas.includes(id)
   );
   if (unknown !== undefined) {
-    return refuse(
+    return reject(
       ExitCode.NOT_FOUND,
       `broker ${unknown} is not available (kq cluster info)`,
     );
@@ -97,7 +97,7 @@ function refusalOf(
     each.topic === topic && each.partition === partition
   );
   if (move !== undefined && !isAdditional && !isOnItsWay(move, replicas)) {
-    return refuse(
+    return reject(
       ExitCode.REFUSED,
       `it is still being reassigned to ${targetOf(move)}: cancel that with ` +
         "kq reassign cancel, or replace it with --additional",
@@ -108,7 +108,7 @@ function refusalOf(
   if (
     replicas.length < least && replicas.length < before.length && !isForced
   ) {
-    return refuse(
+    return reject(
       ExitCode.REFUSED,
       `with ${replicas.length} replica${replicas.length === 1 ? "" : "s"} it ` +
         `would reject acks=all, because min.insync.replicas is ${least}: ` +
@@ -118,7 +118,7 @@ function refusalOf(
   const directory = missingDirectory(item, facts.logDirs ?? []);
   return directory === null
     ? null
-    : refuse(ExitCode.NOT_FOUND, `${directory} (kq log dirs)`);
+    : reject(ExitCode.NOT_FOUND, `${directory} (kq log dirs)`);
 }
 
 function missingDirectory(

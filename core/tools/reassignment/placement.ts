@@ -22,7 +22,7 @@ export interface Placement {
   readonly partitions: readonly PlacedPartition[];
   readonly moving: readonly PartitionReassignment[];
   /** Brokers whose disks could not be asked. */
-  readonly untold: readonly number[];
+  readonly unreported: readonly number[];
 }
 
 /** Asks for all topics, internal ones as well. */
@@ -59,7 +59,7 @@ export async function readPlacement(admin: Admin): Promise<Placement> {
         };
       }),
     moving,
-    untold: logDirs.filter(({ error }) => error !== null)
+    unreported: logDirs.filter(({ error }) => error !== null)
       .map(({ brokerId }) => brokerId),
   };
 }

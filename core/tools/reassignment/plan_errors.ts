@@ -10,7 +10,7 @@ import { PlanError } from "./planner/plan_types.ts";
  * @param advice What to do where there is none.
  * @throws {ExitError} `REFUSED`, where there is none.
  */
-export function refusingPlans<T>(plan: () => T, advice?: string): T {
+export function withPlanErrors<T>(plan: () => T, advice?: string): T {
   try {
     return plan();
   } catch (error) {

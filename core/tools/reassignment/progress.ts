@@ -86,10 +86,10 @@ function whyStuck(
   const { liveBrokers, leaders } = look;
   const state = leaders.get(partitionKey(move));
   if (state !== undefined && state.leader < 0) return "it has no leader";
-  const away = move.addingReplicas.filter((id) => !liveBrokers.has(id));
-  if (away.length > 0) {
-    return `broker${away.length === 1 ? "" : "s"} ${away.join(", ")} ` +
-      `${away.length === 1 ? "is" : "are"} offline`;
+  const offline = move.addingReplicas.filter((id) => !liveBrokers.has(id));
+  if (offline.length > 0) {
+    return `broker${offline.length === 1 ? "" : "s"} ${offline.join(", ")} ` +
+      `${offline.length === 1 ? "is" : "are"} offline`;
   }
   if (bytesPerSecond !== 0) return null;
   const late = move.addingReplicas.filter((id) => !state?.isr.includes(id));

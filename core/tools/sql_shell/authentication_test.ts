@@ -118,7 +118,7 @@ Deno.test("every registry route is rejected without valid credentials", async ()
   const sqlPort = freePorts();
   const sql = await serveHttp(
     { host: "127.0.0.1", port: sqlPort },
-    (exchange) => routes.answer(exchange),
+    (exchange) => routes.respond(exchange),
   );
   try {
     for (const { address } of [registry, sql]) {

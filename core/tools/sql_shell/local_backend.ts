@@ -114,14 +114,14 @@ export class LocalBackend implements Backend {
         this.hasEnd(statement),
         analyzes ? undefined : screen,
       );
-      if (!isComplete) await this.#answer(statement);
+      if (!isComplete) await this.#respond(statement);
     } finally {
       await this.#context.out.flush();
       this.#report();
     }
   }
 
-  async #answer(statement: Statement): Promise<void> {
+  async #respond(statement: Statement): Promise<void> {
     const { screen, cluster } = this.#options;
     const { catalog, surroundings, schemas, scope } = this.#inputs;
     const { host: { clock }, interrupted: end } = this.#context;

@@ -167,7 +167,7 @@ export class RemoteBackend implements Backend {
   async #ask(path: string, body: unknown): Promise<AsyncIterable<Uint8Array>> {
     const { url, asker } = this.#options;
     const signal = this.#context.interrupted;
-    const answer = await (await asker())({
+    const response = await (await asker())({
       method: body === null ? "GET" : "POST",
       url: new URL(path, url.href.replace(/\/*$/, "/")),
       headers: { "content-type": "application/json" },
@@ -176,11 +176,11 @@ export class RemoteBackend implements Backend {
     }).catch((error) => {
       throw new ExitError(ExitCode.UNREACHABLE, error.message);
     });
-    if (answer.status === 200) return guarded(answer.body, url, signal);
-    const message = jsonObject(await bodyText(answer.body))?.message ??
-      `${url.origin} answered with ${answer.status}`;
+    if (response.status === 200) return guarded(response.body, url, signal);
+    const message = jsonObject(await bodyText(response.body))?.message ??
+      `${url.origin} answered with ${response.status}`;
     throw new ExitError(
-      EXIT_CODES[answer.status] ?? ExitCode.FAILED,
+      EXIT_CODES[response.status] ?? ExitCode.FAILED,
       printable(String(message)),
     );
   }

@@ -211,7 +211,7 @@ export class TestCluster {
       config,
       overrides: texts,
       connectZnodes: () => this.#coordinator.connect(),
-      trace: (line) => log(`broker ${node.id}: ${line}`),
+      logger: (line) => log(`broker ${node.id}: ${line}`),
       wrapApis: this.injector?.wrap,
     });
     node.running = running;

@@ -61,9 +61,9 @@ function encode<S extends MessageSchema>(
 function decode<S extends MessageSchema>(
   schema: S,
   version: number,
-  answer: Uint8Array,
+  response: Uint8Array,
 ): Infer<S> {
-  const reader = new Reader(answer);
+  const reader = new Reader(response);
   decodeResponseHeader(reader, { apiKey: schema.key!, apiVersion: version });
   return codecFor(schema, version).decode(reader);
 }
@@ -75,7 +75,7 @@ function check(errorCode: number): void {
 /** The only member of a group. */
 class Committer {
   /** Answers so far. */
-  answeredCount = 0;
+  responseCount = 0;
   isWaiting = false;
   readonly #connection: Deno.TcpConn;
   readonly #buffer = new Uint8Array(1024);
@@ -105,10 +105,10 @@ class Committer {
   /** Commits once; the answer is waited for, not its time. */
   async commit(): Promise<void> {
     this.isWaiting = true;
-    const answer = await this.#ask(this.#commit);
+    const response = await this.#ask(this.#commit);
     this.isWaiting = false;
-    if (this.answeredCount++ > 0) return;
-    const decoded = decode(offsetCommitResponse, COMMIT_VERSION, answer);
+    if (this.responseCount++ > 0) return;
+    const decoded = decode(offsetCommitResponse, COMMIT_VERSION, response);
     for (const { partitions } of decoded.topics) {
       for (const { errorCode } of partitions) check(errorCode);
     }
@@ -216,10 +216,10 @@ export class CommitterPool {
    */
   async run(count: number, perSecond: number): Promise<number> {
     const members = this.#members;
-    const end = this.#answeredCount() + count;
+    const end = this.#responseCount() + count;
     const startMs = performance.now();
     let turn = 0;
-    while (this.#answeredCount() < end) {
+    while (this.#responseCount() < end) {
       if (this.#failure !== null) throw this.#failure;
       const elapsedMs = performance.now() - startMs;
       // Turns that came and went while the machine was busy are not made up for.
@@ -239,7 +239,7 @@ export class CommitterPool {
     for (const member of this.#members.splice(0)) member.close();
   }
 
-  #answeredCount(): number {
-    return this.#members.reduce((sum, each) => sum + each.answeredCount, 0);
+  #responseCount(): number {
+    return this.#members.reduce((sum, each) => sum + each.responseCount, 0);
   }
 }

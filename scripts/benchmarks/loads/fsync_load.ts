@@ -72,8 +72,8 @@ export function encodeProduce(
 }
 
 /** @throws {Error} If the broker refused the record. */
-export function checkAnswer(answer: Uint8Array): void {
-  const reader = new Reader(answer);
+export function checkResponse(response: Uint8Array): void {
+  const reader = new Reader(response);
   decodeResponseHeader(reader, {
     apiKey: produceRequest.key!,
     apiVersion: PRODUCE_VERSION,
@@ -129,7 +129,7 @@ export async function produceOneByOne(
     try {
       let nowMs = performance.now();
       while (nowMs < endMs) {
-        checkAnswer(await ask(connection, frame, buffer));
+        checkResponse(await ask(connection, frame, buffer));
         const thenMs = nowMs;
         nowMs = performance.now();
         latenciesMs.push(nowMs - thenMs);

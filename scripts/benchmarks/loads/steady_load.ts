@@ -1,7 +1,7 @@
 // Producers that send at a bounded rate, whatever the broker does meanwhile, and
 // how long each record takes from when it was due to its answer.
 
-import { ask, checkAnswer, encodeProduce } from "./fsync_load.ts";
+import { ask, checkResponse, encodeProduce } from "./fsync_load.ts";
 
 /** Each producer has one request in progress. */
 const PRODUCERS = 4;
@@ -40,7 +40,7 @@ export async function produceSteadily(
         if (waitMs > 0) await new Promise((done) => setTimeout(done, waitMs));
         // A timer that comes late is not the broker's fault.
         const sentMs = Math.max(dueMs, waitMs > 0 ? performance.now() : dueMs);
-        checkAnswer(await ask(connection, frame, buffer));
+        checkResponse(await ask(connection, frame, buffer));
         latenciesMs.push(performance.now() - sentMs);
         dueMs += PERIOD_MS;
       }

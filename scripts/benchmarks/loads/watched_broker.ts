@@ -6,7 +6,7 @@ import { startKq, stopCleanly } from "../../harness/brokers/single_broker.ts";
 import { kafkaClassPath, toolArgs } from "../../harness/java/apache_kafka.ts";
 import { cpuSeconds, timed } from "../../harness/probe.ts";
 import { ManagedProcess } from "../../harness/process.ts";
-import { ask, checkAnswer, encodeProduce } from "./fsync_load.ts";
+import { ask, checkResponse, encodeProduce } from "./fsync_load.ts";
 import { fill, PARTITIONS, TOPICS } from "./large_broker.ts";
 
 const CONNECTIONS = 8;
@@ -75,7 +75,7 @@ export async function load(
       const index = count++;
       for (const [at, connection] of connections.entries()) {
         const startMs = performance.now();
-        checkAnswer(
+        checkResponse(
           await ask(connection, frames[index % frames.length], buffer),
         );
         waits[at][index] = performance.now() - startMs;

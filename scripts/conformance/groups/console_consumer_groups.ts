@@ -28,7 +28,7 @@ async function lagOf(
   { tools, bootstrap }: GroupRun,
   group: string,
 ): Promise<{ rows: number; lag: number; members: number }> {
-  const { out } = await tools.answer(GROUP_COMMAND, [
+  const { out } = await tools.respond(GROUP_COMMAND, [
     ...["--bootstrap-server", bootstrap, "--describe", "--group", group],
   ]);
   const rows = out.split("\n").filter((row) => row.startsWith(`${group} `))

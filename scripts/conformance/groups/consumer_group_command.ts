@@ -2,7 +2,7 @@
 // apart from ids and addresses, is compared with what it said on Apache Kafka.
 
 import { waitForValue } from "../../../core/testing/wait_until.ts";
-import type { ToolAnswer } from "../../harness/java/java_tools.ts";
+import type { ToolResult } from "../../harness/java/java_tools.ts";
 import { javaTools } from "../suite/java_client.ts";
 import { type GroupRun, same } from "./group_run.ts";
 
@@ -130,9 +130,9 @@ export class CommandRun {
   }
 
   /** Runs the tool; keeps nothing. */
-  raw(args: readonly string[]): Promise<ToolAnswer> {
+  raw(args: readonly string[]): Promise<ToolResult> {
     const command = ["--bootstrap-server", this.#run.bootstrap, ...args];
-    return this.#run.tools.answer(COMMAND, command);
+    return this.#run.tools.respond(COMMAND, command);
   }
 
   async #call(args: readonly string[]) {

@@ -77,7 +77,7 @@ export async function commandFeatures(
     });
     await listFeatures(command);
     await describeFeatures(command);
-    await refusals(command);
+    await rejections(command);
   } finally {
     for (const [, id] of MEMBERS) await run.tools.stop(`${OURS}${id}`);
   }
@@ -161,7 +161,7 @@ async function describeFeatures(command: CommandRun): Promise<void> {
   });
 }
 
-async function refusals(command: CommandRun): Promise<void> {
+async function rejections(command: CommandRun): Promise<void> {
   await command.feature("refuse to touch an active group", async () => {
     for (const name of ["live", "newer"]) {
       const args = ["--to-earliest", "--execute", "--topic", "cmd-a"];

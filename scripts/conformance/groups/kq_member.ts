@@ -103,18 +103,18 @@ export class KqMembers implements GroupClient {
     argument: GroupOperations[Name][0],
   ): Promise<GroupOperations[Name][1]> {
     const { member: name } = argument as { readonly member: string };
-    let answer: MemberView | null;
+    let response: MemberView | null;
     if (operation === "join") {
       const options = argument as MemberOptions;
       this.#members.set(name, new KqMember(this.#bootstrap, options));
-      answer = null;
+      response = null;
     } else if (operation === "look") {
-      answer = this.#members.get(name)!.look();
+      response = this.#members.get(name)!.look();
     } else if (operation === "leave") {
       const member = this.#members.get(name)!;
       this.#members.delete(name);
-      answer = await member.leave();
+      response = await member.leave();
     } else throw new UnsupportedError(`has no operation ${operation}`);
-    return answer as GroupOperations[Name][1];
+    return response as GroupOperations[Name][1];
   }
 }

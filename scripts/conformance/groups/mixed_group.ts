@@ -131,10 +131,10 @@ class MixedRun {
         const held = await this.#heldNow();
         const isShared = holdAll(PARTITIONS)(held) &&
           held.every((row) => row.length === each);
-        if (!isShared) return { held, told: [] };
-        return { held, told: await this.#toldByCoordinator() };
+        if (!isShared) return { held, reported: [] };
+        return { held, reported: await this.#coordinatorAssignments() };
       },
-      ({ held, told }) => sorted(held) === sorted(told),
+      ({ held, reported }) => sorted(held) === sorted(reported),
       `the assignment of ${names}`,
     );
   }
@@ -159,7 +159,7 @@ class MixedRun {
     }));
   }
 
-  async #toldByCoordinator(): Promise<(readonly number[])[]> {
+  async #coordinatorAssignments(): Promise<(readonly number[])[]> {
     const [{ value }] = await this.#feeder.admin.describeGroups([
       this.#ledger.topic,
     ]);

@@ -272,7 +272,7 @@ async function account(
   const sent = await allSent(run, topic);
   await waitForValue(
     async () => {
-      const { out } = await run.tools.answer(GROUP_COMMAND, [
+      const { out } = await run.tools.respond(GROUP_COMMAND, [
         ...["--bootstrap-server", run.bootstrap, "--describe"],
         ...["--group", group],
       ]);

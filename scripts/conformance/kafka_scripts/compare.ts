@@ -9,7 +9,7 @@
 import { waitUntil } from "../../../core/testing/wait_until.ts";
 import { KraftCluster } from "../../harness/brokers/kraft_cluster.ts";
 import { KAFKA_4, SMALL_JVM } from "../../harness/java/apache_kafka.ts";
-import { JavaTools, type ToolAnswer } from "../../harness/java/java_tools.ts";
+import { JavaTools, type ToolResult } from "../../harness/java/java_tools.ts";
 import { UnavailableError } from "../../harness/unavailable.ts";
 import { CASES, type ScriptCase, TOOLS } from "./cases.ts";
 
@@ -19,7 +19,7 @@ type Runner = (
   script: string,
   args: string[],
   stdin: string,
-) => Promise<ToolAnswer>;
+) => Promise<ToolResult>;
 
 const runKq: Runner = async (script, args, stdin) => {
   const child = new Deno.Command(Deno.env.get("KQ") ?? "scripts/kq", {
@@ -89,7 +89,7 @@ async function startMember(tools: JavaTools, bootstrap: string): Promise<void> {
   await waitUntil(
     async () =>
       / 5 +5 +0 /.test(
-        (await tools.answer(classOf("consumer-groups"), [
+        (await tools.respond(classOf("consumer-groups"), [
           ...server,
           "--describe",
         ])).out,
@@ -120,7 +120,7 @@ async function compare(tools: JavaTools, directory: string): Promise<number> {
     ? cluster.startKafka()
     : cluster.startKq());
   const runKafka: Runner = (script, args, stdin) =>
-    tools.answer(classOf(script), args, stdin);
+    tools.respond(classOf(script), args, stdin);
   const place = { bootstrap: cluster.bootstrap, directory };
   let failedCount = 0;
   for (const each of CASES) {

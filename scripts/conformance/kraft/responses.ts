@@ -41,7 +41,7 @@ async function call(
   const timer = setTimeout(() => client.io.close(), RESPONSE_TIMEOUT_MS);
   try {
     const id = await client.send({ ...request, key }, version, full);
-    return await client.answer({ ...response, key }, version, id).catch(() =>
+    return await client.respond({ ...response, key }, version, id).catch(() =>
       null
     );
   } finally {

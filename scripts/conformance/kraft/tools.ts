@@ -80,7 +80,7 @@ async function check(
 ) {
   let text = "";
   const matches = async () => {
-    const { out, err } = await tools.answer(tool, args);
+    const { out, err } = await tools.respond(tool, args);
     return expected.test(text = out + err);
   };
   const isOk = await matches() || await pollUntil(matches, { timeoutMs });

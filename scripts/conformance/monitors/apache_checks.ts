@@ -76,10 +76,14 @@ export const besideApache: Check = async (stage) => {
   const ours = [...await dump(stage.coordinator.jmx, stage.broker.jmx)].filter((
     [key],
   ) => !NOT_COMPARED.test(key));
-  const different = ours.filter(([key, told]) => theirs.get(key) !== told);
+  const different = ours.filter(([key, reported]) =>
+    theirs.get(key) !== reported
+  );
   ok(
     different.length === 0,
-    different.map(([key, told]) => `${key}: ${told}, theirs ${theirs.get(key)}`)
+    different.map(([key, reported]) =>
+      `${key}: ${reported}, theirs ${theirs.get(key)}`
+    )
       .join("\n"),
   );
   ok(ours.length > 1000);

@@ -64,12 +64,12 @@ async function compared(
   const theirs = [...await samplesAt(port)].filter(([key]) => wanted.test(key));
   const after = await samplesAt(stage.broker.http, query);
   // Since 1.0, jmx_exporter ends the name of each counter so, whatever its rule says.
-  const told = new Map(
+  const reported = new Map(
     theirs.map((
       [key, value],
     ) => [key.replace("_count_total", "_count"), value]),
   );
-  const different = [...told].filter(([key, value]) => {
+  const different = [...reported].filter(([key, value]) => {
     const ours = [before.get(key), after.get(key)].filter((each) =>
       each !== undefined
     );
@@ -82,8 +82,8 @@ async function compared(
     different.map(([key, value]) => `${key} ${value}, kq ${after.get(key)}`)
       .join("\n"),
   );
-  ok(told.size > 10, `only ${told.size} samples`);
-  return [...told.keys()];
+  ok(reported.size > 10, `only ${reported.size} samples`);
+  return [...reported.keys()];
 }
 
 /** The default dialect, as rules for MBeans with a `name` and up to two more keys. */

@@ -168,9 +168,9 @@ export function javaArgs(
 
 export function metricsAt(port: number, query = ""): Promise<string> {
   return eventually(async () => {
-    const answer = await fetch(`http://127.0.0.1:${port}/metrics?${query}`);
-    const text = await answer.text();
-    ok(answer.ok, text);
+    const response = await fetch(`http://127.0.0.1:${port}/metrics?${query}`);
+    const text = await response.text();
+    ok(response.ok, text);
     return text;
   });
 }

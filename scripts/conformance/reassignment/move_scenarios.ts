@@ -115,7 +115,7 @@ export const moveScenarios: readonly Scenario[] = [
     await tools.says("reassign", "--verify", ...json);
   }],
   ["refuse plans that cannot be", async (tools) => {
-    const refused: unknown[] = [
+    const rejected: unknown[] = [
       plan({ topic: "none", partition: 0, replicas: [1] }),
       plan(small(9, 1)),
       plan(small(0, 9)),
@@ -127,11 +127,11 @@ export const moveScenarios: readonly Scenario[] = [
       { version: 2, partitions: [] },
       "{",
     ];
-    for (const each of refused) {
+    for (const each of rejected) {
       const json = ["--reassignment-json-file", tools.file(each)];
       await tools.says("reassign", "--execute", ...json);
     }
-    const [unknown] = refused;
+    const [unknown] = rejected;
     const json = ["--reassignment-json-file", tools.file(unknown)];
     await tools.says("reassign", "--verify", ...json);
     await tools.says("reassign", "--cancel", ...json);

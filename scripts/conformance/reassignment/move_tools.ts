@@ -150,7 +150,7 @@ export class MoveTools {
     });
     const { cluster } = admin;
     try {
-      const answer = await cluster.callController(MOVE, {
+      const response = await cluster.callController(MOVE, {
         topics: [{
           name,
           partitions: wanted.map(([partitionIndex, replicas]) => ({
@@ -162,7 +162,7 @@ export class MoveTools {
         deadlineMs: cluster.deadline(),
         errorCodes: ({ errorCode }) => [errorCode],
       });
-      const rows = answer.responses.flatMap(({ partitions }) => partitions)
+      const rows = response.responses.flatMap(({ partitions }) => partitions)
         .toSorted((a, b) => a.partitionIndex - b.partitionIndex)
         .map(({ partitionIndex, errorCode, errorMessage }) =>
           spokenLines(
@@ -190,7 +190,7 @@ export class MoveTools {
 
   async #call(tool: keyof typeof TOOLS, args: readonly string[]) {
     const all = ["--bootstrap-server", this.bootstrap, ...args];
-    const { code, out, err } = await this.#tools.answer(TOOLS[tool], all);
+    const { code, out, err } = await this.#tools.respond(TOOLS[tool], all);
     return { code, lines: spokenLines(`${out}\n${err}`, this.#work) };
   }
 }

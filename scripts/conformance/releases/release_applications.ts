@@ -31,12 +31,12 @@ function querying(scene: CommandScene): Promise<void> {
     ...["--state-dir", `${scene.work}/sql`],
     ...["--set", "auto.offset.reset=earliest"],
   ], async () => {
-    const answer = await fetch(`http://${address}/ksql`, {
+    const response = await fetch(`http://${address}/ksql`, {
       method: "POST",
       headers: { "content-type": "application/json" },
       body: JSON.stringify({ ksql }),
     });
-    strictEqual(answer.status, 200, await answer.text());
+    strictEqual(response.status, 200, await response.text());
     const read = await scene.kq(["consume", "LARGE", "--until-end"]);
     strictEqual(read, '{"N":4}\n');
   });

@@ -27,8 +27,8 @@ Deno.test("isOlder() counts by number, and kq as newer than all", () => {
 Deno.test("releaseCell() passes what works, and what a command refuses by its release", () => {
   const old = "0.10.2.2";
   strictEqual(releaseCell(LATE, "1.1.1", null).outcome, "pass");
-  const refused = releaseCell(LATE, old, says("0.11"));
-  deepStrictEqual([refused.outcome, refused.limit], ["pass", "0.11"]);
+  const rejected = releaseCell(LATE, old, says("0.11"));
+  deepStrictEqual([rejected.outcome, rejected.limit], ["pass", "0.11"]);
   const own = new Error(
     "it cannot be asked: it is not a kq broker (by itself)",
   );

@@ -13,8 +13,8 @@ import { AclStore } from "../../../core/platform/security/acl/acl_store.ts";
 import { operationsOf } from "../../../core/platform/security/acl/rule.ts";
 import type { RulesAbout } from "../../../core/platform/security/acl/rule_book.ts";
 import {
-  type AccessAnswers,
   type AccessRequest,
+  type AccessResults,
   askAll,
   askers,
   brokerRequests,
@@ -31,11 +31,11 @@ import {
 } from "../../harness/ensemble/ensemble_process.ts";
 import { kafkaClassPath, toolArgs } from "../../harness/java/apache_kafka.ts";
 import type { Cell } from "../report/cell.ts";
-import { compareTools, toolAnswers } from "./access_tools.ts";
+import { compareTools, toolResults } from "./access_tools.ts";
 
 export const ACCESS = "access control";
 
-const ANSWERS_FILE = new URL(
+const RESULTS_FILE = new URL(
   "../../../testdata/conformance/access_answers.json",
   import.meta.url,
 );
@@ -77,12 +77,12 @@ export async function runAccess(
     for (const name of ["kafka", "kq"] as const) {
       progress(`  ${name}`);
       const coordinator = `127.0.0.1:${zookeeper.clientPort}`;
-      sides.push(await answersOf({ name, coordinator, work, classPath }));
+      sides.push(await resultsOf({ name, coordinator, work, classPath }));
     }
-    const [{ answers: kafka }, { answers: kq }] = sides;
+    const [{ results: kafka }, { results: kq }] = sides;
     if (isRecording) {
       const text = JSON.stringify(kafka, null, 1) + "\n";
-      await Deno.writeTextFile(ANSWERS_FILE, text);
+      await Deno.writeTextFile(RESULTS_FILE, text);
     }
     const tools = compareTools(
       "AclCommand and ConfigCommand",
@@ -115,11 +115,11 @@ export async function runAccess(
 
 /** What one broker has said. */
 interface Side {
-  readonly answers: AccessAnswers;
+  readonly results: AccessResults;
   readonly tools: ReadonlyMap<string, readonly string[]>;
 }
 
-async function answersOf({ name, coordinator, work, classPath }: {
+async function resultsOf({ name, coordinator, work, classPath }: {
   readonly name: "kafka" | "kq";
   readonly coordinator: string;
   readonly work: string;
@@ -171,16 +171,16 @@ async function answersOf({ name, coordinator, work, classPath }: {
     for (const each of OWNERS) await rules.store.change(each, () => each.rules);
     await broker.start();
     await prepare(await connectTo("127.0.0.1", broker.port));
-    const answers: Record<string, AccessAnswers[string]> = {};
+    const results: Record<string, AccessResults[string]> = {};
     for (const asker of Object.keys(askers)) {
       const their = rulesOf(asker, { principal: ANONYMOUS, host: ASKERS_HOST });
       await change(their, true);
       const client = await connectTo("::1", askersPort);
-      answers[asker] = await askAll(client, requests);
+      results[asker] = await askAll(client, requests);
       client.io.close();
       await change(their, false);
     }
-    return { answers, tools: await toolAnswers(classPath, broker.port) };
+    return { results, tools: await toolResults(classPath, broker.port) };
   } finally {
     await rules.close();
     await broker.end("SIGTERM");
@@ -200,7 +200,7 @@ async function openRules(host: Host, coordinator: string, name: string) {
   const store = await AclStore.open({
     znodes,
     clock: host.clock,
-    trace: console.error,
+    logger: console.error,
     onFailure: console.error,
   });
   const close = () => {

@@ -58,23 +58,23 @@ const LINES: readonly (readonly [mainClass: string, args: string])[] = [
 ];
 
 /** What the tools say, by command line; the order of lines is nobody's. */
-export async function toolAnswers(
+export async function toolResults(
   classPath: string,
   port: number,
 ): Promise<Map<string, string[]>> {
-  const answers = new Map<string, string[]>();
+  const responses = new Map<string, string[]>();
   for (const [mainClass, text] of LINES) {
     const args = [
       "--bootstrap-server",
       `127.0.0.1:${port}`,
       ...text.split(" "),
     ];
-    answers.set(
+    responses.set(
       `${mainClass} ${text}`,
       await toolLines(classPath, mainClass, args),
     );
   }
-  return answers;
+  return responses;
 }
 
 /** The exit code of one call, and its lines in the order of the alphabet. */

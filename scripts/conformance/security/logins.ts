@@ -30,7 +30,7 @@ const Said = {
     /invalid (username or password|credentials)|invalid_token|current SASL state/i,
   noTrust: /certificate|PKIX|handshake failed/i,
   /** By an alert or a bare close: kq has no alert for a certificate that it does not trust. */
-  sentAway:
+  disconnected:
     /certificate|SslAuthentication|closed|disconnect|reset|EOF|pipe|brokers are down|not present in metadata/i,
 };
 
@@ -50,9 +50,9 @@ function casesOf({ work }: LoginSite, noLogin: RegExp): Case[] {
     showing("alice", Said.written),
     showing("bob", Said.noRight),
     ...["expired", "early", "foreign"].map((name) =>
-      showing(name, Said.sentAway)
+      showing(name, Said.disconnected)
     ),
-    { name: "none", expected: Said.sentAway },
+    { name: "none", expected: Said.disconnected },
     {
       ...showing("alice", Said.noTrust),
       name: "trusting another",

@@ -77,7 +77,7 @@ export class LoginSite {
       cert: server.chain,
       key: server.privateKey,
       onListen: () => {},
-    }, (request) => Response.json(this.#answer(request)));
+    }, (request) => Response.json(this.#respond(request)));
   }
 
   /** Gives its keys to a GET, and a token to a POST. */
@@ -180,7 +180,7 @@ export class LoginSite {
     };
   }
 
-  #answer({ method, headers }: Request): object {
+  #respond({ method, headers }: Request): object {
     if (method === "GET") {
       return {
         keys: [{ ...this.#key.publicKey.export({ format: "jwk" }), kid: "1" }],

@@ -48,7 +48,7 @@ const LINES = [
 
 const ID_AND_SECRET = /^([\w-]{22}) +([\w+/]{86}==)/m;
 
-async function answersOf(site: LoginSite, { addressOf }: Side) {
+async function resultsOf(site: LoginSite, { addressOf }: Side) {
   const classPath = (await kafkaClassPath())!;
   const reload = await runCommand([
     "broker",
@@ -56,7 +56,7 @@ async function answersOf(site: LoginSite, { addressOf }: Side) {
     "-b",
     addressOf("PLAINTEXT"),
   ]);
-  const answers = new Map([["kq broker reload", [
+  const responses = new Map([["kq broker reload", [
     `${reload.exitCode}`,
     reload.stdout,
   ]]]);
@@ -87,7 +87,7 @@ async function answersOf(site: LoginSite, { addressOf }: Side) {
     ]);
     const [, user, password] = ID_AND_SECRET.exec(said.join("\n")) ?? [];
     if (user !== undefined) token = { user, password };
-    answers.set(
+    responses.set(
       `${who}: ${text}`,
       said.map((line) =>
         line.replace(token.user, "ID").replace(token.password, "SECRET")
@@ -95,7 +95,7 @@ async function answersOf(site: LoginSite, { addressOf }: Side) {
       ).sort(),
     );
   }
-  return answers;
+  return responses;
 }
 
 /** @param sides Apache Kafka, then kq. */
@@ -104,11 +104,11 @@ export async function compareLoginTools(
   sides: readonly Side[],
   progress: (text: string) => void,
 ) {
-  const answers = [];
-  for (const side of sides) answers.push(await answersOf(site, side));
+  const responses = [];
+  for (const side of sides) responses.push(await resultsOf(site, side));
   return compareTools(
     "DelegationTokenCommand and ConfigCommand",
-    answers,
+    responses,
     progress,
   );
 }

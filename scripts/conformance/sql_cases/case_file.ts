@@ -29,7 +29,7 @@ export interface Case {
   readonly inputs: readonly CaseRecord[];
   readonly outputs: readonly CaseRecord[];
   /** Set where the last statement has to fail. */
-  readonly isRefused: boolean;
+  readonly isRejected: boolean;
   /** The class and the message of the expected error. */
   readonly expectedError: string;
   readonly properties: ReadonlyMap<string, string>;
@@ -80,7 +80,7 @@ function toCase(
     statements: (test.statements as readonly string[]).map(filled),
     inputs: (test.inputs ?? []) as unknown as readonly CaseRecord[],
     outputs: (test.outputs ?? []) as unknown as readonly CaseRecord[],
-    isRefused: test.expectedException !== undefined ||
+    isRejected: test.expectedException !== undefined ||
       test.expectedError !== undefined,
     expectedError: [error?.type, error?.message, error?.causeMessage].join(" "),
     properties: new Map(

@@ -25,8 +25,8 @@ export function expectedProtoRow(item: Fields): Fields {
 }
 
 /** A server's answer, read by nothing but the schema in it. */
-export function protoRows(answer: string): Fields[] {
-  const items = JSON.parse(answer);
+export function protoRows(response: string): Fields[] {
+  const items = JSON.parse(response);
   // The text format has maps as lists of entries, and bytes as text.
   const text = items[0].header.protoSchema.replaceAll("Entry ", "Pair ")
     .replaceAll(" bytes ", " string ");

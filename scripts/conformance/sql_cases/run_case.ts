@@ -33,16 +33,16 @@ const PASSED: Outcome = { kind: "passed" };
 export function runCase(test: Case): Outcome {
   try {
     const reason = attempt(test);
-    if (test.isRefused) {
-      return reason === null || !("refusal" in reason)
+    if (test.isRejected) {
+      return reason === null || !("rejection" in reason)
         ? { kind: "failed", reason: "it has to be refused" }
-        : judgeRejection(test, reason.refusal);
+        : judgeRejection(test, reason.rejection);
     }
     if (reason === null) return PASSED;
     return {
       kind: "failed",
-      reason: "refusal" in reason
-        ? `refused: ${reason.refusal}`
+      reason: "rejection" in reason
+        ? `refused: ${reason.rejection}`
         : reason.difference,
     };
   } catch (error) {
@@ -50,7 +50,7 @@ export function runCase(test: Case): Outcome {
   }
 }
 
-type Fault = { readonly refusal: string } | { readonly difference: string };
+type Fault = { readonly rejection: string } | { readonly difference: string };
 
 function attempt(test: Case): Fault | null {
   const catalog = new Catalog();
@@ -70,7 +70,7 @@ function attempt(test: Case): Fault | null {
           const record = insertValues(statement, sink, scope, 0);
           inserted.push({ topic: sink.topic, record });
         } else if (apply(statement, catalog, surroundings) === null) {
-          return { refusal: `${statement.kind} is none for kept queries` };
+          return { rejection: `${statement.kind} is none for kept queries` };
         }
       }
     }
@@ -83,18 +83,18 @@ function attempt(test: Case): Fault | null {
     }));
     for (const { plan } of catalog.queries.values()) checkJoins(plan, topics);
   } catch (error) {
-    if (error instanceof SqlError) return { refusal: error.message };
+    if (error instanceof SqlError) return { rejection: error.message };
     throw error;
   }
-  const difference = test.isRefused ? null : checkSources(test, catalog);
+  const difference = test.isRejected ? null : checkSources(test, catalog);
   if (difference !== null) return { difference };
   // A few are refused by a record, not by a statement.
   try {
     const fault = runQueries(test, catalog, surroundings, inserted);
     const { last } = surroundings.misfits;
-    return test.isRefused && last !== null ? { refusal: last } : fault;
+    return test.isRejected && last !== null ? { rejection: last } : fault;
   } catch (error) {
-    if (test.isRefused) return { refusal: (error as Error).message };
+    if (test.isRejected) return { rejection: (error as Error).message };
     throw error;
   }
 }

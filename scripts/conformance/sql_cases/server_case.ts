@@ -27,29 +27,29 @@ const PASSED: Outcome = { kind: "passed" };
 
 export async function runServerCase(test: Case): Promise<Outcome> {
   try {
-    const answers = new Answers(test);
-    const refusal = await answers.run();
-    if (test.isRefused) {
-      return refusal === null
+    const responses = new Results(test);
+    const rejection = await responses.run();
+    if (test.isRejected) {
+      return rejection === null
         ? { kind: "failed", reason: "it has to be refused" }
-        : judgeRejection(test, refusal);
+        : judgeRejection(test, rejection);
     }
-    const reason = refusal === null
-      ? answers.difference()
-      : `refused: ${refusal}`;
+    const reason = rejection === null
+      ? responses.difference()
+      : `refused: ${rejection}`;
     return reason === null ? PASSED : { kind: "failed", reason };
   } catch (error) {
     return { kind: "failed", reason: `crashed: ${(error as Error).stack}` };
   }
 }
 
-class Answers {
+class Results {
   readonly #test: Case;
   readonly #cluster = new MemoryCluster();
   readonly #engine: Engine;
   readonly #routes: Routes;
   /** Each as the cases have them: `admin` or `query`. */
-  readonly #answers: Fields[] = [];
+  readonly #results: Fields[] = [];
   #isFed = false;
 
   constructor(test: Case) {
@@ -75,19 +75,19 @@ class Answers {
     const isQuery = (text: string) => /^\s*(SELECT|PRINT)/i.test(text);
     const first = statements.findIndex(isQuery);
     const later = first < 0 ? [] : statements.slice(first);
-    let refusal = await this.#admin(
+    let rejection = await this.#admin(
       statements.slice(0, statements.length - later.length),
     );
-    if (refusal === null && !isLive) this.#feed();
+    if (rejection === null && !isLive) this.#feed();
     for (const text of later) {
-      refusal ??= isQuery(text)
+      rejection ??= isQuery(text)
         ? await this.#query(text, JSON_TYPE)
         : await this.#admin([text]);
     }
     for (const text of asksProtobuf ? later.filter(isQuery) : []) {
-      refusal ??= await this.#query(text, PROTOBUF_TYPE);
+      rejection ??= await this.#query(text, PROTOBUF_TYPE);
     }
-    return refusal;
+    return rejection;
   }
 
   /** Topics have 4 partitions, or 1 where the case lists them without a number. */
@@ -124,7 +124,7 @@ class Answers {
     );
     if (status !== 200) return text;
     const entities = parseExact(text) as readonly Json[];
-    this.#answers.push(...entities.map((admin) => ({ admin })));
+    this.#results.push(...entities.map((admin) => ({ admin })));
     return null;
   }
 
@@ -137,7 +137,7 @@ class Answers {
       () => this.#feed(),
     );
     if (status !== 200 || text.includes('"errorMessage"')) return text;
-    this.#answers.push({
+    this.#results.push({
       query: accept === PROTOBUF_TYPE ? protoRows(text) : parseExact(text),
     });
     return null;
@@ -146,7 +146,7 @@ class Answers {
   difference(): string | null {
     const { responses, outputs } = this.#test;
     for (const [index, expected] of (responses ?? []).entries()) {
-      const actual = this.#answers[index];
+      const actual = this.#results[index];
       if (actual === undefined) return `there is no answer ${index}`;
       const rows = expected.query as readonly Fields[] ??
         (expected.queryProto as readonly Fields[])?.map(expectedProtoRow);

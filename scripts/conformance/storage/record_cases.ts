@@ -336,7 +336,7 @@ const differencesAfterStream: { readonly [codec: string]: string } = {
   snappy: NO_NAME,
   zstd: NO_NAME,
 };
-const MADE_ANEW =
+const RECREATED =
   "kq writes it anew in the form that Java's clients read, Apache Kafka refuses it without a name";
 
 function strange(): RecordCase[] {
@@ -399,7 +399,7 @@ function strange(): RecordCase[] {
     one("gzip: inner offsets of 0", wrapperOfZeros(), {}, { version: 2 }),
     one("snappy without framing", around("snappy", rawSnappy())),
     one("lz4 of linked blocks", around("lz4", lz4Frame(0x40)), {}, {
-      differs: MADE_ANEW,
+      differs: RECREATED,
     }),
     one("lz4 with a content checksum", around("lz4", lz4Frame(0x64))),
     one("lz4 with block checksums", around("lz4", lz4Frame(0x70, true))),
@@ -407,7 +407,7 @@ function strange(): RecordCase[] {
       "lz4 with the header of magic 0",
       around("lz4", compress("lz4", plain, { legacyLz4: true })),
       {},
-      { differs: MADE_ANEW },
+      { differs: RECREATED },
     ),
     one(
       "a delete horizon",

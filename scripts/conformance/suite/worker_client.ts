@@ -22,7 +22,7 @@ import {
   UnsupportedError,
 } from "./client.ts";
 
-interface Answer {
+interface Reply {
   readonly result?: unknown;
   readonly error?: string;
   readonly unsupported?: string;
@@ -54,20 +54,20 @@ export class WorkerClient implements Client, GroupClient, TransactionClient {
     operation: Name,
     argument: TransactionOperations[Name][0],
   ): Promise<TransactionOperations[Name][1]> {
-    const answer = await this.#ask(operation, argument);
-    return answer as TransactionOperations[Name][1];
+    const response = await this.#ask(operation, argument);
+    return response as TransactionOperations[Name][1];
   }
 
   async #ask(operation: string, argument: unknown): Promise<unknown> {
     const line = await this.#process.ask(
       JSON.stringify({ operation, argument }),
     );
-    const answer: Answer = JSON.parse(line);
-    if (answer.unsupported !== undefined) {
-      throw new UnsupportedError(answer.unsupported);
+    const reply: Reply = JSON.parse(line);
+    if (reply.unsupported !== undefined) {
+      throw new UnsupportedError(reply.unsupported);
     }
-    if (answer.error !== undefined) throw new Error(answer.error);
-    return answer.result;
+    if (reply.error !== undefined) throw new Error(reply.error);
+    return reply.result;
   }
 
   close(): Promise<void> {

@@ -43,7 +43,7 @@ async function observe(
 ): Promise<Map<string, string>> {
   const facts = new Map<string, string>();
   const tool = (name: string, ...args: string[]) =>
-    tools.answer(name, ["--bootstrap-server", bootstrap, ...args]);
+    tools.respond(name, ["--bootstrap-server", bootstrap, ...args]);
   const outcome = ({ out, err }: { out: string; err: string }) => {
     if (/InvalidConfigurationException/.test(out + err)) return "rejected";
     if (/exception/i.test(out + err)) throw new Error(out + err);

@@ -25,7 +25,7 @@ import {
   txnOffsetCommitRequest,
   txnOffsetCommitResponse,
 } from "../../../core/platform/wire/kafka/messages/txn_offset_commit.ts";
-import { nameOf, settled } from "./settled_answer.ts";
+import { nameOf, settled } from "./settled_response.ts";
 
 const PRODUCE = exchange(produceRequest, produceResponse);
 const ADD_OFFSETS = exchange(addOffsetsToTxnRequest, addOffsetsToTxnResponse);
@@ -89,7 +89,7 @@ export class TransactionContents {
               partitionData: [{ index: partition, records }],
             }],
           }),
-        (answer) => answer.responses[0].partitionResponses[0].errorCode,
+        (response) => response.responses[0].partitionResponses[0].errorCode,
       );
     if (errorCode === 0) {
       this.#sequences.set(key, Math.max(next, baseSequence + 1));
@@ -109,7 +109,7 @@ export class TransactionContents {
           ...producer,
           groupId: groupOf(transactionalId),
         }),
-      (answer) => answer.errorCode,
+      (response) => response.errorCode,
     );
     return nameOf(errorCode);
   }
@@ -134,7 +134,7 @@ export class TransactionContents {
             }],
           }],
         }),
-      (answer) => answer.topics[0].partitions[0].errorCode,
+      (response) => response.topics[0].partitions[0].errorCode,
     );
     return nameOf(errorCode);
   }

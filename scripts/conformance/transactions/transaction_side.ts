@@ -31,7 +31,7 @@ import {
   initProducerIdResponse,
 } from "../../../core/platform/wire/kafka/messages/init_producer_id.ts";
 import type { RunningBroker } from "../../harness/brokers/single_broker.ts";
-import { nameOf, settled } from "./settled_answer.ts";
+import { nameOf, settled } from "./settled_response.ts";
 import { type Producer, TransactionContents } from "./transaction_contents.ts";
 
 const INIT = exchange(initProducerIdRequest, initProducerIdResponse);
@@ -253,7 +253,7 @@ export class TransactionSide {
     { version, timeoutMs }: Step & { do: "init" },
     known: Producer,
   ): Promise<string> {
-    const answer = await settled(
+    const response = await settled(
       () =>
         this.#connection.sendAs(INIT, version, {
           transactionalId,
@@ -262,7 +262,7 @@ export class TransactionSide {
         }),
       ({ errorCode }) => errorCode,
     );
-    const { errorCode, producerId, producerEpoch } = answer;
+    const { errorCode, producerId, producerEpoch } = response;
     if (errorCode === 0) {
       const given = this.#given.get(transactionalId) ?? [];
       given.push({ producerId, producerEpoch });
@@ -286,11 +286,11 @@ export class TransactionSide {
         v3AndBelowProducerEpoch: producerEpoch,
         v3AndBelowTopics: [{ name: TOPIC, partitions: [...partitions] }],
       });
-    const answer = await settled(
+    const response = await settled(
       send,
       (each) => resultsOf(each)[0].partitionErrorCode,
     );
-    return partitionCodes(resultsOf(answer));
+    return partitionCodes(resultsOf(response));
   }
 
   async #end(
@@ -305,7 +305,7 @@ export class TransactionSide {
           ...producer,
           committed: isCommit,
         }),
-      (answer) => answer.errorCode,
+      (response) => response.errorCode,
     );
     return nameOf(errorCode);
   }
@@ -327,11 +327,11 @@ export class TransactionSide {
           topics: [{ name: TOPIC, partitions: [...partitions] }],
         }],
       });
-    const answer = await settled(
+    const response = await settled(
       send,
       (each) => resultsOf(each)[0].partitionErrorCode,
     );
-    return partitionCodes(resultsOf(answer));
+    return partitionCodes(resultsOf(response));
   }
 
   async #describeAll(

@@ -381,12 +381,12 @@ class ClientRun {
   async #sendStaleOffsets(): Promise<void> {
     const topic = `${this.#prefix}-stale`;
     await this.#feeder.topic(topic, 1);
-    const answer = await this.#client.askTransaction("sendStaleOffsets", {
+    const response = await this.#client.askTransaction("sendStaleOffsets", {
       transactionalId: topic,
       group: topic,
       topic,
     });
-    if (answer !== "refused") throw new Error(answer);
+    if (response !== "refused") throw new Error(response);
   }
 }
 

@@ -105,7 +105,7 @@ export class TransactionsCommand {
   /** Runs the tool; keeps nothing. */
   async call(args: readonly string[]) {
     const command = ["--bootstrap-server", this.#run.bootstrap, ...args];
-    const { code, out, err } = await this.#run.tools.answer(COMMAND, command);
+    const { code, out, err } = await this.#run.tools.respond(COMMAND, command);
     return { code, lines: tableLines(`${out}\n${err}`) };
   }
 }

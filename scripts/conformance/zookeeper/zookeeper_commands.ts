@@ -39,7 +39,7 @@ export interface CommandRow {
 }
 
 /** A refusal, which `CommandRow.check` gives back. */
-class Refused extends Error {
+class RejectedError extends Error {
   constructor(readonly ended: Ended) {
     super(`exit code ${ended.exitCode}: ${ended.stderr.trim()}`);
   }
@@ -60,7 +60,7 @@ function begin(line: readonly string[], stdin = "") {
 /** Runs a command that has to do its work. @returns What it printed. */
 async function done(line: string, { server }: Asked): Promise<string> {
   const ended = await begin([...line.split(" "), "-z", server]).ended;
-  if (ended.exitCode !== 0) throw new Refused(ended);
+  if (ended.exitCode !== 0) throw new RejectedError(ended);
   return ended.stdout;
 }
 
@@ -79,11 +79,11 @@ async function held(
     () => `"kq ${line}" does not say "${word}"`,
     WAIT,
   );
-  if (early !== null) throw new Refused(early);
+  if (early !== null) throw new RejectedError(early);
   await meanwhile(process);
   process.signal("SIGTERM");
   const result = await ended;
-  if (result.exitCode !== 0) throw new Refused(result);
+  if (result.exitCode !== 0) throw new RejectedError(result);
   return result.stdout;
 }
 
@@ -98,7 +98,7 @@ const row = (
     try {
       await check(asked);
     } catch (error) {
-      if (error instanceof Refused) return error.ended;
+      if (error instanceof RejectedError) return error.ended;
       throw error;
     }
   },
@@ -134,9 +134,9 @@ export const COMMAND_ROWS: readonly CommandRow[] = [
     const auth = "--auth ann:secret";
     await done(`zk create /r/own mine --acl auth::cdrwa ${auth}`, asked);
     equal(await done(`zk get /r/own ${auth}`, asked), "mine");
-    const refused = await begin(["zk", "get", "/r/own", "-z", asked.server])
+    const rejected = await begin(["zk", "get", "/r/own", "-z", asked.server])
       .ended;
-    match(refused.stderr, /^kq zk get: .*NO_AUTH.*\n$/);
+    match(rejected.stderr, /^kq zk get: .*NO_AUTH.*\n$/);
   }),
   row("zk get", async (asked) => {
     const text = await done("zk get /r/a -o json", asked);
@@ -244,7 +244,7 @@ export const COMMAND_ROWS: readonly CommandRow[] = [
       () => `the broker is not ready: ${process.stderr}`,
       WAIT,
     );
-    if (early !== null) throw new Refused(early);
+    if (early !== null) throw new RejectedError(early);
     const [, bootstrap] = address()!;
     try {
       for (
@@ -257,7 +257,7 @@ export const COMMAND_ROWS: readonly CommandRow[] = [
       ) {
         const words = [...line.split(" "), "-b", bootstrap];
         const result = await begin(words, input).ended;
-        if (result.exitCode !== 0) throw new Refused(result);
+        if (result.exitCode !== 0) throw new RejectedError(result);
         if (output !== null) equal(result.stdout, output);
       }
     } finally {

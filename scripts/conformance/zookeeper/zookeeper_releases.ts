@@ -148,12 +148,12 @@ async function problemOf(
   const isLacking = row.since !== undefined && column !== "kq" &&
     Number(column.slice(2).split(".")[0]) < Number(row.since[0].slice(2));
   try {
-    const refused = await row.check(asked);
-    if (!refused) return isLacking ? "did what the server cannot do" : null;
-    const text = refused.stderr.trim();
+    const rejected = await row.check(asked);
+    if (!rejected) return isLacking ? "did what the server cannot do" : null;
+    const text = rejected.stderr.trim();
     const isSaid = isLacking && !text.includes("\n") &&
       row.since![1].test(text);
-    return isSaid ? "" : `exit code ${refused.exitCode}: ${text}`;
+    return isSaid ? "" : `exit code ${rejected.exitCode}: ${text}`;
   } catch (error) {
     return error instanceof Error ? error.message : String(error);
   }

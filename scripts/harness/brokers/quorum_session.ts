@@ -39,7 +39,7 @@ export class QuorumSession {
       texts,
       settings: kraftSettings(config)!,
       jaas: new Map(),
-      trace: () => {},
+      logger: () => {},
       signal: this.#stop.signal,
     });
   }

@@ -2,7 +2,7 @@
 
 import { freePorts } from "../../../core/testing/free_ports.ts";
 import { kafkaClassPath, startApacheKafka } from "../java/apache_kafka.ts";
-import { answersMetadata } from "../probe.ts";
+import { respondsToMetadata } from "../probe.ts";
 import { ManagedProcess } from "../process.ts";
 import type { Properties } from "../properties.ts";
 
@@ -134,7 +134,7 @@ export async function waitForBroker(
   try {
     await process.waitUntilReady(
       `the broker on port ${port}`,
-      () => answersMetadata(port),
+      () => respondsToMetadata(port),
       { timeoutMs, intervalMs: PROBE_INTERVAL_MS },
     );
   } catch (error) {

@@ -106,15 +106,15 @@ async function read(session: ZnodeSession): Promise<Tree> {
   const readBelow = async (path: string): Promise<void> => {
     const [{ data, stat }, acl, names] = await Promise.all([
       session.get(path).catch((error) => {
-        if (!isRefused(error)) throw error;
+        if (!isRejected(error)) throw error;
         return { data: NOT_PERMITTED, stat: NO_STAT };
       }),
       session.acl(path).catch((error) => {
-        if (!isRefused(error)) throw error;
+        if (!isRejected(error)) throw error;
         return NOT_PERMITTED;
       }),
       session.children(path).catch((error) => {
-        if (!isRefused(error)) throw error;
+        if (!isRejected(error)) throw error;
         return [];
       }),
     ]);
@@ -126,7 +126,7 @@ async function read(session: ZnodeSession): Promise<Tree> {
   return tree;
 }
 
-function isRefused(error: unknown): boolean {
+function isRejected(error: unknown): boolean {
   return error instanceof RequestFailure && error.failure === "NO_AUTH";
 }
 

@@ -74,7 +74,7 @@ export class SmallDisk {
     await Deno.writeTextFile(this.#failing, `${this.#directory}/disk`);
   }
 
-  async mend(): Promise<void> {
+  async repair(): Promise<void> {
     await Deno.remove(this.#failing);
   }
 

@@ -3,19 +3,19 @@ import { whileAlone } from "./install_lock.ts";
 
 Deno.test("whileAlone() lets one install after the other", async () => {
   const cache = `${await Deno.makeTempDir()}/new`;
-  const trace: string[] = [];
+  const logger: string[] = [];
   const install = (name: string) =>
     whileAlone(cache, async () => {
-      trace.push(`${name} begins`);
+      logger.push(`${name} begins`);
       await new Promise((done) => setTimeout(done, 20));
-      trace.push(`${name} ends`);
+      logger.push(`${name} ends`);
       return name;
     });
   const names = await Promise.all([install("a"), install("b")]);
   deepStrictEqual(names, ["a", "b"]);
-  const [first, , second] = trace.map((line) => line[0]);
+  const [first, , second] = logger.map((line) => line[0]);
   deepStrictEqual(
-    trace,
+    logger,
     [first, second].flatMap((name) => [`${name} begins`, `${name} ends`]),
   );
   await Deno.remove(`${cache}/..`, { recursive: true });

@@ -113,7 +113,7 @@ export class VerifiedProducer {
   }
 
   /** Values that the producer has given up. */
-  refused(): string[] {
+  rejected(): string[] {
     const text = Deno.readTextFileSync(this.#out);
     return [
       ...text.matchAll(/"producer_send_error".*?"value":"(\d+)"/g),

@@ -5,7 +5,7 @@ import { KAFKA_3, KAFKA_4, requireKafkaClassPath } from "./apache_kafka.ts";
 import { compileProgram } from "./compile.ts";
 
 /** What a run of a tool came to. */
-export interface ToolAnswer {
+export interface ToolResult {
   /** Its exit code; -1 while it runs. */
   readonly code: number;
   readonly out: string;
@@ -59,22 +59,22 @@ export class JavaTools {
     args: readonly string[],
     stdin = "",
   ): Promise<string> {
-    const answer = await this.answer(tool, args, stdin);
+    const result = await this.respond(tool, args, stdin);
     // Several tools end with 0 after they have printed an error.
-    const text = `${answer.err}\n${answer.out}`;
+    const text = `${result.err}\n${result.out}`;
     const failure = text.split("\n").find((line) =>
       /exception|^error/i.test(line)
     );
-    if (answer.code === 0 && failure === undefined) return answer.out;
-    throw new Error((failure ?? answer.err.trim().slice(-500)).trim());
+    if (result.code === 0 && failure === undefined) return result.out;
+    throw new Error((failure ?? result.err.trim().slice(-500)).trim());
   }
 
   /** What the tool came to, whether it failed or not. */
-  answer(
+  respond(
     tool: string,
     args: readonly string[],
     stdin = "",
-  ): Promise<ToolAnswer> {
+  ): Promise<ToolResult> {
     return this.#ask({ tool, args, stdin });
   }
 
@@ -88,20 +88,20 @@ export class JavaTools {
   }
 
   /** What a started tool has written so far. */
-  look(name: string): Promise<ToolAnswer> {
+  look(name: string): Promise<ToolResult> {
     return this.#ask({ look: name });
   }
 
   /** Ends a started tool as a signal would, and waits for that. */
-  stop(name: string): Promise<ToolAnswer> {
+  stop(name: string): Promise<ToolResult> {
     return this.#ask({ stop: name });
   }
 
-  async #ask(request: unknown): Promise<ToolAnswer> {
+  async #ask(request: unknown): Promise<ToolResult> {
     const line = JSON.stringify(request);
-    const answer = this.#last.then(() => this.#process.ask(line));
-    this.#last = answer.catch(() => {});
-    return JSON.parse(await answer);
+    const response = this.#last.then(() => this.#process.ask(line));
+    this.#last = response.catch(() => {});
+    return JSON.parse(await response);
   }
 
   close(): Promise<void> {

@@ -32,15 +32,15 @@ export async function movePartitions(
     partitionIndex,
     replicas: replicas && [...replicas],
   }));
-  const answer = await cluster.callController(MOVE_PARTITIONS, {
+  const response = await cluster.callController(MOVE_PARTITIONS, {
     bytesPerSecond,
     topics: [{ name: topic, partitions }],
   }, {
     deadlineMs: cluster.deadline(),
     errorCodes: ({ errorCode }) => [errorCode],
   });
-  const all = answer.responses.flatMap(({ partitions }) => partitions);
-  return [answer, ...all].filter(({ errorCode }) =>
+  const all = response.responses.flatMap(({ partitions }) => partitions);
+  return [response, ...all].filter(({ errorCode }) =>
     errorCode !== ErrorCode.NONE &&
     errorCode !== ErrorCode.NO_REASSIGNMENT_IN_PROGRESS
   ).map(({ errorMessage }) => `${errorMessage}`);

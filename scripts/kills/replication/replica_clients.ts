@@ -91,7 +91,7 @@ export class ReplicaClients {
       ],
       history: historyFile(directory, "reader"),
       random: random.fork(),
-      trace: () => {},
+      logger: () => {},
       backMax: 1000,
       sessionMs: 5000,
     });

@@ -30,7 +30,7 @@ interface Draw {
 }
 
 /** How long what was ended stays away, at most. */
-const AWAY_MAX_MS = 4000;
+const DOWNTIME_MAX_MS = 4000;
 const PAUSE_MAX_MS = 30_000;
 /** How long a link is cut or slow, and a disk full, at most. */
 const AILING_MAX_MS = 15_000;
@@ -80,14 +80,14 @@ function killed(
   victims: readonly ClusterBroker[],
   draw: Draw,
 ): Fault {
-  const awayMs = victims.map(() => duration(draw, AWAY_MAX_MS));
+  const downtimeMs = victims.map(() => duration(draw, DOWNTIME_MAX_MS));
   return {
     kind,
     victims,
     strike: async () => {
       await Promise.all(victims.map(async (victim, index) => {
         await victim.end("SIGKILL");
-        await pause(awayMs[index]);
+        await pause(downtimeMs[index]);
         await victim.start();
       }));
     },
@@ -96,13 +96,13 @@ function killed(
 
 function ended(draw: Draw): Fault {
   const victim = anyOf(draw);
-  const awayMs = duration(draw, AWAY_MAX_MS);
+  const downtimeMs = duration(draw, DOWNTIME_MAX_MS);
   return {
     kind: "SIGTERM",
     victims: [victim],
     strike: async (onReturn) => {
       await victim.end("SIGTERM");
-      await pause(awayMs);
+      await pause(downtimeMs);
       onReturn?.();
       await victim.start();
     },
@@ -125,13 +125,13 @@ async function coordinatorKilled(draw: Draw): Promise<Fault> {
     const leader = id === null ? anyOf(draw) : cluster.broker(id);
     return killed("kill -9 of the quorum's leader", [leader], draw);
   }
-  const awayMs = duration(draw, AWAY_MAX_MS);
+  const downtimeMs = duration(draw, DOWNTIME_MAX_MS);
   return {
     kind: "kill -9 of the coordinator",
     victims: [],
     strike: async () => {
       await cluster.killCoordinator();
-      await pause(awayMs);
+      await pause(downtimeMs);
       await cluster.startCoordinator();
     },
   };
@@ -193,7 +193,7 @@ function failed(draw: Draw): Fault {
       await victim.disk!.fail();
       await pause(ms);
       await victim.end("SIGTERM");
-      await victim.disk!.mend();
+      await victim.disk!.repair();
       await victim.start();
     },
   };

@@ -43,11 +43,11 @@ export async function measureThrottle(
   await producer.close();
   const target = Array.from({ length: PARTITIONS }, () => [2]);
   const startMs = performance.now();
-  const refused = await movePartitions(admin, TOPIC, {
+  const rejected = await movePartitions(admin, TOPIC, {
     target,
     bytesPerSecond,
   });
-  if (refused.length > 0) throw new Error(refused[0]);
+  if (rejected.length > 0) throw new Error(rejected[0]);
   while ((await standingOf(admin, TOPIC)).isMoving) await pause(50);
   return {
     byteCount: count * VALUE_BYTES,

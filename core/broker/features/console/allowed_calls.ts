@@ -2,7 +2,7 @@
 // address or a pattern, and none joins a group.
 
 import { decodeUtf8 } from "../../../platform/base/bytes.ts";
-import { HttpRefusal } from "../../../platform/http/http_answer.ts";
+import { HttpStatusError } from "../../../platform/http/http_reply.ts";
 import type { Call } from "./call.ts";
 
 interface Allowed {
@@ -59,12 +59,12 @@ export const ALLOWED_CALLS: ReadonlyMap<string, Allowed> = new Map([
   ["quota list", {}],
 ]);
 
-/** @throws {HttpRefusal} If a request's body is no call, or none that is allowed. */
+/** @throws {HttpStatusError} If a request's body is no call, or none that is allowed. */
 export function callOf(body: Uint8Array): Call & { readonly writes: boolean } {
   const { command, args, flags, input } = parse(body);
   const allowed = ALLOWED_CALLS.get(command);
   if (allowed === undefined) {
-    throw new HttpRefusal(
+    throw new HttpStatusError(
       403,
       `Only these commands run here: ${[...ALLOWED_CALLS.keys()].join(", ")}.`,
     );
@@ -72,7 +72,10 @@ export function callOf(body: Uint8Array): Call & { readonly writes: boolean } {
   const { switches = [], values = [], writesBy, changesTopic = false } =
     allowed;
   if (changesTopic && args.length !== 1) {
-    throw new HttpRefusal(403, `Here kq ${command} takes exactly one topic.`);
+    throw new HttpStatusError(
+      403,
+      `Here kq ${command} takes exactly one topic.`,
+    );
   }
   for (const [name, value] of Object.entries(flags)) {
     if (typeof value === "boolean" && switches.includes(name)) continue;
@@ -81,7 +84,7 @@ export function callOf(body: Uint8Array): Call & { readonly writes: boolean } {
       ...switches.map((each) => `"${each}": true`),
       ...values.map((each) => `"${each}": TEXT`),
     ];
-    throw new HttpRefusal(
+    throw new HttpStatusError(
       403,
       `Here kq ${command} takes ${forms.join(", ") || "no flags"}; got ${
         JSON.stringify({ [name]: value })
@@ -110,7 +113,7 @@ function parse(body: Uint8Array): Required<Call> {
   } catch {
     // Told below, as all that is no call.
   }
-  throw new HttpRefusal(
+  throw new HttpStatusError(
     400,
     'Expected JSON such as {"command": "topic describe", "args": ["orders"], "flags": {}}.',
   );

@@ -6,7 +6,7 @@
 //   POST   /api/run         runs a command, and gives its output as it comes
 
 import { decodeBase64 } from "../../../platform/base/bytes.ts";
-import { INFO, type Trace } from "../../../platform/base/trace.ts";
+import { INFO, type Logger } from "../../../platform/base/logger.ts";
 import {
   type Clock,
   HostError,
@@ -14,10 +14,10 @@ import {
 } from "../../../platform/host/host.ts";
 import type { Page } from "../../../platform/host/page.ts";
 import {
-  type HttpAnswer,
-  HttpRefusal,
-  jsonAnswer,
-} from "../../../platform/http/http_answer.ts";
+  type HttpReply,
+  HttpStatusError,
+  jsonReply,
+} from "../../../platform/http/http_reply.ts";
 import {
   expectMethod,
   type HttpRequest,
@@ -57,7 +57,7 @@ export interface ConsoleOptions extends ConsoleProgram {
   readonly mayWrite: boolean;
   readonly users: HttpUsers;
   readonly waysIn: () => readonly WayIn[];
-  readonly trace: Trace;
+  readonly logger: Logger;
 }
 
 const PAGE_HEADERS = {
@@ -75,7 +75,7 @@ export class ConsoleRoutes {
   }
 
   /** @param needsLogin False where visitors may stay anonymous. */
-  async answer(request: HttpRequest, needsLogin: boolean): Promise<HttpAnswer> {
+  async respond(request: HttpRequest, needsLogin: boolean): Promise<HttpReply> {
     try {
       if (request.path === "/api/run") {
         return await this.#run(request, needsLogin);
@@ -88,7 +88,7 @@ export class ConsoleRoutes {
       return pageFile(await this.#options.page(), request);
     } catch (error) {
       throw error instanceof HostError
-        ? new HttpRefusal(503, error.message)
+        ? new HttpStatusError(503, error.message)
         : error;
     }
   }
@@ -100,15 +100,15 @@ export class ConsoleRoutes {
   async #session(
     request: HttpRequest,
     needsLogin: boolean,
-  ): Promise<HttpAnswer> {
+  ): Promise<HttpReply> {
     const { users, brokerId, mayWrite } = this.#options;
     expectMethod(request, "GET", "POST", "DELETE");
     if (request.method === "POST") {
-      return jsonAnswer(200, { authorization: await users.logIn(request) });
+      return jsonReply(200, { authorization: await users.logIn(request) });
     }
     if (request.method === "DELETE") {
       users.logOut(request);
-      return jsonAnswer(200, {});
+      return jsonReply(200, {});
     }
     const visitor = await this.#visitor(request, needsLogin);
     const info: SessionInfo = {
@@ -120,25 +120,25 @@ export class ConsoleRoutes {
         flags: visitor.flags,
       },
     };
-    return jsonAnswer(200, info);
+    return jsonReply(200, info);
   }
 
-  async #run(request: HttpRequest, needsLogin: boolean): Promise<HttpAnswer> {
+  async #run(request: HttpRequest, needsLogin: boolean): Promise<HttpReply> {
     expectMethod(request, "POST");
     const visitor = await this.#visitor(request, needsLogin);
     if (visitor === null) throw loginNeeded(request);
     const call = callOf(request.body);
     if (call.writes && !this.#options.mayWrite) {
-      throw new HttpRefusal(
+      throw new HttpStatusError(
         403,
         "This console only reads: http.console=write (kq console --write) lets it change things.",
       );
     }
     if (call.writes && request.headers.get("x-kq") !== "1") {
-      throw new HttpRefusal(403, 'A change needs the header "x-kq: 1".');
+      throw new HttpStatusError(403, 'A change needs the header "x-kq: 1".');
     }
     if (this.#runner.isFull) {
-      throw new HttpRefusal(
+      throw new HttpStatusError(
         429,
         "The console runs too many commands at once: try again.",
       );
@@ -146,7 +146,7 @@ export class ConsoleRoutes {
     this.#runner.start();
     if (call.writes) {
       const who = JSON.stringify(visitor.user?.name ?? "ANONYMOUS");
-      this.#options.trace(
+      this.#options.logger(
         `The console runs for ${who} at ${request.peer}: ${
           commandLine({ ...call, input: undefined })
         }`,
@@ -179,9 +179,9 @@ export class ConsoleRoutes {
   }
 }
 
-function pageFile(page: Page, request: HttpRequest): HttpAnswer {
+function pageFile(page: Page, request: HttpRequest): HttpReply {
   if (!Object.hasOwn(page, request.path)) {
-    throw new HttpRefusal(
+    throw new HttpStatusError(
       404,
       "Available paths: the console at /, /metrics, /jolokia, /livez and " +
         "/readyz.",

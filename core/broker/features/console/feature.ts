@@ -1,6 +1,6 @@
 // The web console on a broker's HTTP port. Its code is loaded at the first request.
 
-import { HttpRefusal } from "../../../platform/http/http_answer.ts";
+import { HttpStatusError } from "../../../platform/http/http_reply.ts";
 import type { BrokerFeature } from "../../api/feature.ts";
 import type { ConsoleProgram, ConsoleRoutes } from "./console_routes.ts";
 
@@ -14,7 +14,7 @@ export function consoleFeature(
 ): BrokerFeature {
   return {
     start: (served) => {
-      const { config, host: { clock }, brokerId, trace } = served.broker;
+      const { config, host: { clock }, brokerId, logger } = served.broker;
       const mode = config["http.console"];
       if (mode === "off" || forConsole === undefined) return {};
       let routes: ConsoleRoutes | undefined;
@@ -23,7 +23,9 @@ export function consoleFeature(
         route: async (request, users, needsLogin) => {
           const { ConsoleRoutes } = await import("./console_routes.ts");
           const { waysIn } = await import("./broker_listeners.ts");
-          if (isStopped) throw new HttpRefusal(503, "The broker is stopping.");
+          if (isStopped) {
+            throw new HttpStatusError(503, "The broker is stopping.");
+          }
           routes ??= new ConsoleRoutes({
             ...forConsole,
             clock,
@@ -31,9 +33,9 @@ export function consoleFeature(
             mayWrite: mode === "write",
             users,
             waysIn: () => waysIn(served),
-            trace,
+            logger,
           });
-          return await routes.answer(request, needsLogin);
+          return await routes.respond(request, needsLogin);
         },
         stop: () => {
           isStopped = true;

@@ -3,7 +3,7 @@
 // event loop only forwards lines. The process starts on demand and exits after a period
 // without use.
 
-import { type Trace, WARN } from "../../../platform/base/trace.ts";
+import { type Logger, WARN } from "../../../platform/base/logger.ts";
 import { MINUTE_MS } from "../../../platform/base/units.ts";
 import type {
   ChildProcess,
@@ -22,7 +22,7 @@ const JOBS_MAX = 32;
 export interface RunnerOptions {
   readonly clock: Clock;
   readonly startAnother: Process["startAnother"];
-  readonly trace: Trace;
+  readonly logger: Logger;
 }
 
 /** The events of a job that have not been handed on yet. */
@@ -60,7 +60,7 @@ export class Runner {
     this.#child = child;
     child.ended.then((code) => {
       if (this.#child !== child) return;
-      this.#options.trace(
+      this.#options.logger(
         `The console's process has ended with code ${code}`,
         WARN,
       );
@@ -118,7 +118,7 @@ export class Runner {
   #hear(line: string): void {
     const start = /^\d+ (?=\{)/.exec(line)?.[0];
     if (start === undefined) {
-      return this.#options.trace(`The console's process: ${line}`, WARN);
+      return this.#options.logger(`The console's process: ${line}`, WARN);
     }
     const inbox = this.#inboxes.get(Number(start));
     inbox?.lines.push(line.slice(start.length));

@@ -8,7 +8,7 @@ import {
   mirrorPartitionsResponse,
 } from "../../../platform/wire/kafka/messages/mirror_partitions.ts";
 import { serve } from "../../api/context.ts";
-import { refusalOf } from "../../common/error_response.ts";
+import { rejectionOf } from "../../common/error_response.ts";
 
 let loaded: typeof import("./mirrored_partition.ts") | undefined;
 
@@ -33,7 +33,7 @@ export const mirrorPartitions = serve(
             const action = `mirror ${topic.name}-${partitionIndex}`;
             return {
               partitionIndex,
-              ...refusalOf(error, context.broker, action),
+              ...rejectionOf(error, context.broker, action),
             };
           }
         })),

@@ -56,22 +56,26 @@ interface Work {
 
 interface Action {
   /** Records are not looked into, so that the right to write them is not enough. */
-  readonly rights: readonly Operation[];
+  readonly operations: readonly Operation[];
   /** The `mirror.state` that it takes; any if omitted. */
   readonly state?: string;
   readonly run?: (work: Work) => void | Promise<void>;
 }
 
 const ACTIONS: ReadonlyMap<number, Action> = new Map<number, Action>([
-  [MirrorAction.describe, { rights: ["Describe"] }],
+  [MirrorAction.describe, { operations: ["Describe"] }],
   [MirrorAction.append, {
-    rights: ["Write", "Alter"],
+    operations: ["Write", "Alter"],
     state: "copy",
     run: append,
   }],
-  [MirrorAction.cut, { rights: ["Delete", "Alter"], state: "copy", run: cut }],
+  [MirrorAction.cut, {
+    operations: ["Delete", "Alter"],
+    state: "copy",
+    run: cut,
+  }],
   [MirrorAction.abort, {
-    rights: ["Write", "Alter"],
+    operations: ["Write", "Alter"],
     state: "closed",
     run: abort,
   }],
@@ -87,7 +91,7 @@ export async function serveMirror(
   request: MirrorPartitionsRequest,
   topic: AskedTopic,
   asked: Asked,
-  { broker, authorizer: rights }: RequestContext,
+  { broker, authorizer }: RequestContext,
 ) {
   const action = ACTIONS.get(request.action);
   if (action === undefined) {
@@ -96,13 +100,15 @@ export async function serveMirror(
       `A mirror has no action ${request.action}.`,
     );
   }
-  for (const right of action.rights) rights.need(right, "Topic", topic.name);
+  for (const right of action.operations) {
+    authorizer.need(right, "Topic", topic.name);
+  }
   const partition = broker.partitions.get(topic.name, asked.partitionIndex);
   const log = partition.leaderLog(-1);
   checkState(log, topic, action);
   if (request.action === MirrorAction.append) {
     broker.admission.admit(topic.name, asked.partitionIndex, asked.records, {
-      authorizer: rights,
+      authorizer,
       mayWriteInternal: false,
       isMirror: true,
       reviews: null,
@@ -256,7 +262,7 @@ async function cut(
       log.logEndOffset <= offset,
       "A truncated mirror topic ends where it diverged",
     );
-    broker.trace(
+    broker.logger(
       path === null ? note : `${note}. The records are kept in "${path}"`,
     );
   }

@@ -1,6 +1,6 @@
 // What the parts of tiered storage share on one broker.
 
-import type { Trace } from "../../../platform/base/trace.ts";
+import type { Logger } from "../../../platform/base/logger.ts";
 import type { BrokerConfig } from "../../../platform/config/broker/broker_config.ts";
 import { type Host, HostError } from "../../../platform/host/host.ts";
 import { CorruptFileError } from "../../../log/corrupt_file_error.ts";
@@ -19,7 +19,7 @@ export interface TieredContext {
   readonly memory: FrameMemory;
   readonly config: () => BrokerConfig;
   readonly metrics: TieredMetrics;
-  readonly trace: Trace;
+  readonly logger: Logger;
 }
 
 /** Whether an error comes from the store, a disk or the cluster, and is not a bug. */

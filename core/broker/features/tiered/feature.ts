@@ -22,7 +22,7 @@ export function tieredFeature(
   return {
     apis: [describeTieredLog],
     open: (setup) => openStore(setup, options),
-    start: ({ broker, deleted, traceOf }, store) => {
+    start: ({ broker, deleted, loggerOf }, store) => {
       const manager = new RemoteLogManager({
         host: broker.host,
         cluster: broker.cluster,
@@ -31,7 +31,7 @@ export function tieredFeature(
         metrics: broker.metrics.tiered,
         partitions: broker.partitions,
         trash: deleted,
-        trace: traceOf("logs"),
+        logger: loggerOf("logs"),
       });
       manager.start();
       return {

@@ -4,7 +4,7 @@
 // Source: KIP-405, KIP-1005, KIP-1023.
 
 import { type Int64, maxInt64 } from "../../../platform/base/int64.ts";
-import { ERROR, stackOf } from "../../../platform/base/trace.ts";
+import { ERROR, stackOf } from "../../../platform/base/logger.ts";
 import { Throttle } from "../../../log/compaction/throttle.ts";
 import type { TimestampedOffset } from "../../../log/log_search.ts";
 import type {
@@ -62,10 +62,10 @@ export class RemoteLogManager implements RemoteLogs {
 
   constructor(options: RemoteLogManagerOptions) {
     this.#options = options;
-    const { host, store, config, metrics, trace, cluster, trash } = options;
+    const { host, store, config, metrics, logger, cluster, trash } = options;
     if (store === null) return;
     const memory = new FrameMemory({ isExact: true });
-    const shared = { host, store, memory, config, metrics, trace };
+    const shared = { host, store, memory, config, metrics, logger };
     const topics = new TopicObjects(shared, cluster, trash);
     const context = {
       ...shared,
@@ -303,6 +303,6 @@ export class RemoteLogManager implements RemoteLogs {
   #report(what: string, error: unknown): void {
     if (this.#isClosed) return;
     const why = isExpected(error) ? error.message : stackOf(error);
-    this.#options.trace(`${what}: ${why}`, ERROR);
+    this.#options.logger(`${what}: ${why}`, ERROR);
   }
 }

@@ -6,7 +6,7 @@
 // earlier can then tell a deleted segment from a lost one.
 
 import { NO_BYTES } from "../../../platform/base/bytes.ts";
-import { INFO } from "../../../platform/base/trace.ts";
+import { INFO } from "../../../platform/base/logger.ts";
 import { DAY_MS } from "../../../platform/base/units.ts";
 import type { PartitionLog } from "../../../log/partition_log.ts";
 import { rulesOf } from "../../../log/retention/retention_rules.ts";
@@ -50,7 +50,7 @@ function expiredBeforeMs({ host, log }: LeaderPass): number {
 
 /** Advances the log start offset past what has expired or was deleted by an earlier leader. */
 export async function advanceStart(pass: LeaderPass): Promise<void> {
-  const { partition, log, catalog, check, trace } = pass;
+  const { partition, log, catalog, check, logger } = pass;
   const { segments, markers } = await catalog.load();
   check();
   const { earliestOffset, logStartOffset, config } = log;
@@ -74,7 +74,7 @@ export async function advanceStart(pass: LeaderPass): Promise<void> {
   const offset = Math.max(retained, Math.min(gap?.endOffset ?? 0, limit));
   if (offset <= earliestOffset) return;
   partition.deleteRecordsBefore(offset);
-  trace(
+  logger(
     `Deleted offsets ${earliestOffset} to ${
       offset - 1
     } of ${log.name} from tiered storage: ` +

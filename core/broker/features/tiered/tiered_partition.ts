@@ -6,7 +6,7 @@
 //
 // Source: KIP-405, KIP-950 (turning tiering off), KIP-1241 (copy lag).
 
-import { ERROR, INFO } from "../../../platform/base/trace.ts";
+import { ERROR, INFO } from "../../../platform/base/logger.ts";
 import { DAY_MS, MINUTE_MS } from "../../../platform/base/units.ts";
 import type { Throttle } from "../../../log/compaction/throttle.ts";
 import type { PartitionLog } from "../../../log/partition_log.ts";
@@ -135,7 +135,7 @@ export class TieredPartition implements ReadTarget {
     await step(() => this.#deleteLocal(log));
     if (error !== "") this.#log(`Tiering of ${log.name} failed: ${error}`);
     else if (this.#error !== "") {
-      this.#context.trace(`Tiering of ${log.name} works again`, INFO);
+      this.#context.logger(`Tiering of ${log.name} works again`, INFO);
     }
     this.#error = error;
     return hasCopied;
@@ -304,7 +304,7 @@ export class TieredPartition implements ReadTarget {
   }
 
   async #deleteLocal(log: PartitionLog): Promise<void> {
-    const { host, trace } = this.#context;
+    const { host, logger } = this.#context;
     const copied = this.copiedEndOffset === null ? null : this.#copied;
     if (this.partition.isLeader && copied === null) return;
     const ends = this.#expiredSegments(log).map((each) => endOf(log, each))
@@ -325,7 +325,7 @@ export class TieredPartition implements ReadTarget {
       log.config["remote.storage.enable"];
     if (!await log.remote.deleteLocalBefore(offset, isVerified)) return;
     this.#progressMs = host.clock.monotonicMs();
-    trace(
+    logger(
       `Deleted the local segments of ${log.name} before offset ${offset}: they are past local retention and verified in tiered storage`,
       INFO,
     );
@@ -356,7 +356,7 @@ export class TieredPartition implements ReadTarget {
     const nowMs = this.#context.host.clock.monotonicMs();
     if (nowMs - this.#loggedMs < LOG_AGAIN_MS) return;
     this.#loggedMs = nowMs;
-    this.#context.trace(message, ERROR);
+    this.#context.logger(message, ERROR);
   }
 }
 

@@ -2,7 +2,7 @@
 // the deletion of a topic's objects once it has left the trash.
 
 import { NO_BYTES } from "../../../platform/base/bytes.ts";
-import { INFO } from "../../../platform/base/trace.ts";
+import { INFO } from "../../../platform/base/logger.ts";
 import { HOUR_MS } from "../../../platform/base/units.ts";
 import type { PartitionLog } from "../../../log/partition_log.ts";
 import type { ClusterImage } from "../../../replication/metadata/cluster_image.ts";
@@ -112,7 +112,7 @@ export class TopicObjects {
    * can no longer be undeleted. A topic that is merely missing from the metadata stays.
    */
   async sweep(): Promise<void> {
-    const { host, store, trace } = this.#context;
+    const { host, store, logger } = this.#context;
     const { topicsById } = this.#cluster.image;
     for (const id of this.#written.keys()) {
       if (!topicsById.has(id)) this.#written.delete(id);
@@ -137,7 +137,7 @@ export class TopicObjects {
           // Without its description, what remains is never taken for a topic.
           await store.delete(`${topicFolder(topicId)}topic`);
           await deleteFolder(store, topicFolder(topicId));
-          trace(
+          logger(
             `Deleted the topic ${name} (id ${topicId}) from tiered storage`,
             INFO,
           );

@@ -14,7 +14,7 @@ import type {
 import { joinHostPort } from "../../../platform/host/node/connection.ts";
 import type { TlsServer } from "../../../platform/host/tls/tls.ts";
 import { NO_BYTES } from "../../../platform/base/bytes.ts";
-import { HttpRefusal } from "../../../platform/http/http_answer.ts";
+import { HttpStatusError } from "../../../platform/http/http_reply.ts";
 import { httpClient } from "../../../platform/http/http_client.ts";
 import { SchemaError, shortened } from "../../../processing/schemas/errors.ts";
 import { HttpRegistry } from "../../../processing/schemas/registry/http_registry.ts";
@@ -60,7 +60,7 @@ export class BrokerRegistry {
       ways: loginWays(served),
       failureDelayMs: () =>
         broker.config["connection.failed.authentication.delay.ms"],
-      trace: broker.trace,
+      logger: broker.logger,
     });
   }
 
@@ -85,7 +85,7 @@ export class BrokerRegistry {
       headers: new Map(header === null ? [] : [["authorization", header]]),
       body: NO_BYTES,
     }).catch((error) => {
-      throw error instanceof HttpRefusal
+      throw error instanceof HttpStatusError
         ? new RegistryError(error.status * 100, error.message)
         : error;
     });

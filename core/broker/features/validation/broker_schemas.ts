@@ -3,7 +3,7 @@
 import type { BrokerConfig } from "../../../platform/config/broker/broker_config.ts";
 import type { BrokerListener } from "../../../platform/config/broker/listeners.ts";
 import { registryListeners } from "../../../platform/config/broker/registry_listeners.ts";
-import type { Trace } from "../../../platform/base/trace.ts";
+import type { Logger } from "../../../platform/base/logger.ts";
 import type { HttpServer } from "../../../platform/host/http.ts";
 import type { TlsServer } from "../../../platform/host/tls/tls.ts";
 import type { BrokerRegistry } from "./broker_registry.ts";
@@ -26,9 +26,9 @@ export class BrokerSchemas {
   async listen(
     config: BrokerConfig,
     openTls: (listener: BrokerListener) => Promise<(() => TlsServer) | null>,
-    trace: Trace,
+    logger: Logger,
   ): Promise<void> {
-    for (const listener of registryListeners(config, trace)) {
+    for (const listener of registryListeners(config, logger)) {
       const { listenAsRegistry } = await import("./broker_registry.ts");
       const tls = listener.kind !== "https" ? null : await openTls({
         ...listener,

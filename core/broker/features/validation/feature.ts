@@ -4,10 +4,10 @@ import type { BrokerFeature } from "../../api/feature.ts";
 import { BrokerSchemas } from "./broker_schemas.ts";
 
 export const validationFeature: BrokerFeature<BrokerSchemas> = {
-  open: async ({ config, openTls, trace, onClose }) => {
+  open: async ({ config, openTls, logger, onClose }) => {
     const schemas = new BrokerSchemas();
     onClose(() => schemas.close());
-    await schemas.listen(config, openTls, trace);
+    await schemas.listen(config, openTls, logger);
     return schemas;
   },
   start: (served, schemas) => {

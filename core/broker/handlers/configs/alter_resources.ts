@@ -9,13 +9,13 @@ import {
   changeConfig,
   type ConfigResource,
   needConfigRight,
-  refuseRepeated,
+  rejectRepeated,
   repeatedResources,
   resourceKey,
 } from "./config_changes.ts";
 import type { RequestContext } from "../../api/context.ts";
 import type { Failure } from "../../common/error_response.ts";
-import { refusalOf } from "../../common/error_response.ts";
+import { rejectionOf } from "../../common/error_response.ts";
 
 /** A resource, and keys to change of it. */
 interface ResourceChange extends ConfigResource {
@@ -72,8 +72,7 @@ interface Call<R extends ResourceChange> {
 
 async function alterOne<R extends ResourceChange>(
   resource: R,
-  { request, context: { broker, authorizer: rights }, decide, isRepeated }:
-    Call<R>,
+  { request, context: { broker, authorizer }, decide, isRepeated }: Call<R>,
 ) {
   const { resourceType, resourceName, configs } = resource;
   const named = { resourceType, resourceName };
@@ -84,8 +83,8 @@ async function alterOne<R extends ResourceChange>(
         "Each resource must appear at most once.",
       );
     }
-    needConfigRight(rights, "AlterConfigs", resource);
-    refuseRepeated("configuration key", configs.map(({ name }) => name));
+    needConfigRight(authorizer, "AlterConfigs", resource);
+    rejectRepeated("configuration key", configs.map(({ name }) => name));
     await changeConfig(broker, resource, {
       decide: (current) => decide(resource, current),
       keys: configs.map(({ name }) => name),
@@ -94,7 +93,7 @@ async function alterOne<R extends ResourceChange>(
     return { errorCode: ErrorCode.NONE, errorMessage: null, ...named };
   } catch (error) {
     const action = `alter the configuration of "${resourceName}"`;
-    return { ...refusalOf(error, broker, action), ...named };
+    return { ...rejectionOf(error, broker, action), ...named };
   }
 }
 

@@ -87,15 +87,15 @@ export function configTarget(
  * CLUSTER_AUTHORIZATION_FAILED.
  */
 export function needConfigRight(
-  rights: Authorizer,
+  authorizer: Authorizer,
   operation: "DescribeConfigs" | "AlterConfigs",
   { resourceType, resourceName }: ConfigResource,
 ): void {
   if (resourceType === ResourceType.TOPIC) {
-    rights.need(operation, "Topic", resourceName);
+    authorizer.need(operation, "Topic", resourceName);
   } else if (resourceType === ResourceType.GROUP) {
-    rights.need(operation, "Group", resourceName);
-  } else rights.needCluster(operation);
+    authorizer.need(operation, "Group", resourceName);
+  } else authorizer.needCluster(operation);
 }
 
 /** @throws {KafkaError} INVALID_REQUEST where it is of loggers, but not of this broker's. */
@@ -239,7 +239,7 @@ function sealed(
   try {
     return withSealedPasswords(wanted, current, broker);
   } catch (error) {
-    throw refusal(error, "INVALID_REQUEST");
+    throw rejection(error, "INVALID_REQUEST");
   }
 }
 
@@ -262,7 +262,7 @@ async function checkStores(
     );
     return true;
   } catch (error) {
-    throw refusal(error, "INVALID_REQUEST");
+    throw rejection(error, "INVALID_REQUEST");
   }
 }
 
@@ -278,7 +278,7 @@ function checkOverrides(
     try {
       return checkGroupOverrides(broker.config, wanted);
     } catch (error) {
-      throw refusal(error, "INVALID_CONFIG");
+      throw rejection(error, "INVALID_CONFIG");
     }
   }
   const before = broker.configLayers;
@@ -297,7 +297,7 @@ function checkOverrides(
         },
     );
   } catch (error) {
-    throw refusal(error, "INVALID_REQUEST");
+    throw rejection(error, "INVALID_REQUEST");
   }
 }
 
@@ -318,11 +318,11 @@ export function checkTopicConfig(
       wasEnabled: /true/i.test(current.get("remote.storage.enable") ?? ""),
     });
   } catch (error) {
-    throw refusal(error, "INVALID_CONFIG");
+    throw rejection(error, "INVALID_CONFIG");
   }
 }
 
-function refusal(
+function rejection(
   error: unknown,
   errorName: "INVALID_CONFIG" | "INVALID_REQUEST",
 ): unknown {
@@ -376,7 +376,7 @@ export function repeated(names: readonly string[]): ReadonlySet<string> {
 }
 
 /** @throws {KafkaError} INVALID_REQUEST where a request is about something twice. */
-export function refuseRepeated(
+export function rejectRepeated(
   what: string,
   names: readonly string[],
 ): void {

@@ -25,13 +25,13 @@ export const allocateProducerIds = serve(
       const { firstId, count } = await broker.cluster.allocateProducerIds(
         request.brokerId,
       );
-      return answer(ErrorCode.NONE, firstId, count);
+      return respond(ErrorCode.NONE, firstId, count);
     },
-    failure: ({ errorCode }) => answer(errorCode, 0, 0),
+    failure: ({ errorCode }) => respond(errorCode, 0, 0),
   },
 );
 
-function answer(errorCode: number, firstId: number, count: number) {
+function respond(errorCode: number, firstId: number, count: number) {
   return {
     throttleTimeMs: 0,
     errorCode,

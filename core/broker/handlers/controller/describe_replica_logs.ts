@@ -9,7 +9,7 @@ import {
   describeReplicaLogsResponse,
 } from "../../../platform/wire/kafka/messages/describe_replica_logs.ts";
 import { serve } from "../../api/context.ts";
-import { refusalOf } from "../../common/error_response.ts";
+import { rejectionOf } from "../../common/error_response.ts";
 
 const NO_LOG = { logEndOffset: -1, highWatermark: -1, epochs: [] } as const;
 
@@ -34,7 +34,7 @@ export const describeReplicaLogs = serve(
           return { errorCode: ErrorCode.NONE, ...log };
         } catch (error) {
           const action = `describe the log of ${topic}-${index}`;
-          const { errorCode } = refusalOf(error, broker, action);
+          const { errorCode } = rejectionOf(error, broker, action);
           return { errorCode, ...NO_LOG };
         }
       });

@@ -14,7 +14,7 @@ import {
 import type { Broker } from "../../api/broker.ts";
 import { serve } from "../../api/context.ts";
 import { type Failure } from "../../common/error_response.ts";
-import { refusalOf } from "../../common/error_response.ts";
+import { rejectionOf } from "../../common/error_response.ts";
 
 /** `electionType` of the request. */
 const PREFERRED = 0;
@@ -96,6 +96,6 @@ async function electOne(
     return { errorCode: ErrorCode.NONE, errorMessage: null };
   } catch (error) {
     const { topic, index } = options;
-    return refusalOf(error, broker, `elect a leader of ${topic}-${index}`);
+    return rejectionOf(error, broker, `elect a leader of ${topic}-${index}`);
   }
 }

@@ -40,14 +40,14 @@ export const leaderAndIsr = serve(leaderAndIsrRequest, leaderAndIsrResponse, {
       topics: topics.map(newsOf),
     });
     await broker.partitions.creation;
-    return answer(
+    return respond(
       topics,
       apiVersion,
       (topic, state) => codeOf(broker, topic, state),
     );
   },
   failure: ({ errorCode }, request, { apiVersion }) => ({
-    ...answer(
+    ...respond(
       request === null ? [] : topicsOf(request, apiVersion),
       apiVersion,
       () => errorCode,
@@ -120,12 +120,12 @@ function codeOf(
     : ErrorCode.NONE;
 }
 
-function answer(
+function respond(
   topics: readonly TopicStates[],
   apiVersion: number,
   codeFor: (topic: TopicStates, state: PartitionState) => number,
 ): InferInput<typeof leaderAndIsrResponse> {
-  const answered = topics.map((topic) => ({
+  const responded = topics.map((topic) => ({
     topicId: topic.topicId ?? ZERO_UUID,
     partitionErrors: topic.states.map((state) => ({
       topicName: topic.name,
@@ -134,9 +134,9 @@ function answer(
     })),
   }));
   return apiVersion >= TOPIC_IDS_SINCE
-    ? { errorCode: ErrorCode.NONE, topics: answered }
+    ? { errorCode: ErrorCode.NONE, topics: responded }
     : {
       errorCode: ErrorCode.NONE,
-      partitionErrors: answered.flatMap((each) => each.partitionErrors),
+      partitionErrors: responded.flatMap((each) => each.partitionErrors),
     };
 }

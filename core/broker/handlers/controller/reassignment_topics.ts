@@ -7,7 +7,7 @@
 import type { PartitionImage } from "../../../replication/metadata/cluster_image.ts";
 import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import type { Broker } from "../../api/broker.ts";
-import { refusalOf } from "../../common/error_response.ts";
+import { rejectionOf } from "../../common/error_response.ts";
 
 interface RequestTopic {
   readonly name: string;
@@ -53,18 +53,18 @@ export async function moveTopics(
     name,
     partitions.filter(({ error }) => error === null),
   ]));
-  const refusals = await broker.cluster.moveReplicas(moves, bytesPerSecond);
+  const rejections = await broker.cluster.moveReplicas(moves, bytesPerSecond);
   return checked.map(({ name, partitions }) => {
     let place = 0;
     return {
       name,
       partitions: partitions.map(({ index, error }) => {
-        const refusal = error ?? refusals.get(name)![place++];
+        const rejection = error ?? rejections.get(name)![place++];
         return {
           partitionIndex: index,
-          ...(refusal === null
+          ...(rejection === null
             ? { errorCode: ErrorCode.NONE, errorMessage: null }
-            : refusalOf(refusal, broker, `move ${name}-${index}`)),
+            : rejectionOf(rejection, broker, `move ${name}-${index}`)),
         };
       }),
     };

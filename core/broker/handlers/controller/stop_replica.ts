@@ -78,7 +78,7 @@ async function stopOne(
   broker: Broker,
   { topicName, partitionIndex, leaderEpoch, isDeleted }: Stop,
 ): Promise<number> {
-  const { partitions, logDirs, replicas, cluster, trace } = broker;
+  const { partitions, logDirs, replicas, cluster, logger } = broker;
   if (logDirs.isOffline(topicName, partitionIndex)) {
     return ErrorCode.KAFKA_STORAGE_ERROR;
   }
@@ -94,7 +94,7 @@ async function stopOne(
   }
   if (partition.log === null) return ErrorCode.NONE;
   if (!await cluster.isReplicaLeaving(topicName, partitionIndex)) {
-    trace(
+    logger(
       `Refused to delete ${topicName}-${partitionIndex}: the metadata in the ` +
         "coordinator does not mark it for deletion",
     );

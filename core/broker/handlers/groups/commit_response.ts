@@ -17,11 +17,11 @@ interface CommittedPartition {
 
 /** Those partitions that there are and that the client may read, by topic; the very list where there are all. */
 export function knownPartitions<P extends CommittedPartition>(
-  { broker: { cluster }, authorizer: rights }: RequestContext,
+  { broker: { cluster }, authorizer }: RequestContext,
   topics: readonly CommittedTopic<P>[],
 ): readonly (readonly P[])[] {
   return topics.map(({ name, partitions }) => {
-    if (!rights.may("Read", "Topic", name)) return [];
+    if (!authorizer.may("Read", "Topic", name)) return [];
     const existing = cluster.image.topics.get(name)?.partitions ?? [];
     const isKnown = ({ partitionIndex }: P) =>
       existing[partitionIndex] !== undefined;
@@ -32,30 +32,30 @@ export function knownPartitions<P extends CommittedPartition>(
 /**
  * The response to all partitions of a request.
  *
- * @param rights The client's authorizer: a topic that it may not read is denied,
+ * @param authorizer The client's authorizer: a topic that it may not read is denied,
  *   whether or not it exists.
  * @param known As `knownPartitions` gives it.
  * @param codes One for each that is known, by topic.
  */
-export function answerKnown<P extends CommittedPartition>(
-  rights: Authorizer,
+export function respondToKnown<P extends CommittedPartition>(
+  authorizer: Authorizer,
   topics: readonly CommittedTopic<P>[],
   known: readonly (readonly P[])[],
   codes: readonly (readonly number[])[],
 ) {
-  return answerEach(topics, (topic, index) => {
+  return respondToEach(topics, (topic, index) => {
     const { partitions } = topics[topic];
     if (known[topic] === partitions) return codes[topic][index];
     const at = known[topic].indexOf(partitions[index]);
     if (at >= 0) return codes[topic][at];
-    return rights.may("Read", "Topic", topics[topic].name)
+    return authorizer.may("Read", "Topic", topics[topic].name)
       ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
       : ErrorCode.TOPIC_AUTHORIZATION_FAILED;
   });
 }
 
 /** The response by a code for each partition, by the places of topic and partition. */
-export function answerEach(
+export function respondToEach(
   topics: readonly CommittedTopic<CommittedPartition>[],
   codeOf: (topicIndex: number, partitionIndex: number) => number,
 ) {

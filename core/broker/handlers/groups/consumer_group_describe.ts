@@ -17,7 +17,7 @@ import {
   operationsOn,
 } from "../../auth/authorized_operations.ts";
 import { serve } from "../../api/context.ts";
-import { refusalOf } from "../../common/error_response.ts";
+import { rejectionOf } from "../../common/error_response.ts";
 
 export const consumerGroupDescribe = serve(
   consumerGroupDescribeRequest,
@@ -26,16 +26,16 @@ export const consumerGroupDescribe = serve(
     // Kafka 4's: the type of members came with version 1.
     versions: [0, 1],
     requires: "each",
-    handle: async (request, { broker, authorizer: rights }) => {
+    handle: async (request, { broker, authorizer }) => {
       const groups = await Promise.all(request.groupIds.map(async (groupId) => {
         try {
-          rights.need("Describe", "Group", groupId);
+          authorizer.need("Describe", "Group", groupId);
           const authorizedOperations = request.includeAuthorizedOperations
-            ? operationsOn(rights, "Group", groupId)
+            ? operationsOn(authorizer, "Group", groupId)
             : OPERATIONS_NOT_ASKED;
           const described = await broker.groups.consumer.describe(groupId);
           const isAllSeen = topicsOf(described).every((topic) =>
-            rights.sees("Describe", "Topic", topic)
+            authorizer.sees("Describe", "Topic", topic)
           );
           if (!isAllSeen) {
             throw new KafkaError(
@@ -46,7 +46,7 @@ export const consumerGroupDescribe = serve(
           return { ...described, authorizedOperations };
         } catch (error) {
           const action = `describe the group "${groupId}"`;
-          return undescribedGroup(groupId, refusalOf(error, broker, action));
+          return undescribedGroup(groupId, rejectionOf(error, broker, action));
         }
       }));
       return { throttleTimeMs: 0, groups };

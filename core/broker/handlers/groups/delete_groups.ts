@@ -7,15 +7,15 @@ import {
   deleteGroupsResponse,
 } from "../../../platform/wire/kafka/messages/delete_groups.ts";
 import { serve } from "../../api/context.ts";
-import { refusalOf } from "../../common/error_response.ts";
+import { rejectionOf } from "../../common/error_response.ts";
 
 export const deleteGroups = serve(deleteGroupsRequest, deleteGroupsResponse, {
   versions: [0, 3],
   requires: "each",
-  handle: async ({ groupsNames }, { broker, authorizer: rights }) => {
+  handle: async ({ groupsNames }, { broker, authorizer }) => {
     const remove = async (groupId: string) => {
       try {
-        rights.need("Delete", "Group", groupId);
+        authorizer.need("Delete", "Group", groupId);
         const shard = broker.groups.shardOf(groupId);
         if (shard.state.groups.get(groupId)?.type === "share") {
           await broker.groups.share.delete(groupId);
@@ -23,7 +23,7 @@ export const deleteGroups = serve(deleteGroupsRequest, deleteGroupsResponse, {
         return { groupId, errorCode: ErrorCode.NONE };
       } catch (error) {
         const action = `delete the group "${groupId}"`;
-        return { groupId, ...refusalOf(error, broker, action) };
+        return { groupId, ...rejectionOf(error, broker, action) };
       }
     };
     const names = [...new Set(groupsNames)];

@@ -12,7 +12,7 @@ import {
   operationsOn,
 } from "../../auth/authorized_operations.ts";
 import { serve } from "../../api/context.ts";
-import { refusalOf } from "../../common/error_response.ts";
+import { rejectionOf } from "../../common/error_response.ts";
 
 /** First version in which a group that is not there is an error. */
 const NOT_FOUND_SINCE = 6;
@@ -23,12 +23,12 @@ export const describeGroups = serve(
   {
     versions: [0, 6],
     requires: "each",
-    handle: async (request, { broker, authorizer: rights, apiVersion }) => {
+    handle: async (request, { broker, authorizer, apiVersion }) => {
       const groups = await Promise.all(request.groups.map(async (groupId) => {
         try {
-          rights.need("Describe", "Group", groupId);
+          authorizer.need("Describe", "Group", groupId);
           const authorizedOperations = request.includeAuthorizedOperations
-            ? operationsOn(rights, "Group", groupId)
+            ? operationsOn(authorizer, "Group", groupId)
             : OPERATIONS_NOT_ASKED;
           const described = await broker.groups.shardOf(groupId).run((
             state,
@@ -46,7 +46,7 @@ export const describeGroups = serve(
             : { ...dead(groupId, ErrorCode.NONE), authorizedOperations };
         } catch (error) {
           const action = `describe the group "${groupId}"`;
-          const { errorCode } = refusalOf(error, broker, action);
+          const { errorCode } = rejectionOf(error, broker, action);
           return { ...dead(groupId, errorCode), groupState: "" };
         }
       }));

@@ -1,6 +1,6 @@
 // JoinGroup (key 11): responds once all members of the group have joined.
 
-import { refusedJoin } from "../../../coordinators/groups/classic/classic_group.ts";
+import { rejectedJoin } from "../../../coordinators/groups/classic/classic_group.ts";
 import { joinGroup as join } from "../../../coordinators/groups/classic/classic_protocol.ts";
 import {
   joinGroupRequest,
@@ -20,7 +20,7 @@ export const joinGroup = serve(joinGroupRequest, joinGroupResponse, {
       context,
     ),
   failure: ({ errorCode }, request, context) =>
-    named(refusedJoin(errorCode, request?.memberId ?? ""), context),
+    named(rejectedJoin(errorCode, request?.memberId ?? ""), context),
 });
 
 /** Old versions say `""` for no name. */

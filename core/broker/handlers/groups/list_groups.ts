@@ -10,10 +10,10 @@ import { serve } from "../../api/context.ts";
 
 export const listGroups = serve(listGroupsRequest, listGroupsResponse, {
   requires: "each",
-  handle: ({ statesFilter, typesFilter }, { broker, authorizer: rights }) => {
+  handle: ({ statesFilter, typesFilter }, { broker, authorizer }) => {
     const states = filterOf(statesFilter);
     const types = filterOf(typesFilter);
-    const seesAll = rights.sees("Describe", "Cluster", CLUSTER_NAME);
+    const seesAll = authorizer.sees("Describe", "Cluster", CLUSTER_NAME);
     let errorCode: number = ErrorCode.NONE;
     const groups = [];
     for (const shard of broker.groups.shards()) {
@@ -22,7 +22,9 @@ export const listGroups = serve(listGroupsRequest, listGroupsResponse, {
       for (const group of shard.state.groups.values()) {
         const { groupId, protocolType, stateName, type } = group;
         if (!states(stateName) || !types(type)) continue;
-        if (!seesAll && !rights.sees("Describe", "Group", groupId)) continue;
+        if (!seesAll && !authorizer.sees("Describe", "Group", groupId)) {
+          continue;
+        }
         groups.push({
           groupId,
           protocolType,

@@ -6,7 +6,11 @@ import {
   offsetCommitRequest,
   offsetCommitResponse,
 } from "../../../platform/wire/kafka/messages/offset_commit.ts";
-import { answerEach, answerKnown, knownPartitions } from "./commit_response.ts";
+import {
+  knownPartitions,
+  respondToEach,
+  respondToKnown,
+} from "./commit_response.ts";
 import { type RequestContext, serve } from "../../api/context.ts";
 
 export const offsetCommit = serve(offsetCommitRequest, offsetCommitResponse, {
@@ -17,11 +21,13 @@ export const offsetCommit = serve(offsetCommitRequest, offsetCommitResponse, {
     const known = knownPartitions(context, topics);
     const codes = commit(request, known, context);
     return codes instanceof Promise
-      ? codes.then((all) => answerKnown(context.authorizer, topics, known, all))
-      : answerKnown(context.authorizer, topics, known, codes);
+      ? codes.then((all) =>
+        respondToKnown(context.authorizer, topics, known, all)
+      )
+      : respondToKnown(context.authorizer, topics, known, codes);
   },
   failure: ({ errorCode }, request) =>
-    answerEach(request?.topics ?? [], () => errorCode),
+    respondToEach(request?.topics ?? [], () => errorCode),
 });
 
 type Partition = OffsetCommitRequest["topics"][number]["partitions"][number];

@@ -11,10 +11,10 @@ import { serve } from "../../api/context.ts";
 
 export const offsetDelete = serve(offsetDeleteRequest, offsetDeleteResponse, {
   requires: [["Delete", "Group", ({ groupId }) => groupId]],
-  handle: async ({ groupId, topics }, { broker, authorizer: rights }) => {
+  handle: async ({ groupId, topics }, { broker, authorizer }) => {
     const { image } = broker.cluster;
     const isKnown = (topic: string, index: number) =>
-      rights.may("Read", "Topic", topic) &&
+      authorizer.may("Read", "Topic", topic) &&
       image.topics.get(topic)?.partitions[index] !== undefined;
     const known = topics.map(({ name, partitions }) => ({
       name,
@@ -35,7 +35,7 @@ export const offsetDelete = serve(offsetDeleteRequest, offsetDeleteResponse, {
             partitionIndex,
             errorCode: at >= 0
               ? codes[i][at]
-              : rights.may("Read", "Topic", name)
+              : authorizer.may("Read", "Topic", name)
               ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
               : ErrorCode.TOPIC_AUTHORIZATION_FAILED,
           };

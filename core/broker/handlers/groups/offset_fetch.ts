@@ -16,7 +16,7 @@ import {
 } from "../../../platform/wire/kafka/messages/offset_fetch.ts";
 import type { InferInput } from "../../../platform/wire/kafka/schema.ts";
 import { type RequestContext, serve } from "../../api/context.ts";
-import { refusalOf } from "../../common/error_response.ts";
+import { rejectionOf } from "../../common/error_response.ts";
 
 type Response = InferInput<typeof offsetFetchResponse>;
 
@@ -25,7 +25,7 @@ const BATCHED_SINCE = 8;
 const TOP_LEVEL_ERROR_SINCE = 2;
 
 /** What is known of one group, or why nothing is. */
-interface GroupAnswer {
+interface GroupResult {
   readonly groupId: string;
   readonly errorCode: number;
   readonly topics: readonly {
@@ -39,14 +39,14 @@ export const offsetFetch = serve(offsetFetchRequest, offsetFetchResponse, {
   requires: "each",
   handle: async (request, context) => {
     const { apiVersion } = context;
-    const answers = await Promise.all(
+    const results = await Promise.all(
       queriesOf(request, apiVersion).map((query) => fetch(query, context)),
     );
-    return respond(answers, apiVersion);
+    return respond(results, apiVersion);
   },
   failure: ({ errorCode }, request, { apiVersion }) =>
     request === null ? null : respond(
-      queriesOf(request, apiVersion).map((query) => refused(query, errorCode)),
+      queriesOf(request, apiVersion).map((query) => rejected(query, errorCode)),
       apiVersion,
     ),
 });
@@ -71,10 +71,10 @@ function queriesOf(
 
 async function fetch(
   query: OffsetQuery,
-  { broker, authorizer: rights }: RequestContext,
-): Promise<GroupAnswer> {
+  { broker, authorizer }: RequestContext,
+): Promise<GroupResult> {
   try {
-    rights.need("Describe", "Group", query.groupId);
+    authorizer.need("Describe", "Group", query.groupId);
     const shard = broker.groups.shardOf(query.groupId);
     broker.groups.checkOffsetsReadable(shard, query.topics);
     const found = await shard.run((state) => ({
@@ -85,7 +85,7 @@ async function fetch(
       groupId: query.groupId,
       errorCode: ErrorCode.NONE,
       topics: [...found].flatMap(([name, partitions]) => {
-        if (rights.sees("Describe", "Topic", name)) {
+        if (authorizer.sees("Describe", "Topic", name)) {
           return [{ name, partitions: partitions.map(partitionOf) }];
         }
         // A request for all topics does not reveal those that the client may not see.
@@ -96,7 +96,7 @@ async function fetch(
     };
   } catch (error) {
     const action = `read the offsets of "${query.groupId}"`;
-    return refused(query, refusalOf(error, broker, action).errorCode);
+    return rejected(query, rejectionOf(error, broker, action).errorCode);
   }
 }
 
@@ -120,7 +120,7 @@ function partitionOf({ partition, errorCode, committed }: FetchedOffset) {
 }
 
 /** The error is said of the group, and of each partition for those who look only there. */
-function refused({ groupId, topics }: OffsetQuery, errorCode: number) {
+function rejected({ groupId, topics }: OffsetQuery, errorCode: number) {
   return {
     groupId,
     errorCode,
@@ -134,17 +134,17 @@ function refused({ groupId, topics }: OffsetQuery, errorCode: number) {
 }
 
 function respond(
-  answers: readonly GroupAnswer[],
+  results: readonly GroupResult[],
   apiVersion: number,
 ): Response {
   if (apiVersion >= BATCHED_SINCE) {
-    const groups = answers.map((answer) =>
-      answer.errorCode === ErrorCode.NONE ? answer : { ...answer, topics: [] }
+    const groups = results.map((result) =>
+      result.errorCode === ErrorCode.NONE ? result : { ...result, topics: [] }
     );
     return { groups };
   }
-  const [{ errorCode, topics }] = answers;
-  const isTold = errorCode !== ErrorCode.NONE &&
+  const [{ errorCode, topics }] = results;
+  const isVisible = errorCode !== ErrorCode.NONE &&
     apiVersion >= TOP_LEVEL_ERROR_SINCE;
-  return { topics: isTold ? [] : [...topics], errorCode };
+  return { topics: isVisible ? [] : [...topics], errorCode };
 }

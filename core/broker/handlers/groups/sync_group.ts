@@ -1,6 +1,6 @@
 // SyncGroup (key 14): responds once the group leader has sent the assignment.
 
-import { refusedSync } from "../../../coordinators/groups/classic/classic_group.ts";
+import { rejectedSync } from "../../../coordinators/groups/classic/classic_group.ts";
 import { syncGroup as sync } from "../../../coordinators/groups/classic/classic_protocol.ts";
 import {
   syncGroupRequest,
@@ -16,9 +16,9 @@ export const syncGroup = serve(syncGroupRequest, syncGroupResponse, {
   requires: [["Read", "Group", ({ groupId }) => groupId]],
   handle: (request, context) =>
     lacksProtocol(request, context)
-      ? refusedSync(ErrorCode.INCONSISTENT_GROUP_PROTOCOL)
+      ? rejectedSync(ErrorCode.INCONSISTENT_GROUP_PROTOCOL)
       : sync(context.broker.groups, request),
-  failure: ({ errorCode }) => refusedSync(errorCode),
+  failure: ({ errorCode }) => rejectedSync(errorCode),
 });
 
 function lacksProtocol(

@@ -37,7 +37,7 @@ import type { InferInput } from "../../../platform/wire/kafka/schema.ts";
 import { type NewRule, newRule, ruleFilter } from "../../auth/acl_requests.ts";
 import type { Broker } from "../../api/broker.ts";
 import { serve } from "../../api/context.ts";
-import { type Failure, refusalOf } from "../../common/error_response.ts";
+import { type Failure, rejectionOf } from "../../common/error_response.ts";
 import type { Access } from "../../auth/authorizer.ts";
 
 type FilterResult = InferInput<
@@ -95,7 +95,7 @@ export const createAcls = serve(createAclsRequest, createAclsResponse, {
         if (!byPattern.has(path)) byPattern.set(path, []);
         byPattern.get(path)!.push({ ...wanted, index });
       } catch (error) {
-        results[index] = refusalOf(error, broker, "create an ACL");
+        results[index] = rejectionOf(error, broker, "create an ACL");
       }
       if (turn.isOver()) await turn.next();
     }
@@ -109,8 +109,8 @@ export const createAcls = serve(createAclsRequest, createAclsResponse, {
             (rules) => withNew(rules, wanted.map(({ rule }) => rule)),
           );
         } catch (error) {
-          const refusal = refusalOf(error, broker, "create ACLs");
-          for (const { index } of wanted) results[index] = refusal;
+          const rejection = rejectionOf(error, broker, "create ACLs");
+          for (const { index } of wanted) results[index] = rejection;
         }
         if (turn.isOver()) await turn.next();
       },
@@ -188,7 +188,7 @@ async function deleteMatching(
               : rules.filter((rule) => !matchesRule(filter, rule));
           });
         } catch (error) {
-          outcome = refusalOf(error, broker, "delete ACLs");
+          outcome = rejectionOf(error, broker, "delete ACLs");
         }
         return removed.map((rule) => ({
           ...outcome,
@@ -199,7 +199,7 @@ async function deleteMatching(
     );
     return { ...DONE, matchingAcls: deleted.flat() };
   } catch (error) {
-    return { ...refusalOf(error, broker, "delete ACLs"), matchingAcls: [] };
+    return { ...rejectionOf(error, broker, "delete ACLs"), matchingAcls: [] };
   }
 }
 

@@ -18,7 +18,7 @@ import {
   formatQuota,
 } from "../../quotas/client_quotas.ts";
 import { serve } from "../../api/context.ts";
-import { refusalOf } from "../../common/error_response.ts";
+import { rejectionOf } from "../../common/error_response.ts";
 
 type Entry = AlterClientQuotasRequest["entries"][number];
 
@@ -53,7 +53,7 @@ async function alterOne(broker: Broker, entry: Entry, validateOnly: boolean) {
       entity: entry.entity,
     };
   } catch (error) {
-    const failure = refusalOf(error, broker, "alter client quotas");
+    const failure = rejectionOf(error, broker, "alter client quotas");
     return { ...failure, entity: entry.entity };
   }
 }

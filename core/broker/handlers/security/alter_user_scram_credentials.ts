@@ -11,7 +11,7 @@ import {
 } from "../../../platform/wire/kafka/messages/alter_user_scram_credentials.ts";
 import type { Broker } from "../../api/broker.ts";
 import { serve } from "../../api/context.ts";
-import { refusalOf } from "../../common/error_response.ts";
+import { rejectionOf } from "../../common/error_response.ts";
 import {
   formatScramCredential,
   SCRAM_ITERATIONS_MAX,
@@ -76,7 +76,7 @@ async function alterOne(
     return { user, errorCode: ErrorCode.NONE, errorMessage: null };
   } catch (error) {
     const action = `alter the credentials of "${user}"`;
-    return { user, ...refusalOf(error, broker, action) };
+    return { user, ...rejectionOf(error, broker, action) };
   }
 }
 

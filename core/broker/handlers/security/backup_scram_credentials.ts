@@ -52,7 +52,7 @@ export const exportScramCredentials = serve(
             : [];
         })
       );
-      broker.trace(
+      broker.logger(
         `Exported ${credentials.length} SCRAM credentials to ${connection.principal} at ${connection.peerHost}`,
         { logger: BrokerLogger.access, level: "info" },
       );

@@ -66,14 +66,14 @@ export const createDelegationToken = serve(
     requires: "each",
     handle: async (
       request,
-      { broker, connection, authorizer: rights, apiVersion },
+      { broker, connection, authorizer, apiVersion },
     ) => {
       requireProof(connection);
       const { principal: requester } = connection;
       const owner = request.ownerPrincipalName
         ? `${request.ownerPrincipalType}:${request.ownerPrincipalName}`
         : requester;
-      if (owner !== requester) rights.need("CreateTokens", "User", owner);
+      if (owner !== requester) authorizer.need("CreateTokens", "User", owner);
       const renewers = request.renewers.map(textOf);
       if (request.renewers.some((each) => each.principalType !== USER)) {
         throw new KafkaError("INVALID_PRINCIPAL_TYPE");
@@ -84,7 +84,7 @@ export const createDelegationToken = serve(
         request.maxLifetimeMs,
       );
       return {
-        ...answerOf(owner, requester, apiVersion),
+        ...responseOf(owner, requester, apiVersion),
         errorCode: ErrorCode.NONE,
         issueTimestampMs: token.issuedMs,
         expiryTimestampMs: token.expiresMs,
@@ -94,7 +94,7 @@ export const createDelegationToken = serve(
       };
     },
     failure: ({ errorCode }, _, { connection: { principal }, apiVersion }) => ({
-      ...answerOf(principal, principal, apiVersion),
+      ...responseOf(principal, principal, apiVersion),
       errorCode,
     }),
   },
@@ -110,7 +110,7 @@ function requesterIn(apiVersion: number, requester: string) {
   };
 }
 
-function answerOf(owner: string, requester: string, apiVersion: number) {
+function responseOf(owner: string, requester: string, apiVersion: number) {
   return {
     ...partsOf(owner),
     ...requesterIn(apiVersion, requester),
@@ -123,7 +123,7 @@ function answerOf(owner: string, requester: string, apiVersion: number) {
   };
 }
 
-const refusal = ({ errorCode }: Failure) => ({
+const rejection = ({ errorCode }: Failure) => ({
   errorCode,
   expiryTimestampMs: NOT_KNOWN,
   throttleTimeMs: 0,
@@ -147,7 +147,7 @@ export const renewDelegationToken = serve(
         throttleTimeMs: 0,
       };
     },
-    failure: refusal,
+    failure: rejection,
   },
 );
 
@@ -169,7 +169,7 @@ export const expireDelegationToken = serve(
         throttleTimeMs: 0,
       };
     },
-    failure: refusal,
+    failure: rejection,
   },
 );
 
@@ -180,7 +180,7 @@ export const describeDelegationToken = serve(
     requires: "each",
     handle: async (
       { owners },
-      { broker, connection, authorizer: rights, apiVersion },
+      { broker, connection, authorizer, apiVersion },
     ) => {
       requireProof(connection);
       const { delegationTokens } = broker;
@@ -195,8 +195,8 @@ export const describeDelegationToken = serve(
         tokens: tokens.filter((token) =>
           (asked === null || asked.some((who) => isOf(token, who))) &&
           (isOf(token, principal) ||
-            rights.sees("Describe", "DelegationToken", token.id) ||
-            rights.sees("DescribeTokens", "User", token.owner))
+            authorizer.sees("Describe", "DelegationToken", token.id) ||
+            authorizer.sees("DescribeTokens", "User", token.owner))
         ).map((token) => ({
           ...partsOf(token.owner),
           ...requesterIn(apiVersion, token.requester),

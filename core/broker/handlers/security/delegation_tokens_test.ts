@@ -198,11 +198,11 @@ Deno.test("without a login, a key or users to renew there are no tokens", async 
     equal((await (await plain()).send(CREATE, request())).errorCode, 64);
     const alice = await as("alice", "a");
     const group = { principalType: "Group", principalName: "g" };
-    const answer = await alice.send(CREATE, {
+    const response = await alice.send(CREATE, {
       ...request(),
       renewers: [group],
     });
-    equal(answer.errorCode, 67);
+    equal(response.errorCode, 67);
   });
   await withBroker(async ({ as }) => {
     const alice = await as("alice", "a");

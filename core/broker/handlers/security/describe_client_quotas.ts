@@ -52,24 +52,24 @@ export const describeClientQuotas = serve(
 
 function checkFilter(components: readonly Component[]): void {
   const fields = components.map(({ entityType }) => entityField(entityType));
-  const refuse = (text: string) => {
+  const reject = (text: string) => {
     throw new KafkaError("INVALID_REQUEST", text);
   };
   if (new Set(fields).size < fields.length) {
-    refuse("Duplicate filter component entity type");
+    reject("Duplicate filter component entity type");
   }
   if (fields.includes("ip") && fields.length > 1) {
-    refuse(
+    reject(
       "Invalid entity filter component combination: an IP cannot be combined " +
         "with other entity types",
     );
   }
   for (const { matchType, match } of components) {
     if (![EXACT, DEFAULT, ANY].includes(matchType)) {
-      refuse(`Unexpected match type: ${matchType}`);
+      reject(`Unexpected match type: ${matchType}`);
     }
     if ((matchType === EXACT) !== (match !== null)) {
-      refuse(
+      reject(
         "An exact match requires a name, and other match types must not have " +
           "one",
       );

@@ -65,7 +65,7 @@ async function describeOne(
   isRepeated: boolean,
 ) {
   if (isRepeated) {
-    return refusal(
+    return rejection(
       user,
       ErrorCode.DUPLICATE_RESOURCE,
       `Cannot describe SCRAM credentials for the same user twice in a single request: ${user}`,
@@ -73,7 +73,7 @@ async function describeOne(
   }
   const config = await cluster.clientEntity({ user });
   if (infosOf(config).length > 0) return resultOf(user, config);
-  return refusal(
+  return rejection(
     user,
     ErrorCode.RESOURCE_NOT_FOUND,
     `Attempt to describe a user credential that does not exist: ${user}`,
@@ -89,7 +89,7 @@ function resultOf(user: string, config: ConfigOverrides) {
   };
 }
 
-function refusal(user: string, errorCode: number, errorMessage: string) {
+function rejection(user: string, errorCode: number, errorMessage: string) {
   return { user, errorCode, errorMessage, credentialInfos: [] };
 }
 

@@ -13,7 +13,7 @@ import {
 } from "../../../platform/wire/kafka/messages/describe_share_group_offsets.ts";
 import { ZERO_UUID } from "../../../platform/wire/kafka/schema.ts";
 import { type RequestContext, serve } from "../../api/context.ts";
-import { refusalOf } from "../../common/error_response.ts";
+import { rejectionOf } from "../../common/error_response.ts";
 import { EndOffsets } from "../../monitor/end_offsets.ts";
 
 type GroupRequest = DescribeShareGroupOffsetsRequest["groups"][number];
@@ -49,7 +49,7 @@ export const describeShareGroupOffsets = serve(
           return {
             groupId,
             topics: [],
-            ...refusalOf(
+            ...rejectionOf(
               error,
               broker,
               `describe the offsets of share group "${groupId}"`,
@@ -123,7 +123,7 @@ async function describeGroup(
       } catch (error) {
         return {
           ...NO_OFFSET,
-          ...refusalOf(
+          ...rejectionOf(
             error,
             broker,
             `read the state of share group "${groupId}"`,

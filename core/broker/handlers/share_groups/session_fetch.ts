@@ -9,7 +9,7 @@ import type {
 } from "../../../coordinators/share/share_sessions.ts";
 import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
 import type { ShareFetchRequest } from "../../../platform/wire/kafka/messages/share_fetch.ts";
-import { refusalOf } from "../../common/error_response.ts";
+import { rejectionOf } from "../../common/error_response.ts";
 import { quotaUserOf } from "../../quotas/client_throttle.ts";
 import type { SharePartitionLeader } from "../../share_partitions/share_partition_leader.ts";
 import type { ShareRequest } from "./share_request.ts";
@@ -41,11 +41,11 @@ export class SessionFetch {
       ...partitions.splice(session.epoch % partitions.length),
       ...partitions,
     ];
-    const { config, answerRoomBytes, quotas } = share.context.broker;
+    const { config, responseBudgetBytes, quotas } = share.context.broker;
     this.#maxBytes = Math.min(
       request.maxBytes,
       config["fetch.max.bytes"],
-      answerRoomBytes(),
+      responseBudgetBytes(),
       quotas.has("consumer_byte_rate")
         ? quotas.fetchMaxBytes(quotaUserOf(share.context))
         : Infinity,
@@ -158,7 +158,7 @@ export class SessionFetch {
         wanted.errorCode = ErrorCode.NONE;
         share.resultOf(topicId, partition).fetchFailure = null;
       } catch (error) {
-        const failure = refusalOf(
+        const failure = rejectionOf(
           error,
           broker,
           `fetch for share group "${groupId}"`,

@@ -14,7 +14,7 @@ import {
   operationsOn,
 } from "../../auth/authorized_operations.ts";
 import { serve } from "../../api/context.ts";
-import { type Failure, refusalOf } from "../../common/error_response.ts";
+import { type Failure, rejectionOf } from "../../common/error_response.ts";
 
 export const shareGroupDescribe = serve(
   shareGroupDescribeRequest,
@@ -49,7 +49,7 @@ export const shareGroupDescribe = serve(
         } catch (error) {
           return failed(
             groupId,
-            refusalOf(error, broker, `describe the share group "${groupId}"`),
+            rejectionOf(error, broker, `describe the share group "${groupId}"`),
           );
         }
       }));

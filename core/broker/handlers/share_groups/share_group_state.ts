@@ -34,7 +34,7 @@ import {
   serve,
   type ServedApi,
 } from "../../api/context.ts";
-import { type Failure, refusalOf } from "../../common/error_response.ts";
+import { type Failure, rejectionOf } from "../../common/error_response.ts";
 
 interface StateRequest<P> {
   readonly groupId: string;
@@ -146,7 +146,7 @@ async function eachPartition<P extends { readonly partition: number }>(
           return {
             ...NO_STATE,
             partition,
-            ...refusalOf(
+            ...rejectionOf(
               error,
               broker,
               `serve the state of share group "${groupId}"`,

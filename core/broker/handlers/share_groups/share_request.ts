@@ -16,7 +16,7 @@ import {
 import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import type { RecordSource } from "../../../platform/wire/writer.ts";
 import type { RequestContext } from "../../api/context.ts";
-import { type Failure, refusalOf } from "../../common/error_response.ts";
+import { type Failure, rejectionOf } from "../../common/error_response.ts";
 import { CurrentLeaders } from "../../fetch/current_leaders.ts";
 import { isFenced } from "../../share_partitions/share_partition_leader.ts";
 import type { StateWriter } from "../../share_partitions/state_writer.ts";
@@ -131,7 +131,7 @@ export class ShareRequest {
           );
         } catch (error) {
           broker.metrics.share.failedAcknowledgeRequests.count++;
-          result.acknowledgeFailure = refusalOf(
+          result.acknowledgeFailure = rejectionOf(
             error,
             broker,
             `acknowledge records of share group "${groupId}"`,
@@ -157,7 +157,7 @@ export class ShareRequest {
             errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER,
             errorMessage: error.message,
           }
-          : refusalOf(
+          : rejectionOf(
             error,
             this.context.broker,
             "store the state of a share partition",

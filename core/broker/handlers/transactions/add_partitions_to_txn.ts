@@ -18,7 +18,7 @@ import {
 } from "../../../platform/wire/kafka/messages/add_partitions_to_txn.ts";
 import type { InferInput } from "../../../platform/wire/kafka/schema.ts";
 import { type RequestContext, serve } from "../../api/context.ts";
-import { refusalOf } from "../../common/error_response.ts";
+import { rejectionOf } from "../../common/error_response.ts";
 import { fencingCode } from "../../transactions/producer_fencing.ts";
 
 type Response = InferInput<typeof addPartitionsToTxnResponse>;
@@ -44,8 +44,8 @@ export const addPartitionsToTxn = serve(
       const transactions = transactionsOf(request, context.apiVersion);
       const codes = transactions.map((each) => addAll(each, context));
       return codes.some((each) => each instanceof Promise)
-        ? Promise.all(codes).then((all) => answer(transactions, all, context))
-        : answer(transactions, codes as Codes[], context);
+        ? Promise.all(codes).then((all) => respond(transactions, all, context))
+        : respond(transactions, codes as Codes[], context);
     },
     failure: ({ errorCode }, request, context) => {
       if (context.apiVersion >= BATCHED_SINCE) {
@@ -56,7 +56,7 @@ export const addPartitionsToTxn = serve(
       const codes = transactions.map((each) =>
         partitionsOf(each).map(() => errorCode)
       );
-      return answer(transactions, codes, context);
+      return respond(transactions, codes, context);
     },
   },
 );
@@ -91,14 +91,14 @@ function addAll(
   const { transactionalId, producerId, producerEpoch } = transaction;
   const partitions = partitionsOf(transaction);
   const producer = { transactionalId, producerId, producerEpoch };
-  const refuse = (error: unknown): Codes => {
-    const { errorCode } = refusalOf(error, broker, action(transaction));
+  const reject = (error: unknown): Codes => {
+    const { errorCode } = rejectionOf(error, broker, action(transaction));
     return partitions.map(() => errorCode);
   };
   if (
     context.apiVersion < BATCHED_SINCE &&
     !context.authorizer.may("Write", "TransactionalId", transactionalId)
-  ) return refuse(new KafkaError("TRANSACTIONAL_ID_AUTHORIZATION_FAILED"));
+  ) return reject(new KafkaError("TRANSACTIONAL_ID_AUTHORIZATION_FAILED"));
   const codes = partitions.map((each) => admit(each, context));
   if (codes.some((code) => code !== ErrorCode.NONE)) {
     return codes.map((code) => code || ErrorCode.OPERATION_NOT_ATTEMPTED);
@@ -113,9 +113,9 @@ function addAll(
       clientVersion: context.apiVersion >= BATCHED_SINCE ? 2 : 0,
     });
     const done = partitions.map(() => ErrorCode.NONE);
-    return added instanceof Promise ? added.then(() => done, refuse) : done;
+    return added instanceof Promise ? added.then(() => done, reject) : done;
   } catch (error) {
-    return refuse(error);
+    return reject(error);
   }
 }
 
@@ -127,12 +127,12 @@ function action({ transactionalId, verifyOnly }: Transaction): string {
 /** Whether a partition may be part of a transaction: an error code. */
 function admit(
   { topic, partition }: TopicPartition,
-  { broker, authorizer: rights, apiVersion }: RequestContext,
+  { broker, authorizer, apiVersion }: RequestContext,
 ): number {
   // Clients name groups where they mean their partitions (AddOffsetsToTxn).
   if (
     apiVersion < BATCHED_SINCE &&
-    (isInternalTopic(topic) || !rights.may("Write", "Topic", topic))
+    (isInternalTopic(topic) || !authorizer.may("Write", "Topic", topic))
   ) {
     return ErrorCode.TOPIC_AUTHORIZATION_FAILED;
   }
@@ -142,7 +142,7 @@ function admit(
     : ErrorCode.NONE;
 }
 
-function answer(
+function respond(
   transactions: readonly Transaction[],
   codes: readonly Codes[],
   { apiVersion }: RequestContext,

@@ -10,7 +10,7 @@ import {
 } from "../../../platform/wire/kafka/messages/describe_producers.ts";
 import type { InferInput } from "../../../platform/wire/kafka/schema.ts";
 import { type RequestContext, serve } from "../../api/context.ts";
-import { refusalOf } from "../../common/error_response.ts";
+import { rejectionOf } from "../../common/error_response.ts";
 import { authorizedPartition, eachPartition } from "../each_partition.ts";
 
 type PartitionResponse = InferInput<
@@ -63,7 +63,7 @@ function describeOne(
     };
   } catch (error) {
     const action = `describe producers of ${topic}-${partitionIndex}`;
-    const failure = refusalOf(error, broker, action);
+    const failure = rejectionOf(error, broker, action);
     return { partitionIndex, ...failure, activeProducers: [] };
   }
 }

@@ -11,7 +11,7 @@ import {
 } from "../../../platform/wire/kafka/messages/describe_transactions.ts";
 import type { InferInput } from "../../../platform/wire/kafka/schema.ts";
 import { type RequestContext, serve } from "../../api/context.ts";
-import { refusalOf } from "../../common/error_response.ts";
+import { rejectionOf } from "../../common/error_response.ts";
 
 type State = InferInput<
   typeof describeTransactionsResponse
@@ -30,7 +30,7 @@ export const describeTransactions = serve(
       request === null ? null : {
         throttleTimeMs: 0,
         transactionStates: request.transactionalIds.map((id) =>
-          refused(id, errorCode)
+          rejected(id, errorCode)
         ),
       },
   },
@@ -38,11 +38,11 @@ export const describeTransactions = serve(
 
 function describeOne(
   transactionalId: string,
-  { broker, authorizer: rights }: RequestContext,
+  { broker, authorizer }: RequestContext,
 ): State {
   try {
-    rights.need("Describe", "TransactionalId", transactionalId);
-    if (transactionalId === "") return refused("", ErrorCode.INVALID_REQUEST);
+    authorizer.need("Describe", "TransactionalId", transactionalId);
+    if (transactionalId === "") return rejected("", ErrorCode.INVALID_REQUEST);
     const found = broker.transactions.describe(transactionalId);
     return {
       errorCode: ErrorCode.NONE,
@@ -54,18 +54,18 @@ function describeOne(
       producerEpoch: found.producerEpoch,
       topics: partitionsByTopic(
         found.partitions.filter(({ topic }) =>
-          rights.sees("Describe", "Topic", topic)
+          authorizer.sees("Describe", "Topic", topic)
         ),
       ).map(({ name, partitions }) => ({ topic: name, partitions })),
     };
   } catch (error) {
     const action = `describe the transaction of "${transactionalId}"`;
-    const { errorCode } = refusalOf(error, broker, action);
-    return refused(transactionalId, errorCode);
+    const { errorCode } = rejectionOf(error, broker, action);
+    return rejected(transactionalId, errorCode);
   }
 }
 
-function refused(transactionalId: string, errorCode: number): State {
+function rejected(transactionalId: string, errorCode: number): State {
   return {
     errorCode,
     transactionalId,

@@ -33,12 +33,12 @@ export const endTxn = serve(endTxnRequest, endTxnResponse, {
       });
     const pause = committed ? commitPause(broker) : undefined;
     const ended = pause === undefined ? end() : pause.then(end);
-    const answer = (identity: Awaited<typeof ended>) => ({
+    const respond = (identity: Awaited<typeof ended>) => ({
       throttleTimeMs: 0,
       errorCode: ErrorCode.NONE,
       ...identity,
     });
-    return ended instanceof Promise ? ended.then(answer) : answer(ended);
+    return ended instanceof Promise ? ended.then(respond) : respond(ended);
   },
   failure: ({ errorCode }, _request, { apiVersion }) => ({
     throttleTimeMs: 0,

@@ -21,14 +21,14 @@ export const initProducerId = serve(
     requires: "each",
     handle: async (
       { transactionalId, transactionTimeoutMs, producerId, producerEpoch },
-      { broker, authorizer: rights },
+      { broker, authorizer },
     ) => {
       if (transactionalId !== null) {
-        rights.need("Write", "TransactionalId", transactionalId);
+        authorizer.need("Write", "TransactionalId", transactionalId);
       } else if (
-        !rights.sees("IdempotentWrite", "Cluster", CLUSTER_NAME) &&
-        !rights.mayToSome("Write", "Topic")
-      ) rights.needCluster("IdempotentWrite");
+        !authorizer.sees("IdempotentWrite", "Cluster", CLUSTER_NAME) &&
+        !authorizer.mayToSome("Write", "Topic")
+      ) authorizer.needCluster("IdempotentWrite");
       if (transactionalId === "") {
         throw new KafkaError(
           "INVALID_REQUEST",

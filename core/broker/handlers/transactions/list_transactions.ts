@@ -22,7 +22,7 @@ export const listTransactions = serve(
   {
     versions: [0, 2],
     requires: "each",
-    handle: (request, { broker, authorizer: rights }) => {
+    handle: (request, { broker, authorizer }) => {
       const { stateFilters, producerIdFilters, durationFilter } = request;
       const listed = broker.transactions.list({
         states: stateFilters,
@@ -37,7 +37,7 @@ export const listTransactions = serve(
           !STATE_NAMES.has(name)
         ),
         transactionStates: listed.filter(({ transactionalId }) =>
-          rights.sees("Describe", "TransactionalId", transactionalId)
+          authorizer.sees("Describe", "TransactionalId", transactionalId)
         ).map(
           ({ transactionalId, producerId, state }) => ({
             transactionalId,

@@ -79,7 +79,7 @@ export class ProducedTransaction {
  */
 export function verifyProduced(
   request: ProduceRequest,
-  { broker, authorizer: rights, apiVersion }: RequestContext,
+  { broker, authorizer, apiVersion }: RequestContext,
 ): ProducedTransaction | null | Promise<ProducedTransaction> {
   if (!hasTransaction(request)) return null;
   const { transactionalId } = request;
@@ -90,8 +90,8 @@ export function verifyProduced(
       "A batch is in a transaction, but the request names no transactional id.",
     );
   }
-  rights.need("Write", "TransactionalId", transactionalId);
-  const batches = transactionalBatches(request, rights);
+  authorizer.need("Write", "TransactionalId", transactionalId);
+  const batches = transactionalBatches(request, authorizer);
   if (batches.length === 0) return null;
   const [{ producerId, producerEpoch }] = batches;
   if (
@@ -114,7 +114,7 @@ export function verifyProduced(
   const finish = (all: readonly Verdict[]) =>
     withVerdicts(
       batches,
-      all.map((each) => asToldToProducer(each, apiVersion)),
+      all.map((each) => errorForProducer(each, apiVersion)),
     );
   return verdicts instanceof Promise ? verdicts.then(finish) : finish(verdicts);
 }
@@ -140,15 +140,15 @@ function hasTransaction({ topicData }: ProduceRequest): boolean {
 
 function transactionalBatches(
   { topicData }: ProduceRequest,
-  rights: Authorizer,
+  authorizer: Authorizer,
 ): TransactionalBatch[] {
   const batches: TransactionalBatch[] = [];
   let index = 0;
   for (const { name, partitionData } of topicData) {
-    const isRefused = isInternalTopic(name) ||
-      !rights.may("Write", "Topic", name);
+    const isRejected = isInternalTopic(name) ||
+      !authorizer.may("Write", "Topic", name);
     for (const { index: partition, records } of partitionData) {
-      const at = records === null || isRefused ? -1 : transactionalAt(records);
+      const at = records === null || isRejected ? -1 : transactionalAt(records);
       if (at >= 0) {
         batches.push({
           index,
@@ -185,32 +185,32 @@ function transactionalAt(records: Uint8Array): number {
 }
 
 /** The coordinator's refusals in words that producers of this version know. */
-function asToldToProducer(verdict: Verdict, apiVersion: number): Verdict {
+function errorForProducer(verdict: Verdict, apiVersion: number): Verdict {
   if (verdict.kind === "verified") return verdict;
   const { error } = verdict;
   if (!(error instanceof KafkaError)) return verdict;
   if (NOT_YET.has(error.code)) {
-    return refused(
+    return rejected(
       "NOT_ENOUGH_REPLICAS",
       "The coordinator cannot verify yet whether the partition is in the " +
         `transaction: ${error.errorName}.`,
     );
   }
   if (error.code === ErrorCode.PRODUCER_FENCED) {
-    return refused("INVALID_PRODUCER_EPOCH", error.message);
+    return rejected("INVALID_PRODUCER_EPOCH", error.message);
   }
   if (error.code === ErrorCode.INVALID_TXN_STATE) {
-    return refused(
+    return rejected(
       "INVALID_TXN_STATE",
       "The partition was not added to the transaction.",
     );
   }
   const isUnknown = error.code === ErrorCode.TRANSACTION_ABORTABLE &&
     apiVersion < ABORTABLE_SINCE;
-  return isUnknown ? refused("INVALID_TXN_STATE", error.message) : verdict;
+  return isUnknown ? rejected("INVALID_TXN_STATE", error.message) : verdict;
 }
 
-function refused(
+function rejected(
   name: ConstructorParameters<typeof KafkaError>[0],
   message: string,
 ): Verdict {

@@ -107,11 +107,11 @@ async function fetchFrom(
       }],
     }],
   });
-  const [answer] = responses[0].partitions;
-  strictEqual(answer.errorCode, ErrorCode.NONE);
-  const records = answer.records as Uint8Array;
+  const [response] = responses[0].partitions;
+  strictEqual(response.errorCode, ErrorCode.NONE);
+  const records = response.records as Uint8Array;
   return {
-    ...answer,
+    ...response,
     values: [...batchesIn(records)]
       .filter(({ position }) => !batchIsControl(records, position))
       .flatMap(({ position }) => valuesOf([...decodeBatch(records, position)])),
@@ -179,8 +179,8 @@ onBroker(
       const late = producer.batch(["late"]);
       strictEqual(await producer.end(i % 2 === 0), ErrorCode.NONE);
       // What was held up on its way must not get into the next transaction.
-      const refused = (await producer.send(late)).errorCode;
-      strictEqual(refused, ErrorCode.INVALID_PRODUCER_EPOCH);
+      const rejected = (await producer.send(late)).errorCode;
+      strictEqual(rejected, ErrorCode.INVALID_PRODUCER_EPOCH);
       strictEqual(logOf(world).activeProducers()[0].producerEpoch, i + 1);
     }
     strictEqual(logOf(world).lastStableOffset, 6);
@@ -199,8 +199,8 @@ onBroker(
     const producer = await TestProducer.begin(broker, "p", OLDER_PRODUCE);
     for (const [version, code] of cases) {
       const records = producer.batch(["a"], { baseSequence: 0 });
-      const answer = await producer.send(records, { version });
-      strictEqual(answer.errorCode, code, `version ${version}`);
+      const response = await producer.send(records, { version });
+      strictEqual(response.errorCode, code, `version ${version}`);
     }
     strictEqual(logOf(world).logEndOffset, 0);
     // Another partition being in it is not enough, nor the transaction before.
@@ -231,8 +231,8 @@ onBroker(
       const heir = await TestProducer.begin(broker, "p", version);
       ok(heir.producerEpoch > zombie.producerEpoch);
       strictEqual(logOf(world).logEndOffset, end + 1, "it was aborted");
-      const refused = await zombie.send(zombie.batch(["b"]));
-      strictEqual(refused.errorCode, ErrorCode.INVALID_PRODUCER_EPOCH);
+      const rejected = await zombie.send(zombie.batch(["b"]));
+      strictEqual(rejected.errorCode, ErrorCode.INVALID_PRODUCER_EPOCH);
       const stray = heir.batch(["c"]);
       const unknown = await heir.send(stray, { transactionalId: "nobody" });
       strictEqual(unknown.errorCode, ErrorCode.INVALID_PRODUCER_ID_MAPPING);
@@ -316,8 +316,8 @@ onBroker(
       isTransactional: true,
       isControl: true,
     });
-    const refused = await producer.send(control);
-    strictEqual(refused.errorCode, ErrorCode.INVALID_RECORD);
+    const rejected = await producer.send(control);
+    strictEqual(rejected.errorCode, ErrorCode.INVALID_RECORD);
     strictEqual(await producer.end(true), ErrorCode.NONE);
     strictEqual(logOf(world).logEndOffset, 2);
     strictEqual(logOf(world, 1).logEndOffset, 0, "it was never added");
@@ -379,8 +379,8 @@ onBroker(
       producerEpoch: producer.producerEpoch,
       baseSequence: 1,
     });
-    const answer = await produceOne(world.client, "t", outside);
-    strictEqual(answer.errorCode, ErrorCode.INVALID_TXN_STATE);
+    const response = await produceOne(world.client, "t", outside);
+    strictEqual(response.errorCode, ErrorCode.INVALID_TXN_STATE);
     strictEqual(logOf(world).logEndOffset, 1);
   },
 );
@@ -390,8 +390,8 @@ onBroker(
   async (world) => {
     const { broker } = world;
     const older = await TestProducer.begin(broker, "p", OLDER_PRODUCE);
-    const believed = await older.send(older.batch(["a"]));
-    strictEqual(believed.errorCode, ErrorCode.NONE);
+    const accepted = await older.send(older.batch(["a"]));
+    strictEqual(accepted.errorCode, ErrorCode.NONE);
     const newer = await TestProducer.begin(broker, "q");
     const records = newer.batch(["b"], { producerEpoch: 77 });
     strictEqual(
@@ -430,7 +430,7 @@ onBroker(
     }
     const offsets: number[] = [];
     for (const id of ids) {
-      const { responses } = await client.answer(PRODUCE[1], NEWER_PRODUCE, id);
+      const { responses } = await client.respond(PRODUCE[1], NEWER_PRODUCE, id);
       const [{ errorCode, baseOffset }] = responses[0].partitionResponses;
       strictEqual(errorCode, ErrorCode.NONE);
       offsets.push(baseOffset);

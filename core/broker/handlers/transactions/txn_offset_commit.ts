@@ -17,9 +17,9 @@ import {
   txnOffsetCommitResponse,
 } from "../../../platform/wire/kafka/messages/txn_offset_commit.ts";
 import {
-  answerEach,
-  answerKnown,
   knownPartitions,
+  respondToEach,
+  respondToKnown,
 } from "../groups/commit_response.ts";
 import { type RequestContext, serve } from "../../api/context.ts";
 import { type Verdict, verifyTransaction } from "./verify_transaction.ts";
@@ -51,14 +51,14 @@ export const txnOffsetCommit = serve(
         : known.map(() => []);
       return codes instanceof Promise
         ? codes.then((all) =>
-          answerKnown(context.authorizer, topics, known, all)
+          respondToKnown(context.authorizer, topics, known, all)
         )
-        : answerKnown(context.authorizer, topics, known, codes);
+        : respondToKnown(context.authorizer, topics, known, codes);
     },
     failure: ({ errorCode }, request, { apiVersion }) =>
-      answerEach(
+      respondToEach(
         request?.topics ?? [],
-        () => codeToldTo(apiVersion, errorCode),
+        () => errorCodeFor(apiVersion, errorCode),
       ),
   },
 );
@@ -106,7 +106,7 @@ function verify(
     }],
   });
   const transactionOf = ([verdict]: readonly Verdict[]) => {
-    if (verdict.kind === "refused") throw asToldToProducer(verdict.error);
+    if (verdict.kind === "refused") throw errorForProducer(verdict.error);
     return { producerId, producerEpoch, verification: verdict.guard };
   };
   return verdicts instanceof Promise
@@ -158,7 +158,7 @@ const NOT_YET: ReadonlySet<number> = new Set([
  * A rejection of the transaction's coordinator as one of the group's, whom the producer
  * asks.
  */
-function asToldToProducer(error: unknown): KafkaError {
+function errorForProducer(error: unknown): KafkaError {
   if (error instanceof KafkaError && NOT_YET.has(error.code)) {
     // Clients of all versions retry after this, without looking for another
     // coordinator.
@@ -171,7 +171,7 @@ function asToldToProducer(error: unknown): KafkaError {
 }
 
 /** An error as clients of a version know it. */
-function codeToldTo(apiVersion: number, errorCode: number): number {
+function errorCodeFor(apiVersion: number, errorCode: number): number {
   switch (errorCode) {
     case ErrorCode.COORDINATOR_LOAD_IN_PROGRESS:
       return apiVersion < LOADING_SINCE

@@ -128,15 +128,15 @@ async function end(
 ): Promise<Producer> {
   let ended: Producer = producer;
   await until(sim.host, async () => {
-    const answer = await client.call(END, version, {
+    const response = await client.call(END, version, {
       transactionalId: "x",
       producerId: producer.producerId,
       producerEpoch: producer.producerEpoch,
       committed,
     });
-    if (answer.errorCode === ErrorCode.CONCURRENT_TRANSACTIONS) return false;
-    strictEqual(answer.errorCode, 0);
-    if (version >= 5) ended = answer;
+    if (response.errorCode === ErrorCode.CONCURRENT_TRANSACTIONS) return false;
+    strictEqual(response.errorCode, 0);
+    if (version >= 5) ended = response;
     return true;
   });
   return ended;
@@ -269,7 +269,7 @@ Deno.test("offsets are refused one by one, or all of them", async () => {
     );
     const asMember = { generationIdOrMemberEpoch: 1, memberId: "m" };
     // Nothing of the transaction is in the partitions of other groups yet.
-    const refused: [
+    const rejected: [
       Partial<InferInput<typeof txnOffsetCommitRequest>>,
       number,
     ][] = [
@@ -279,7 +279,7 @@ Deno.test("offsets are refused one by one, or all of them", async () => {
       [{ groupId: "h", transactionalId: "y" }, INVALID_PRODUCER_ID_MAPPING],
       [{ groupId: "h", producerEpoch: 17 }, INVALID_PRODUCER_EPOCH],
     ];
-    for (const [body, expected] of refused) {
+    for (const [body, expected] of rejected) {
       deepStrictEqual(
         await commit(client, 5, producer, [1], body),
         [expected],

@@ -110,14 +110,14 @@ function verifyOnce(
   const verdicts = partitions.map((each) => begin(broker, request, each));
   const asked = partitions.filter((_, i) => isAsked(verdicts[i]));
   if (asked.length === 0) return verdicts;
-  const answers = addsPartitions
+  const responses = addsPartitions
     ? add(broker, request, asked)
     : verify(broker, request, asked);
-  const combine = (refusals: readonly unknown[]) => {
+  const combine = (rejections: readonly unknown[]) => {
     let next = 0;
     return verdicts.map((verdict, i) => {
       if (!isAsked(verdict)) return verdict;
-      const error = refusals[next++];
+      const error = rejections[next++];
       if (error === null) return verdict;
       if (!isRetriable(error)) {
         cancel(broker, partitions[i], verdict.guard, {
@@ -128,7 +128,9 @@ function verifyOnce(
       return { kind: "refused", error } as const;
     });
   };
-  return answers instanceof Promise ? answers.then(combine) : combine(answers);
+  return responses instanceof Promise
+    ? responses.then(combine)
+    : combine(responses);
 }
 
 /** Whether the transaction is open in the partition, or what an append will have to show. */
@@ -163,20 +165,20 @@ function cancel(
   broker: Broker,
   partition: TopicPartition,
   guard: VerificationGuard,
-  refused: { readonly producerEpoch: number; readonly isMissing: boolean },
+  rejected: { readonly producerEpoch: number; readonly isMissing: boolean },
 ): void {
-  logOf(broker, partition)?.producers.cancelVerification(guard, refused);
+  logOf(broker, partition)?.producers.cancelVerification(guard, rejected);
 }
 
 /** Why each partition is rejected; `null` if it is not. */
-type Refusals = readonly unknown[];
+type Rejections = readonly unknown[];
 
 /** Asks whether they are part of the transaction. */
 function verify(
   broker: Broker,
   { transactionalId, producerId, producerEpoch }: TransactionToVerify,
   partitions: readonly TopicPartition[],
-): Refusals | Promise<Refusals> {
+): Rejections | Promise<Rejections> {
   const { remoteCoordinators } = broker;
   const coordinator = remoteCoordinators.brokerOf(transactionalId);
   if (coordinator !== null) {
@@ -205,7 +207,7 @@ function add(
   broker: Broker,
   { transactionalId, producerId, producerEpoch }: TransactionToVerify,
   partitions: readonly TopicPartition[],
-): Refusals | Promise<Refusals> {
+): Rejections | Promise<Rejections> {
   const { remoteCoordinators } = broker;
   const coordinator = remoteCoordinators.brokerOf(transactionalId);
   const producer = { transactionalId, producerId, producerEpoch };
@@ -216,7 +218,7 @@ function add(
       verifyOnly: false,
     });
   }
-  const each = (refusal: unknown) => partitions.map(() => refusal);
+  const each = (rejection: unknown) => partitions.map(() => rejection);
   try {
     const added = broker.transactions.addPartitions({
       ...producer,

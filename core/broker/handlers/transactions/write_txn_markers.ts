@@ -37,8 +37,8 @@ export const writeTxnMarkers = serve(
       }
       const codes = markers.map((marker) => writeOne(marker, context));
       return codes.some((each) => each instanceof Promise)
-        ? Promise.all(codes).then((all) => answer(markers, all))
-        : answer(markers, codes as Codes[]);
+        ? Promise.all(codes).then((all) => respond(markers, all))
+        : respond(markers, codes as Codes[]);
     },
     failure: ({ errorCode }, request) => {
       if (request === null) return null;
@@ -46,7 +46,7 @@ export const writeTxnMarkers = serve(
       const codes = markers.map((marker) =>
         partitionsOf(marker).map(() => errorCode)
       );
-      return answer(markers, codes);
+      return respond(markers, codes);
     },
   },
 );
@@ -84,7 +84,7 @@ function writeOne(
 }
 
 /** Producers and topics come once each, however often they were named. */
-function answer(
+function respond(
   markers: readonly Marker[],
   codes: readonly Codes[],
 ): Response {

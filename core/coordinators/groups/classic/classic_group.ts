@@ -302,8 +302,8 @@ export class ClassicGroup implements Group {
     const errorCode = ErrorCode.NOT_COORDINATOR;
     this.state = "Dead";
     for (const member of this.members.values()) {
-      member.answerJoin(refusedJoin(errorCode, member.memberId));
-      member.answerSync(refusedSync(errorCode));
+      member.completeJoin(rejectedJoin(errorCode, member.memberId));
+      member.completeSync(rejectedSync(errorCode));
     }
   }
 
@@ -366,7 +366,7 @@ export class ClassicGroup implements Group {
 }
 
 /** The response to a JoinGroup that failed. */
-export function refusedJoin(errorCode: number, memberId: string) {
+export function rejectedJoin(errorCode: number, memberId: string) {
   return {
     errorCode,
     memberId,
@@ -379,7 +379,7 @@ export function refusedJoin(errorCode: number, memberId: string) {
 }
 
 /** The response to a SyncGroup that failed. */
-export function refusedSync(errorCode: number) {
+export function rejectedSync(errorCode: number) {
   return {
     errorCode,
     protocolType: null,

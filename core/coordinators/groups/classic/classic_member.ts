@@ -87,13 +87,13 @@ export class ClassicMember {
       });
   }
 
-  answerJoin(response: JoinResponse): void {
+  completeJoin(response: JoinResponse): void {
     const reply = this.awaitingJoin;
     this.awaitingJoin = null;
     reply?.(response);
   }
 
-  answerSync(response: SyncResponse): void {
+  completeSync(response: SyncResponse): void {
     const reply = this.awaitingSync;
     this.awaitingSync = null;
     reply?.(response);

@@ -12,7 +12,7 @@ import type { HeartbeatRequest } from "../../../platform/wire/kafka/messages/hea
 import type { GroupCoordinator } from "../group_coordinator.ts";
 import { ConsumerGroup } from "../consumer/consumer_group.ts";
 import type { GroupShard } from "../group_content.ts";
-import { ClassicGroup, refusedJoin, refusedSync } from "./classic_group.ts";
+import { ClassicGroup, rejectedJoin, rejectedSync } from "./classic_group.ts";
 import type { JoinResponse, SyncResponse } from "./classic_member.ts";
 import { join } from "./join.ts";
 import { heartbeat, leave } from "./membership.ts";
@@ -50,12 +50,12 @@ export function joinGroup(
   }
   const { memberId, groupInstanceId } = request;
   if (shard.state.groups.get(request.groupId)?.type === "share") {
-    return refusedJoin(ErrorCode.INCONSISTENT_GROUP_PROTOCOL, memberId);
+    return rejectedJoin(ErrorCode.INCONSISTENT_GROUP_PROTOCOL, memberId);
   }
   const group = groupToJoin(shard, request.groupId, memberId === "");
   if (group === null) {
     const code = ErrorCode.UNKNOWN_MEMBER_ID;
-    return Promise.resolve(refusedJoin(code, memberId));
+    return Promise.resolve(rejectedJoin(code, memberId));
   }
   const clientId = caller.clientId ?? "";
   const { promise, resolve } = Promise.withResolvers<JoinResponse>();
@@ -81,7 +81,7 @@ export function joinGroup(
     canSkipAssignment: caller.apiVersion >= SKIP_ASSIGNMENT_SINCE,
     reply: (response: JoinResponse) =>
       shard.whenDurable((error) =>
-        resolve(error === null ? response : refusedJoin(error.code, memberId))
+        resolve(error === null ? response : rejectedJoin(error.code, memberId))
       ),
   };
   takeStep(coordinator, shard, group, (step) => join(group, event, step));
@@ -105,7 +105,7 @@ export function syncGroup(
   }
   const group = classicGroup(shard, request.groupId);
   if (group === null) {
-    return Promise.resolve(refusedSync(ErrorCode.UNKNOWN_MEMBER_ID));
+    return Promise.resolve(rejectedSync(ErrorCode.UNKNOWN_MEMBER_ID));
   }
   const { promise, resolve } = Promise.withResolvers<SyncResponse>();
   const event = {
@@ -121,7 +121,7 @@ export function syncGroup(
     ),
     reply: (response: SyncResponse) =>
       shard.whenDurable((error) =>
-        resolve(error === null ? response : refusedSync(error.code))
+        resolve(error === null ? response : rejectedSync(error.code))
       ),
   };
   takeStep(coordinator, shard, group, (step) => sync(group, event, step));

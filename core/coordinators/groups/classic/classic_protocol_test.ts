@@ -207,16 +207,16 @@ Deno.test("a loaded group with more members than it may have is cut down", async
       const code = beat(test, memberId, 1);
       strictEqual(code, ErrorCode.REBALANCE_IN_PROGRESS, "it may commit first");
     }
-    const answers = await Promise.all(
+    const responses = await Promise.all(
       ids.map((memberId) => testJoin(test, { memberId })),
     );
-    deepStrictEqual(answers.map(({ errorCode }) => errorCode), [
+    deepStrictEqual(responses.map(({ errorCode }) => errorCode), [
       ErrorCode.NONE,
       ErrorCode.NONE,
       ErrorCode.GROUP_MAX_SIZE_REACHED,
       ErrorCode.GROUP_MAX_SIZE_REACHED,
     ]);
-    deepStrictEqual(answers.map(({ generationId }) => generationId), [
+    deepStrictEqual(responses.map(({ generationId }) => generationId), [
       2,
       2,
       -1,
@@ -253,8 +253,8 @@ Deno.test("what cannot be stored is undone: the leader's assignment", async () =
   await withCoordinator(async (test) => {
     const joined = await testJoin(test);
     isFull = true;
-    const refused = await testSync(test, joined, { [joined.memberId]: "x" });
-    strictEqual(refused.errorCode, ErrorCode.NOT_COORDINATOR);
+    const rejected = await testSync(test, joined, { [joined.memberId]: "x" });
+    strictEqual(rejected.errorCode, ErrorCode.NOT_COORDINATOR);
     strictEqual(groupOf(test).state, "PreparingRebalance");
     isFull = false;
     const again = await testJoin(test, { memberId: joined.memberId });
@@ -275,8 +275,8 @@ Deno.test("what cannot be stored is undone: a static member's new id", async () 
     const before = await testJoin(test, { groupInstanceId });
     await testSync(test, before, {});
     isFull = true;
-    const refused = await testJoin(test, { groupInstanceId });
-    strictEqual(refused.errorCode, ErrorCode.NOT_COORDINATOR);
+    const rejected = await testJoin(test, { groupInstanceId });
+    strictEqual(rejected.errorCode, ErrorCode.NOT_COORDINATOR);
     strictEqual(beat(test, before.memberId, 1, "i"), ErrorCode.NONE);
     isFull = false;
     const after = await testJoin(test, { groupInstanceId });
@@ -292,14 +292,14 @@ Deno.test("an answer waits until what it says is durable", async () => {
   let release = () => {};
   await withCoordinator(async (test, { host }) => {
     const joined = await testJoin(test);
-    let isAnswered = false;
+    let hasResponse = false;
     const syncing = testSync(test, joined, { [joined.memberId]: "x" })
-      .then((answer) => {
-        isAnswered = true;
-        return answer;
+      .then((response) => {
+        hasResponse = true;
+        return response;
       });
     await sleep(host.clock, 100);
-    strictEqual(isAnswered, false);
+    strictEqual(hasResponse, false);
     release();
     strictEqual((await syncing).errorCode, ErrorCode.NONE);
   }, { durable: () => new Promise((done) => release = done) });
@@ -328,12 +328,12 @@ Deno.test("members leave alone, several at once, and by an administrator", async
 
 Deno.test("requests that make no sense are refused", async () => {
   await withCoordinator(async (test) => {
-    const refusals: [join: Parameters<typeof testJoin>[1], code: string][] = [
+    const rejections: [join: Parameters<typeof testJoin>[1], code: string][] = [
       [{ groupId: "" }, "INVALID_GROUP_ID"],
       [{ sessionTimeoutMs: 5999 }, "INVALID_SESSION_TIMEOUT"],
       [{ sessionTimeoutMs: 1_800_001 }, "INVALID_SESSION_TIMEOUT"],
     ];
-    for (const [join, errorName] of refusals) {
+    for (const [join, errorName] of rejections) {
       await rejects(testJoin(test, join), { errorName });
     }
     for (const sessionTimeoutMs of [6000, 1_800_000]) {
@@ -341,12 +341,12 @@ Deno.test("requests that make no sense are refused", async () => {
       const { errorCode } = await testJoin(test, { groupId, sessionTimeoutMs });
       strictEqual(errorCode, ErrorCode.NONE);
     }
-    const answers: [join: Parameters<typeof testJoin>[1], code: number][] = [
+    const responses: [join: Parameters<typeof testJoin>[1], code: number][] = [
       [{ memberId: "x" }, ErrorCode.UNKNOWN_MEMBER_ID],
       [{ protocols: [] }, ErrorCode.INCONSISTENT_GROUP_PROTOCOL],
       [{ protocolType: "" }, ErrorCode.INCONSISTENT_GROUP_PROTOCOL],
     ];
-    for (const [join, code] of answers) {
+    for (const [join, code] of responses) {
       strictEqual((await testJoin(test, join)).errorCode, code);
     }
     const joined = await testJoin(test);

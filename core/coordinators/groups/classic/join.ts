@@ -10,8 +10,8 @@
 import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
 import {
   type ClassicGroup,
-  refusedJoin,
-  refusedSync,
+  rejectedJoin,
+  rejectedSync,
 } from "./classic_group.ts";
 import {
   ClassicMember,
@@ -43,16 +43,16 @@ export function join(group: ClassicGroup, event: JoinEvent, step: Step): void {
   if (!hasRoom(group, memberId, step)) {
     group.remove(memberId);
     group.pendingMembers.delete(memberId);
-    reply(refusedJoin(ErrorCode.GROUP_MAX_SIZE_REACHED, ""));
+    reply(rejectedJoin(ErrorCode.GROUP_MAX_SIZE_REACHED, ""));
     if (group.state === "PreparingRebalance") completeIfAllJoined(group, step);
     return;
   }
   if (group.state === "Dead") {
-    reply(refusedJoin(ErrorCode.COORDINATOR_NOT_AVAILABLE, memberId));
+    reply(rejectedJoin(ErrorCode.COORDINATOR_NOT_AVAILABLE, memberId));
     return;
   }
   if (!group.supports(member.protocolType, member.protocols)) {
-    reply(refusedJoin(ErrorCode.INCONSISTENT_GROUP_PROTOCOL, memberId));
+    reply(rejectedJoin(ErrorCode.INCONSISTENT_GROUP_PROTOCOL, memberId));
     return;
   }
   if (memberId === "") joinUnknown(group, event, step);
@@ -93,7 +93,7 @@ function joinUnknown(
       newMemberId,
       step.now.monotonicMs + member.sessionTimeoutMs,
     );
-    event.reply(refusedJoin(ErrorCode.MEMBER_ID_REQUIRED, newMemberId));
+    event.reply(rejectedJoin(ErrorCode.MEMBER_ID_REQUIRED, newMemberId));
   } else admit(group, newMemberId, event, step);
 }
 
@@ -106,7 +106,7 @@ function joinKnown(group: ClassicGroup, event: JoinEvent, step: Step): void {
   }
   const errorCode = group.checkMember(memberId, groupInstanceId);
   if (errorCode !== ErrorCode.NONE) {
-    reply(refusedJoin(errorCode, memberId));
+    reply(rejectedJoin(errorCode, memberId));
     return;
   }
   const known = group.members.get(memberId)!;
@@ -123,7 +123,7 @@ function joinKnown(group: ClassicGroup, event: JoinEvent, step: Step): void {
       if (isLeader || !isSame) return rejoin(group, known, event, step);
       return reply(joined(group, known, { withMembers: false }));
     default:
-      return reply(refusedJoin(ErrorCode.UNKNOWN_MEMBER_ID, memberId));
+      return reply(rejectedJoin(ErrorCode.UNKNOWN_MEMBER_ID, memberId));
   }
 }
 
@@ -180,8 +180,8 @@ function replaceStatic(
     rebalanceTimeoutMs: known.rebalanceTimeoutMs,
     sessionTimeoutMs: known.sessionTimeoutMs,
   };
-  known.answerJoin(refusedJoin(ErrorCode.FENCED_INSTANCE_ID, oldId));
-  known.answerSync(refusedSync(ErrorCode.FENCED_INSTANCE_ID));
+  known.completeJoin(rejectedJoin(ErrorCode.FENCED_INSTANCE_ID, oldId));
+  known.completeSync(rejectedSync(ErrorCode.FENCED_INSTANCE_ID));
   group.renameMember(known, newMemberId);
   update(known, event);
   group.renew(known, step.now);
@@ -197,7 +197,7 @@ function replaceStatic(
     if (errorCode !== ErrorCode.NONE) {
       group.renameMember(known, oldId);
       Object.assign(known, before);
-      reply(refusedJoin(errorCode, ""));
+      reply(rejectedJoin(errorCode, ""));
       return;
     }
     const isLeader = group.leaderId === newMemberId;

@@ -9,8 +9,8 @@ import { NO_BYTES } from "../../../platform/base/bytes.ts";
 import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
 import {
   type ClassicGroup,
-  refusedJoin,
-  refusedSync,
+  rejectedJoin,
+  rejectedSync,
 } from "./classic_group.ts";
 import type { ClassicMember, JoinResponse } from "./classic_member.ts";
 import type { Step } from "./step.ts";
@@ -25,7 +25,7 @@ export function rebalance(group: ClassicGroup, step: Step): void {
 /** Asks all members to join again. */
 function beginJoining(group: ClassicGroup, step: Step): void {
   if (group.state === "CompletingRebalance") {
-    refuseSyncs(group, ErrorCode.REBALANCE_IN_PROGRESS, step);
+    rejectSyncs(group, ErrorCode.REBALANCE_IN_PROGRESS, step);
   }
   group.syncDeadlineMs = Infinity;
   group.pendingSyncs.clear();
@@ -119,7 +119,7 @@ function tellMembers(group: ClassicGroup, step: Step): void {
     group.pendingSyncs.add(member.memberId);
     member.isNew = false;
     group.renew(member, step.now);
-    member.answerJoin(joined(group, member));
+    member.completeJoin(joined(group, member));
   }
 }
 
@@ -155,7 +155,7 @@ export function membersForLeader(group: ClassicGroup) {
 }
 
 /** Fails all requests that wait for an assignment, which is no longer valid. */
-export function refuseSyncs(
+export function rejectSyncs(
   group: ClassicGroup,
   errorCode: number,
   step: Step,
@@ -164,7 +164,7 @@ export function refuseSyncs(
     member.assignment = NO_BYTES;
     if (member.awaitingSync === null) continue;
     group.renew(member, step.now);
-    member.answerSync(refusedSync(errorCode));
+    member.completeSync(rejectedSync(errorCode));
   }
 }
 
@@ -175,8 +175,8 @@ export function removeMember(
   step: Step,
 ): void {
   // A new member may still be waiting; after this error it rejoins.
-  member.answerJoin(refusedJoin(ErrorCode.UNKNOWN_MEMBER_ID, ""));
-  member.answerSync(refusedSync(ErrorCode.UNKNOWN_MEMBER_ID));
+  member.completeJoin(rejectedJoin(ErrorCode.UNKNOWN_MEMBER_ID, ""));
+  member.completeSync(rejectedSync(ErrorCode.UNKNOWN_MEMBER_ID));
   group.remove(member.memberId);
   if (group.state !== "Empty") rebalance(group, step);
 }

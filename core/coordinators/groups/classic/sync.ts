@@ -4,13 +4,13 @@
 
 import { NO_BYTES } from "../../../platform/base/bytes.ts";
 import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
-import { type ClassicGroup, refusedSync } from "./classic_group.ts";
+import { type ClassicGroup, rejectedSync } from "./classic_group.ts";
 import type {
   ClassicMember,
   SyncReply,
   SyncResponse,
 } from "./classic_member.ts";
-import { rebalance, refuseSyncs } from "./rebalance.ts";
+import { rebalance, rejectSyncs } from "./rebalance.ts";
 import type { Step } from "./step.ts";
 
 export interface SyncEvent {
@@ -27,9 +27,9 @@ export interface SyncEvent {
 
 /** Takes a SyncGroup; `reply` is called now or when the leader has assigned. */
 export function sync(group: ClassicGroup, event: SyncEvent, step: Step): void {
-  const errorCode = refusalOf(group, event);
+  const errorCode = rejectionOf(group, event);
   if (errorCode !== ErrorCode.NONE) {
-    event.reply(refusedSync(errorCode));
+    event.reply(rejectedSync(errorCode));
     return;
   }
   const member = group.members.get(event.memberId)!;
@@ -45,7 +45,7 @@ export function sync(group: ClassicGroup, event: SyncEvent, step: Step): void {
   }
 }
 
-function refusalOf(group: ClassicGroup, event: SyncEvent): number {
+function rejectionOf(group: ClassicGroup, event: SyncEvent): number {
   if (group.state === "Dead") return ErrorCode.COORDINATOR_NOT_AVAILABLE;
   const errorCode = group.checkMember(event.memberId, event.groupInstanceId);
   if (errorCode !== ErrorCode.NONE) return errorCode;
@@ -74,13 +74,13 @@ function takeAssignment(
   );
   step.write([record], (errorCode) => {
     if (errorCode !== ErrorCode.NONE) {
-      refuseSyncs(group, errorCode, step);
+      rejectSyncs(group, errorCode, step);
       rebalance(group, step);
       return;
     }
     for (const member of group.members.values()) {
       if (member.awaitingSync === null) continue;
-      member.answerSync(synced(group, member));
+      member.completeSync(synced(group, member));
       group.renew(member, step.now);
     }
   });

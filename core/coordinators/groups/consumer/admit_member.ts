@@ -9,10 +9,10 @@ import type { CoordinatorRecord } from "../coordinator_record.ts";
 import { type Assignment, isWithin } from "./assignment.ts";
 import type { ConsumerGroup } from "./consumer_group.ts";
 import {
-  AWAY_EPOCH,
   type ConsumerMember,
   JOINING_EPOCH,
   newMember,
+  STATIC_LEAVE_EPOCH,
 } from "./consumer_member.ts";
 import { memberTombstones } from "./consumer_records.ts";
 
@@ -76,7 +76,7 @@ function replace(
   memberId: string,
 ): Admitted {
   // A member of the classic protocol does not say that it will be back.
-  if (holder.classic === null && holder.memberEpoch !== AWAY_EPOCH) {
+  if (holder.classic === null && holder.memberEpoch !== STATIC_LEAVE_EPOCH) {
     throw new KafkaError(
       "UNRELEASED_INSTANCE_ID",
       `Member ${holder.memberId} has the instance id "${holder.instanceId}" and has not left.`,
@@ -135,10 +135,10 @@ function checkEpoch(
   owned: Assignment | null,
 ): void {
   if (received === member.memberEpoch) return;
-  const missedAnAnswer = received === member.previousMemberEpoch &&
-    member.memberEpoch !== AWAY_EPOCH && owned !== null &&
+  const missedResponse = received === member.previousMemberEpoch &&
+    member.memberEpoch !== STATIC_LEAVE_EPOCH && owned !== null &&
     isWithin(owned, member.assigned);
-  if (missedAnAnswer) return;
+  if (missedResponse) return;
   throw new KafkaError(
     "FENCED_MEMBER_EPOCH",
     `Member ${member.memberId} is in epoch ${member.memberEpoch}, not ` +

@@ -188,15 +188,15 @@ onBroker(
     let { memberEpoch } = await join(client, "m2");
     for (let round = 0; round < 9; round++) {
       await sleep(host.clock, 6000);
-      const answer = await beat(client, "m2", { memberEpoch });
-      equal(answer.errorCode, ErrorCode.NONE);
-      ({ memberEpoch } = answer);
+      const response = await beat(client, "m2", { memberEpoch });
+      equal(response.errorCode, ErrorCode.NONE);
+      ({ memberEpoch } = response);
     }
     const { members } = await describe(client);
     deepEqual(members.map(({ memberId }) => memberId), ["m2"]);
     deepEqual(members[0].assignment.topicPartitions[0].partitions, [0, 1]);
-    const refused = await beat(client, "m1", { memberEpoch: 1 });
-    equal(refused.errorCode, ErrorCode.UNKNOWN_MEMBER_ID);
+    const rejected = await beat(client, "m1", { memberEpoch: 1 });
+    equal(rejected.errorCode, ErrorCode.UNKNOWN_MEMBER_ID);
   },
 );
 
@@ -211,14 +211,14 @@ onBroker(
       topicPartitions: [],
     });
     let m2 = await join(client, "m2");
-    let refusedAfterMs = -1;
-    for (let atMs = 0; atMs <= 20_000 && refusedAfterMs < 0; atMs += 2000) {
+    let rejectedAfterMs = -1;
+    for (let atMs = 0; atMs <= 20_000 && rejectedAfterMs < 0; atMs += 2000) {
       const m1 = await beat(client, "m1", { memberEpoch: 1 });
-      if (m1.errorCode !== ErrorCode.NONE) refusedAfterMs = atMs;
+      if (m1.errorCode !== ErrorCode.NONE) rejectedAfterMs = atMs;
       m2 = await beat(client, "m2", { memberEpoch: m2.memberEpoch });
       await sleep(host.clock, 2000);
     }
-    equal(refusedAfterMs, 10_000);
+    equal(rejectedAfterMs, 10_000);
     deepEqual(m2.assignment?.topicPartitions[0].partitions, [0, 1]);
   },
 );
@@ -272,8 +272,8 @@ Deno.test("a broker that starts again knows its members and their epochs", async
     client = await broker.connect();
     await findCoordinator(client, sim.host);
     deepEqual(await describe(client), before);
-    const answer = await beat(client, "m2", { memberEpoch });
-    equal(answer.errorCode, ErrorCode.NONE);
+    const response = await beat(client, "m2", { memberEpoch });
+    equal(response.errorCode, ErrorCode.NONE);
     // m1 does not come back.
     await sleep(sim.host.clock, 40_000);
     await beat(client, "m2", { memberEpoch });
@@ -290,8 +290,8 @@ Deno.test("the newer protocol is refused where it is not configured", async () =
       ...SETTINGS,
       "group.coordinator.rebalance.protocols": "classic",
     });
-    const answer = await join(await broker.connect(), "m1");
-    equal(answer.errorCode, ErrorCode.UNSUPPORTED_VERSION);
+    const response = await join(await broker.connect(), "m1");
+    equal(response.errorCode, ErrorCode.UNSUPPORTED_VERSION);
     await broker.stop();
   });
 });

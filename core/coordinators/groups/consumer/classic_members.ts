@@ -6,8 +6,8 @@ import type { JoinGroupRequest } from "../../../platform/wire/kafka/messages/joi
 import type { SyncGroupRequest } from "../../../platform/wire/kafka/messages/sync_group.ts";
 import {
   type ClassicGroup,
-  refusedJoin,
-  refusedSync,
+  rejectedJoin,
+  rejectedSync,
 } from "../classic/classic_group.ts";
 import { CONSUMER_PROTOCOL_TYPE } from "../classic/subscription.ts";
 import type { JoinResponse, SyncResponse } from "../classic/classic_member.ts";
@@ -34,12 +34,12 @@ const MEMBER_ID_SINCE = 4;
  * A classic group has become a KIP-848 consumer group: members that are waiting must
  * join that one.
  */
-export function sendAway(group: ClassicGroup): void {
+export function evictMembers(group: ClassicGroup): void {
   const errorCode = ErrorCode.REBALANCE_IN_PROGRESS;
   group.state = "Dead";
   for (const member of group.members.values()) {
-    member.answerJoin(refusedJoin(errorCode, member.memberId));
-    member.answerSync(refusedSync(errorCode));
+    member.completeJoin(rejectedJoin(errorCode, member.memberId));
+    member.completeSync(rejectedSync(errorCode));
   }
 }
 
@@ -75,7 +75,7 @@ export class ClassicMembers {
     if (
       isNewcomer && request.groupInstanceId === null &&
       apiVersion >= MEMBER_ID_SINCE
-    ) return refusedJoin(ErrorCode.MEMBER_ID_REQUIRED, memberId);
+    ) return rejectedJoin(ErrorCode.MEMBER_ID_REQUIRED, memberId);
     const response = shard.run(() => {
       const { records, member } = decideClassicJoin(
         group,

@@ -11,7 +11,7 @@ import type { Caller } from "../caller.ts";
 import type { CoordinatorRecord } from "../coordinator_record.ts";
 import type { GroupShard } from "../group_content.ts";
 import type { ShardState } from "../shard_state.ts";
-import { ClassicMembers, sendAway } from "./classic_members.ts";
+import { ClassicMembers, evictMembers } from "./classic_members.ts";
 import { ConsumerGroup } from "./consumer_group.ts";
 import { JOINING_EPOCH, MemberState } from "./consumer_member.ts";
 import {
@@ -86,7 +86,7 @@ export class ConsumerGroups {
       // A group that this heartbeat created is a new object.
       notePatternAccess(group, named.memberId, mayDescribe);
       if (before instanceof ClassicGroup) {
-        sendAway(before);
+        evictMembers(before);
         this.#watch.beginGroup(shard, group);
       }
       group.checkedTopics = rules.view.topics;

@@ -23,7 +23,7 @@ export const MemberState = {
 export const JOINING_EPOCH = 0;
 export const LEAVING_EPOCH = -1;
 /** A static member that will be back. */
-export const AWAY_EPOCH = -2;
+export const STATIC_LEAVE_EPOCH = -2;
 
 /** The state kept for a classic protocol member in a KIP-848 consumer group. */
 export interface ClassicSide {
@@ -49,7 +49,7 @@ export interface ConsumerMember {
   readonly serverAssignor: string | null;
   /** null for a member of the KIP-848 consumer protocol. */
   readonly classic: ClassicSide | null;
-  /** `AWAY_EPOCH` while a static member has left temporarily. */
+  /** `STATIC_LEAVE_EPOCH` while a static member has left temporarily. */
   readonly memberEpoch: number;
   readonly previousMemberEpoch: number;
   /** One of `MemberState`; another number was written by a newer coordinator. */

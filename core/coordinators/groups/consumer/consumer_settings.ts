@@ -24,7 +24,7 @@ export interface ConsumerSettings {
   readonly shardOf: (groupId: string) => GroupShard;
   /** Asks the members of a group that has just become a classic one to join again. */
   readonly rebalanceClassic: (shard: GroupShard, group: ClassicGroup) => void;
-  readonly trace: (line: string) => void;
+  readonly logger: (line: string) => void;
 }
 
 /** What decisions go by, as of now. */

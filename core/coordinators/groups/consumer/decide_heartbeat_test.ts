@@ -55,18 +55,19 @@ Deno.test("a member that tells all about itself is told all, any other only what
   beat(SUBSCRIBED);
   const all = { ...SUBSCRIBED, memberEpoch: 1, topicPartitions: OWNED };
   const pattern = { subscribedTopicNames: null, subscribedTopicRegex: "t" };
-  const cases: [Partial<ConsumerGroupHeartbeatRequest>, isTold: boolean][] = [
-    [{}, true],
-    [{ rebalanceTimeoutMs: -1 }, false],
-    [{ topicPartitions: null }, false],
-    [{ subscribedTopicNames: null }, false],
-    [pattern, true],
-  ];
-  for (const [fields, isTold] of cases) {
+  const cases: [Partial<ConsumerGroupHeartbeatRequest>, isReported: boolean][] =
+    [
+      [{}, true],
+      [{ rebalanceTimeoutMs: -1 }, false],
+      [{ topicPartitions: null }, false],
+      [{ subscribedTopicNames: null }, false],
+      [pattern, true],
+    ];
+  for (const [fields, isReported] of cases) {
     const { response, hasMoved } = beat({ ...all, ...fields });
     deepStrictEqual(
       response.assignment,
-      isTold ? { topicPartitions: OWNED } : null,
+      isReported ? { topicPartitions: OWNED } : null,
       JSON.stringify(fields),
     );
     strictEqual(hasMoved, fields === pattern);
@@ -78,8 +79,8 @@ Deno.test("a member that is away does not come back by an old heartbeat", () => 
   beat({ ...SUBSCRIBED, instanceId: "i" });
   const group = groups.get("g") as ConsumerGroup;
   const member = group.members.get("m")!;
-  const away = { ...member, memberEpoch: -2, previousMemberEpoch: 1 };
-  applyConsumerRecord(groups, currentRecord("g", away));
+  const departed = { ...member, memberEpoch: -2, previousMemberEpoch: 1 };
+  applyConsumerRecord(groups, currentRecord("g", departed));
   throws(
     () =>
       beat({

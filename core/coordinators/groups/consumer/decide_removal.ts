@@ -4,7 +4,7 @@ import type { ConsumerGroupHeartbeatRequest } from "../../../platform/wire/kafka
 import type { CoordinatorRecord } from "../coordinator_record.ts";
 import { NOTHING } from "./assignment.ts";
 import type { ConsumerGroup } from "./consumer_group.ts";
-import { AWAY_EPOCH, MemberState } from "./consumer_member.ts";
+import { MemberState, STATIC_LEAVE_EPOCH } from "./consumer_member.ts";
 import { currentRecord, memberTombstones } from "./consumer_records.ts";
 import { knownMember, knownStaticMember } from "./admit_member.ts";
 import { nextEpoch } from "./next_target.ts";
@@ -34,14 +34,14 @@ export function decideLeave(
   const member = instanceId === null
     ? knownMember(group, memberId)
     : knownStaticMember(group, { memberId, instanceId });
-  if (memberEpoch !== AWAY_EPOCH) return { kind: "gone", memberId };
+  if (memberEpoch !== STATIC_LEAVE_EPOCH) return { kind: "gone", memberId };
   return {
     kind: "away",
     memberId,
     records: [
       currentRecord(group.groupId, {
         ...member,
-        memberEpoch: AWAY_EPOCH,
+        memberEpoch: STATIC_LEAVE_EPOCH,
         previousMemberEpoch: member.memberEpoch,
         state: MemberState.STABLE,
         pendingRevocation: NOTHING,

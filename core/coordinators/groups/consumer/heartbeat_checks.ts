@@ -5,7 +5,11 @@
 import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import type { ConsumerGroupHeartbeatRequest } from "../../../platform/wire/kafka/messages/consumer_group_heartbeat.ts";
 import type { ServerAssignor } from "../assignors/server_assignor.ts";
-import { AWAY_EPOCH, JOINING_EPOCH, LEAVING_EPOCH } from "./consumer_member.ts";
+import {
+  JOINING_EPOCH,
+  LEAVING_EPOCH,
+  STATIC_LEAVE_EPOCH,
+} from "./consumer_member.ts";
 import { parseTopicPattern } from "./topic_pattern.ts";
 
 /** From this version on the member makes up its own id. */
@@ -22,38 +26,40 @@ export function checkHeartbeat(
   },
 ): void {
   const { memberEpoch } = request;
-  refuseIf(request.groupId === "", "The group id must not be empty.");
-  refuseIf(request.instanceId === "", "The instance id must not be empty.");
-  refuseIf(request.rackId === "", "The rack id must not be empty.");
-  refuseIf(
+  rejectIf(request.groupId === "", "The group id must not be empty.");
+  rejectIf(request.instanceId === "", "The instance id must not be empty.");
+  rejectIf(request.rackId === "", "The rack id must not be empty.");
+  rejectIf(
     request.memberId === "" &&
       (apiVersion >= MEMBER_NAMES_ITSELF_SINCE ||
         memberEpoch !== JOINING_EPOCH),
     "The member id must not be empty.",
   );
-  refuseIf(
-    memberEpoch < AWAY_EPOCH,
+  rejectIf(
+    memberEpoch < STATIC_LEAVE_EPOCH,
     `There is no member epoch ${memberEpoch}.`,
   );
-  refuseIf(
-    memberEpoch === AWAY_EPOCH && request.instanceId === null,
+  rejectIf(
+    memberEpoch === STATIC_LEAVE_EPOCH && request.instanceId === null,
     "Only a static member can leave temporarily: it must give its instance id.",
   );
   if (memberEpoch === JOINING_EPOCH) checkJoin(request);
-  if (memberEpoch === AWAY_EPOCH || memberEpoch === LEAVING_EPOCH) return;
+  if (memberEpoch === STATIC_LEAVE_EPOCH || memberEpoch === LEAVING_EPOCH) {
+    return;
+  }
   checkAssignor(request.serverAssignor, assignors);
 }
 
 function checkJoin(request: ConsumerGroupHeartbeatRequest): void {
-  refuseIf(
+  rejectIf(
     request.rebalanceTimeoutMs === -1,
     "A member that joins must give its rebalance timeout.",
   );
-  refuseIf(
+  rejectIf(
     request.topicPartitions === null || request.topicPartitions.length > 0,
     "A member that joins must send an empty list of owned partitions.",
   );
-  refuseIf(
+  rejectIf(
     request.subscribedTopicNames === null &&
       request.subscribedTopicRegex === null,
     "A member that joins must subscribe to topics by name or by pattern.",
@@ -83,6 +89,6 @@ export function checkRegex(regex: string | null): void {
   );
 }
 
-function refuseIf(isBad: boolean, message: string): void {
+function rejectIf(isBad: boolean, message: string): void {
   if (isBad) throw new KafkaError("INVALID_REQUEST", message);
 }

@@ -139,7 +139,7 @@ function asTopics(assignment: Assignment) {
   }));
 }
 
-function refusal(errorName: string) {
+function rejection(errorName: string) {
   return (error: unknown) =>
     error instanceof KafkaError && error.errorName === errorName;
 }
@@ -214,7 +214,7 @@ Deno.test("what a member leaves goes to the others", () => {
   strictEqual(world.group.groupEpoch, 4);
   throws(
     () => world.beat({ memberId: "b", memberEpoch: 3 }),
-    refusal("UNKNOWN_MEMBER_ID"),
+    rejection("UNKNOWN_MEMBER_ID"),
   );
 });
 
@@ -236,7 +236,7 @@ Deno.test("an epoch that is not the member's fences it", () => {
   for (const [memberEpoch, topicPartitions] of cases) {
     throws(
       () => world.beat({ memberId: "a", memberEpoch, topicPartitions }),
-      refusal("FENCED_MEMBER_EPOCH"),
+      rejection("FENCED_MEMBER_EPOCH"),
     );
   }
   // It has not seen the last response, and gets it again.
@@ -247,7 +247,7 @@ Deno.test("an epoch that is not the member's fences it", () => {
   })!;
   strictEqual(response.memberEpoch, 2);
   // It does not come back under its id before its session has ended.
-  throws(() => world.join("a"), refusal("FENCED_MEMBER_EPOCH"));
+  throws(() => world.join("a"), rejection("FENCED_MEMBER_EPOCH"));
 });
 
 Deno.test("a static member that is away keeps its partitions for who comes back", () => {
@@ -260,7 +260,7 @@ Deno.test("a static member that is away keeps its partitions for who comes back"
   }
   throws(
     () => world.join("a2", { instanceId: "i" }),
-    refusal("UNRELEASED_INSTANCE_ID"),
+    rejection("UNRELEASED_INSTANCE_ID"),
   );
   world.beat({ memberId: "a", memberEpoch: -2, instanceId: "i" });
   strictEqual(world.group.members.get("a")!.memberEpoch, -2);
@@ -280,11 +280,11 @@ Deno.test("a static member that is away keeps its partitions for who comes back"
         memberEpoch: back.memberEpoch,
         instanceId: "i",
       }),
-    refusal("FENCED_INSTANCE_ID"),
+    rejection("FENCED_INSTANCE_ID"),
   );
   throws(
     () => world.beat({ memberId: "x", memberEpoch: 1, instanceId: "j" }),
-    refusal("UNKNOWN_MEMBER_ID"),
+    rejection("UNKNOWN_MEMBER_ID"),
   );
 });
 
@@ -353,7 +353,7 @@ Deno.test("a full group takes nobody in, and keeps those who are in it", () => {
   const world = new World({ t: 1 });
   world.sizeMax = 1;
   world.join("a");
-  throws(() => world.join("b"), refusal("GROUP_MAX_SIZE_REACHED"));
+  throws(() => world.join("b"), rejection("GROUP_MAX_SIZE_REACHED"));
   strictEqual(world.join("a").memberEpoch, 1);
 });
 
@@ -387,7 +387,7 @@ Deno.test("requests that make no sense are refused", () => {
   for (const [fields, errorName] of cases) {
     throws(
       () => world.beat(fields),
-      refusal(errorName),
+      rejection(errorName),
       JSON.stringify(fields),
     );
   }

@@ -202,15 +202,15 @@ class NewPlayer implements Player {
   }
 
   async step(): Promise<void> {
-    const answer = await this.#beat(this.epoch);
-    if (answer.errorCode !== ErrorCode.NONE) {
+    const response = await this.#beat(this.epoch);
+    if (response.errorCode !== ErrorCode.NONE) {
       this.epoch = 0;
       this.owned = new Map();
       return;
     }
-    this.epoch = answer.memberEpoch;
-    if (answer.assignment !== null) {
-      this.owned = assignmentOf(answer.assignment.topicPartitions);
+    this.epoch = response.memberEpoch;
+    if (response.assignment !== null) {
+      this.owned = assignmentOf(response.assignment.topicPartitions);
     }
   }
 

@@ -107,7 +107,7 @@ export class SessionWatch {
       removed(this.#settings, shard, group.groupId);
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error;
-      this.#settings.trace(
+      this.#settings.logger(
         `Cannot remove ${overdue.size} timed-out members of group ` +
           `"${group.groupId}": ${error.message}`,
       );

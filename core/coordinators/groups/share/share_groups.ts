@@ -56,7 +56,7 @@ export interface ShareGroupsOptions {
   /** @throws {KafkaError} NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS… */
   readonly shardOf: (groupId: string) => GroupShard;
   readonly admin: ShareStateAdmin;
-  readonly trace: (line: string) => void;
+  readonly logger: (line: string) => void;
 }
 
 /** How long a heartbeat waits for new partitions, so that its response can assign them. */
@@ -345,7 +345,7 @@ export class ShareGroups {
   #report(shard: GroupShard, action: string, error: unknown): void {
     if (!(error instanceof KafkaError)) throw error;
     if (shard.isActive) {
-      this.#options.trace(`Cannot ${action}: ${error.message}`);
+      this.#options.logger(`Cannot ${action}: ${error.message}`);
     }
   }
 }

@@ -6,7 +6,7 @@
 //
 // Source: KIP-932.
 
-import { type Trace, WARN } from "../../../platform/base/trace.ts";
+import { type Logger, WARN } from "../../../platform/base/logger.ts";
 import type { BrokerConfig } from "../../../platform/config/broker/broker_config.ts";
 import type { Host } from "../../../platform/host/host.ts";
 import type { Shard } from "../../shards/shard.ts";
@@ -48,7 +48,7 @@ export interface ShareCoordinatorOptions {
   /** Of the state topic; the configured number while it does not exist. */
   readonly partitionCount: () => number;
   readonly hasPartition: (topicId: string, partition: number) => boolean;
-  readonly trace: Trace;
+  readonly logger: Logger;
 }
 
 /**
@@ -105,7 +105,7 @@ export class ShareCoordinator {
         state === undefined &&
         initialization.stateEpoch === RESTORED_STATE_EPOCH
       ) {
-        this.#options.trace(
+        this.#options.logger(
           `The state of share partition ${
             coordinatorKeyOf(key)
           } was lost; it starts again from share.auto.offset.reset`,
@@ -167,7 +167,7 @@ export class ShareCoordinator {
       this.#prune(shard).catch((error) => {
         if (!(error instanceof KafkaError)) throw error;
         if (shard.isActive) {
-          this.#options.trace(
+          this.#options.logger(
             `Cannot prune ${shard.log.name}: ${error.message}`,
             WARN,
           );

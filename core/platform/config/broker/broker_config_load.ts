@@ -18,9 +18,9 @@ import {
 } from "./listeners.ts";
 import {
   brokerProtections,
-  refuseMissingProtection,
+  rejectMissingProtection,
 } from "./missing_protection.ts";
-import { openListeners, refusalOfOpen } from "./open_listeners.ts";
+import { openListeners, rejectionOfOpen } from "./open_listeners.ts";
 import { topicConfig } from "../topic/topic_config.ts";
 import { type BrokerConfig, brokerConfig } from "./broker_config.ts";
 import { ConfigError, type ConfigPosition } from "../config_error.ts";
@@ -97,7 +97,7 @@ export function loadBrokerConfig(
     else unknown.push(key);
   }
   const given = readConfig(brokerConfig, texts, { positions });
-  refuseMissingProtection({
+  rejectMissingProtection({
     protections: brokerProtections,
     texts,
     positions,
@@ -128,10 +128,10 @@ export function loadBrokerConfig(
     ...controllerDoubt(config),
     ...doubtfulSettings(config),
   );
-  if (sources.strict) refuseRemarks(withoutEffect, doubts, positions);
+  if (sources.strict) rejectRemarks(withoutEffect, doubts, positions);
   const open = openListeners(config, texts);
-  const refusal = refusalOfOpen(config, open);
-  if (refusal !== null) throw place(refusal, positions);
+  const rejection = rejectionOfOpen(config, open);
+  if (rejection !== null) throw place(rejection, positions);
   return { config, texts, withoutEffect, unknown, doubts, open };
 }
 
@@ -224,7 +224,7 @@ function place(
   return position === undefined ? error : error.at(position);
 }
 
-function refuseRemarks(
+function rejectRemarks(
   withoutEffect: readonly string[],
   doubts: readonly string[],
   positions: ReadonlyMap<string, ConfigPosition>,

@@ -50,7 +50,10 @@ export function replaceFormerKeys(
     );
     port = undefined;
   }
-  const told = [take("advertised.host.name"), take("advertised.port")] as const;
+  const advertisedAs = [
+    take("advertised.host.name"),
+    take("advertised.port"),
+  ] as const;
   const listeningHost = host?.text ?? fallback.host;
   const listeningPort = port?.text ?? String(fallback.port);
   const put = (
@@ -73,10 +76,10 @@ export function replaceFormerKeys(
   put("listeners", [host, port], addressText(listeningHost, listeningPort));
   put(
     "advertised.listeners",
-    told,
+    advertisedAs,
     addressText(
-      told[0]?.text ?? host?.text ?? "",
-      told[1]?.text ?? listeningPort,
+      advertisedAs[0]?.text ?? host?.text ?? "",
+      advertisedAs[1]?.text ?? listeningPort,
     ),
   );
   for (const [key, remark] of Object.entries(OTHERS)) {

@@ -56,7 +56,7 @@ export function parseAddresses(key: string, text: string): ListenerAddress[] {
   const names = new Set<string>();
   for (const { name } of addresses) {
     if (names.has(name)) {
-      throw refuse(key, "each listener to have a name of its own", name);
+      throw reject(key, "each listener to have a name of its own", name);
     }
     names.add(name);
   }
@@ -70,7 +70,7 @@ function parseAddress(key: string, item: string): ListenerAddress {
   );
   const port = match === null ? NaN : Number(match[4]);
   if (match === null || port > 65_535) {
-    throw refuse(
+    throw reject(
       key,
       "a comma-separated list of NAME://HOST:PORT with a port from 0 to 65535",
       item,
@@ -83,7 +83,7 @@ function parseAddress(key: string, item: string): ListenerAddress {
   };
 }
 
-function refuse(key: string, expected: string, got: string): ConfigError {
+function reject(key: string, expected: string, got: string): ConfigError {
   return new ConfigError(
     `${key}: expected ${expected}, got ${JSON.stringify(got)}`,
     { key },
@@ -103,7 +103,7 @@ export function brokerListeners(config: BrokerConfig): BrokerListener[] {
   );
   if (isDedicatedController(config)) return [];
   if (own.length === 0) {
-    throw refuse("listeners", "at least one address", config.listeners);
+    throw reject("listeners", "at least one address", config.listeners);
   }
   const protocols = parseProtocolMap(config["listener.security.protocol.map"]);
   const advertised = withoutControllers(
@@ -210,7 +210,7 @@ function parseProtocolMap(text: string): Map<string, SecurityProtocol> {
       part.trim().toUpperCase()
     );
     if (more.length > 0 || !PROTOCOLS.includes(protocol)) {
-      throw refuse(key, `NAME:PROTOCOL of ${PROTOCOLS.join(", ")}`, item);
+      throw reject(key, `NAME:PROTOCOL of ${PROTOCOLS.join(", ")}`, item);
     }
     protocols.set(name, protocol as SecurityProtocol);
   }
@@ -223,7 +223,7 @@ function protocolOf(
 ): SecurityProtocol {
   const protocol = protocols.get(name);
   if (protocol !== undefined) return protocol;
-  throw refuse(
+  throw reject(
     "listener.security.protocol.map",
     `a protocol for the listener ${name}`,
     [...protocols].map(([key, value]) => `${key}:${value}`).join(","),
@@ -240,7 +240,7 @@ function checkPorts(addresses: readonly ListenerAddress[]): void {
       [familyOf(host), familyOf(earlier.host)].sort().join() !== "4,6"
     );
     if (other !== undefined) {
-      throw refuse(
+      throw reject(
         "listeners",
         "each listener to have a port of its own",
         `${other.name} and ${name} on ${port}`,
@@ -264,14 +264,14 @@ function checkAdvertised(
   const key = "advertised.listeners";
   const { name, host, port } = address;
   if (!own.some((listener) => listener.name === name)) {
-    throw refuse(
+    throw reject(
       key,
       `names from listeners (${own.map((other) => other.name).join(", ")})`,
       name,
     );
   }
   if (host === NOT_FOR_CLIENTS) {
-    throw refuse(
+    throw reject(
       key,
       "an address that clients can connect to",
       `${name}://${host}:${port}`,

@@ -144,7 +144,7 @@ export interface ProtectionsAsked {
  *
  * @throws {ConfigError} For the first such key, with the names of all others.
  */
-export function refuseMissingProtection(
+export function rejectMissingProtection(
   { protections, texts, positions, option }: ProtectionsAsked,
 ): void {
   const asking = [...texts].flatMap(([key, text]) => {

@@ -29,7 +29,7 @@ export function openListeners(
 }
 
 /** Why a broker does not start with such listeners; `null` if it does. */
-export function refusalOfOpen(
+export function rejectionOfOpen(
   config: BrokerConfig,
   open: readonly string[],
 ): ConfigError | null {

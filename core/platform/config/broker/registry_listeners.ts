@@ -1,6 +1,6 @@
 // The settings of a broker's schema registry.
 
-import type { Trace } from "../../base/trace.ts";
+import type { Logger } from "../../base/logger.ts";
 import { ConfigError } from "../config_error.ts";
 import { checkPort } from "../ports.ts";
 import type { BrokerConfig } from "./broker_config.ts";
@@ -21,7 +21,7 @@ export const USUAL_REGISTRY_PORT = 8081;
  */
 export function registryListeners(
   config: BrokerConfig,
-  warn: Trace,
+  warn: Logger,
 ): HttpListener[] {
   const url = config["confluent.schema.registry.url"];
   if (url && !(/^https?:\/\/[^@,]+$/i.test(url) && URL.canParse(url))) {

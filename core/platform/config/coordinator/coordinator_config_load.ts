@@ -13,7 +13,7 @@ import { correctValues } from "./coordinator_corrections.ts";
 import { didYouMean } from "../did_you_mean.ts";
 import {
   coordinatorProtections,
-  refuseMissingProtection,
+  rejectMissingProtection,
 } from "../broker/missing_protection.ts";
 import { parseProperties, type Properties } from "../properties.ts";
 import { readConfig } from "../table.ts";
@@ -83,7 +83,7 @@ const UNUSED_FAMILIES = [
 ];
 
 /** Keys that ask for something that is not there: to go on without would be wrong. */
-const REFUSED: { readonly [key: string]: string } = {
+const REJECTED: { readonly [key: string]: string } = {
   "group.": "all servers have equal votes, in one group; remove it",
   "weight.": "all servers have equal votes; remove it",
 };
@@ -99,8 +99,8 @@ export function loadCoordinatorConfig(
   const given = collect(sources);
   const { texts, positions, servers } = given;
   addDynamic(given, sources.readDynamic);
-  refuse(texts, positions);
-  refuseMissingProtection({
+  reject(texts, positions);
+  rejectMissingProtection({
     protections: coordinatorProtections,
     texts,
     positions,
@@ -232,12 +232,12 @@ function isUnusedFamily(key: string): boolean {
     UNUSED_FAMILIES.some((prefix) => key.startsWith(prefix));
 }
 
-function refuse(
+function reject(
   texts: ReadonlyMap<string, string>,
   positions: ReadonlyMap<string, ConfigPosition>,
 ): void {
   for (const key of texts.keys()) {
-    const why = Object.entries(REFUSED)
+    const why = Object.entries(REJECTED)
       .find(([prefix]) => key.startsWith(prefix))?.[1];
     if (why === undefined) continue;
     throw new ConfigError(`${key}: not supported by kq: ${why}`, {

@@ -9,16 +9,16 @@ import type { NameService } from "../name_service.ts";
 export const denoNames: NameService = {
   hostname: () => Deno.hostname(),
   addressesOf: (name) =>
-    new Promise((done, refuse) =>
+    new Promise((done, reject) =>
       dns().lookup(name, { all: true, verbatim: true }, (error, found) => {
-        if (error || found.length === 0) refuse(unresolved(name, error));
+        if (error || found.length === 0) reject(unresolved(name, error));
         else done(found.map(({ address }) => address));
       })
     ),
   nameOf: (address) =>
-    new Promise((done, refuse) =>
+    new Promise((done, reject) =>
       dns().lookupService(address, 0, (error, name) => {
-        if (error) refuse(unresolved(address, error));
+        if (error) reject(unresolved(address, error));
         else done(name);
       })
     ),

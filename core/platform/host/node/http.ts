@@ -21,13 +21,13 @@ const WEBSOCKET = /^GET [^]*^upgrade: *websocket/im;
 const IDLE_MS = 120_000;
 const HANDSHAKE_MS = 10_000;
 
-export const serveHttp: ServeHttp = ({ host, port }, answer, tls = null) => {
+export const serveHttp: ServeHttp = ({ host, port }, respond, tls = null) => {
   const net = process.getBuiltinModule("node:net");
   const http = process.getBuiltinModule("node:http");
   const http2 = process.getBuiltinModule("node:http2");
   const take = (request: Request, response: Response) => {
     const exchange = exchangeOf(request, response);
-    answer(exchange).catch(() => response.destroy());
+    respond(exchange).catch(() => response.destroy());
   };
   const first = http.createServer({
     requestTimeout: 0,
@@ -43,11 +43,11 @@ export const serveHttp: ServeHttp = ({ host, port }, answer, tls = null) => {
       // Else it looks for a native module, which no executable has.
       process.env.WS_NO_BUFFER_UTIL = "1";
       import("./websocket.ts")
-        .then(({ socketAnswer }) =>
-          answer({
+        .then(({ socketReply }) =>
+          respond({
             ...requestOf(request),
             method: "WS",
-            ...socketAnswer(request, socket, head),
+            ...socketReply(request, socket, head),
           })
         )
         .catch(() => socket.destroy());

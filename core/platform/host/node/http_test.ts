@@ -52,9 +52,9 @@ Deno.test("a connection of HTTP/1.1 takes one request after another", async () =
     await connection.write(
       new TextEncoder().encode("GET / HTTP/1.1\r\nhost: x\r\n\r\n"),
     );
-    const answer = new Uint8Array(1000);
-    await connection.read(answer);
-    equal(new TextDecoder().decode(answer.subarray(0, 12)), "HTTP/1.1 204");
+    const response = new Uint8Array(1000);
+    await connection.read(response);
+    equal(new TextDecoder().decode(response.subarray(0, 12)), "HTTP/1.1 204");
   }
   connection.close();
   await server.close();

@@ -22,7 +22,7 @@ const server = new WebSocketServer({
   maxPayload: 1024,
 });
 
-export function socketAnswer(
+export function socketReply(
   request: IncomingMessage,
   socket: Duplex,
   head: Uint8Array,

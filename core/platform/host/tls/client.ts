@@ -33,7 +33,7 @@ export async function connectTls(
   let problem: string | null = "the handshake did not complete";
   socket.once("secureConnect", () => {
     problem = suiteProblem(socket, tls.cipherSuites) ??
-      (tls.believesAll
+      (tls.trustsAll
         ? null
         : chainProblem(peerChain(socket) ?? [], tls.authorities, Date.now(), {
           role: "server",

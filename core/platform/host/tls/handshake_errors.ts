@@ -44,17 +44,21 @@ export function tlsError(action: string, thrown: unknown): HostError | null {
     message?: string;
   };
   if (message.includes("before secure TLS connection")) {
-    return refusal(
+    return rejection(
       action,
       "it ended the TLS handshake (if this persists, the port may be plaintext)",
       thrown,
     );
   }
   if (!code.startsWith("ERR_SSL_")) return null;
-  return refusal(action, alertReason(`${code} ${message}`) ?? message, thrown);
+  return rejection(
+    action,
+    alertReason(`${code} ${message}`) ?? message,
+    thrown,
+  );
 }
 
-function refusal(action: string, reason: string, cause: unknown): HostError {
+function rejection(action: string, reason: string, cause: unknown): HostError {
   return new HostError("untrusted", `Cannot ${action}: ${reason}`, { cause });
 }
 

@@ -40,7 +40,7 @@ async function listening(
   rest: Partial<TlsListening> = {},
 ) {
   const served: Connection[] = [];
-  const refused: string[] = [];
+  const rejected: string[] = [];
   const open = { count: 0 };
   const listener = await net.listen(
     { host: "127.0.0.1", port: freePorts() },
@@ -53,14 +53,14 @@ async function listening(
         open.count++;
         return () => open.count--;
       },
-      refused: (_, reason) => refused.push(reason),
+      rejected: (_, reason) => rejected.push(reason),
       ...rest,
     },
   );
   const { port } = listener.address;
   return {
     served,
-    refused,
+    rejected,
     open,
     port,
     connect: (tls: TlsClient | null, host = "localhost") =>
@@ -68,8 +68,8 @@ async function listening(
     /** Waits for a number of them, served and refused. */
     until: async (count: number) => {
       const endMs = clock.monotonicMs() + 60_000;
-      while (served.length + refused.length < count) {
-        ok(clock.monotonicMs() < endMs, `Only ${served.length}, ${refused}`);
+      while (served.length + rejected.length < count) {
+        ok(clock.monotonicMs() < endMs, `Only ${served.length}, ${rejected}`);
         await sleep(clock, 5);
       }
     },
@@ -170,7 +170,7 @@ testBothWays(
       message: /it requires a certificate, and none was sent/,
     });
     await side.until(1);
-    match(side.refused[0], /it sent no certificate, and one is required/);
+    match(side.rejected[0], /it sent no certificate, and one is required/);
     const wrong = [
       identity(stranger, "alice"),
       identity(authority, "alice", { days: -5 }),
@@ -182,7 +182,7 @@ testBothWays(
       });
       await side.until(2 + index);
       match(
-        side.refused[1 + index],
+        side.rejected[1 + index],
         [/not in the trust store/, /has expired/, /not valid before/][index],
       );
     }
@@ -203,7 +203,7 @@ testBothWays(
     const wrong = side.connect(tlsClient(authority, { identity: alice }));
     await rejects(meet(wrong), { name: "HostError" });
     await side.until(2);
-    match(side.refused[0], /not in the trust store/);
+    match(side.rejected[0], /not in the trust store/);
   },
 );
 
@@ -269,13 +269,13 @@ testBothWays(
     using side = await listening(tlsServer(authority));
     const plain = await side.connect(null);
     await plain.write(Uint8Array.of(0, 0, 0, 4, 0, 18, 0, 0));
-    const answer = new Uint8Array(10);
+    const response = new Uint8Array(10);
     // An alert, by which clients can tell that this is TLS.
-    equal(await plain.read(answer), 7);
-    equal(answer[0], 0x15);
+    equal(await plain.read(response), 7);
+    equal(response[0], 0x15);
     plain.close();
     await side.until(1);
-    deepEqual(side.refused, [
+    deepEqual(side.rejected, [
       "it does not use TLS, and this listener requires it",
     ]);
 
@@ -301,7 +301,7 @@ testBothWays(
     const slow = await side.connect(null);
     await slow.write(Uint8Array.of(0x16, 3, 1, 2, 0, 1)).catch(() => {});
     await side.until(2);
-    deepEqual(side.refused, Array(2).fill("no TLS handshake within 200 ms"));
+    deepEqual(side.rejected, Array(2).fill("no TLS handshake within 200 ms"));
     equal(side.open.count, 0);
     equal(await silent.read(new Uint8Array(1)), null);
     silent.close();
@@ -372,7 +372,7 @@ Deno.test("between servers a certificate has to name one of them, or its own mac
     client.close();
     equal(side.served.length, Math.min(index + 1, 2));
   }
-  match(side.refused[1], /names neither its machine nor one of the servers/);
+  match(side.rejected[1], /names neither its machine nor one of the servers/);
 });
 
 Deno.test("servers are believed by signatures of each kind, and by no certificate of version 1", async () => {

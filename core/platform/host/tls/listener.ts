@@ -48,10 +48,10 @@ export async function listenTls(
 }
 
 function listening(server: Server, host: string, port: number): Promise<void> {
-  return new Promise((done, refuse) => {
-    server.once("error", refuse);
+  return new Promise((done, reject) => {
+    server.once("error", reject);
     server.listen({ host, port, backlog: BACKLOG }, () => {
-      server.off("error", refuse);
+      server.off("error", reject);
       server.on("error", () => {}); // Of one that left before its turn.
       done();
     });
@@ -86,14 +86,14 @@ class Arrival {
       return;
     }
     const timer = setTimeout(
-      () => this.#refuse(`no TLS handshake within ${tls.handshakeMs} ms`),
+      () => this.#reject(`no TLS handshake within ${tls.handshakeMs} ms`),
       tls.handshakeMs,
     );
     this.#leave = () => {
       clearTimeout(timer);
       leave();
     };
-    const failed = (reason: string | null) => this.#refuse(reason);
+    const failed = (reason: string | null) => this.#reject(reason);
     const moved = pool?.adopt(socket, tls.server(), {
       secured: (connection) => void this.#secured(connection),
       failed,
@@ -109,10 +109,10 @@ class Arrival {
   }
 
   /** Closes without a TLS alert: a client that gets one offers the same session again. */
-  #refuse(reason: string | null): void {
+  #reject(reason: string | null): void {
     if (!this.#end()) return;
     this.#abort();
-    if (reason !== null) this.#tls.refused(this.#peer, reason);
+    if (reason !== null) this.#tls.rejected(this.#peer, reason);
   }
 
   /** The handshake is over, and the certificate, if any, is trusted. */
@@ -120,7 +120,7 @@ class Arrival {
     const { certificate } = connection;
     const hosts = certificate && this.#tls.clientHosts?.();
     if (hosts && !await namesItsHost(this.#remoteAddress, certificate, hosts)) {
-      this.#refuse(
+      this.#reject(
         "its certificate names neither its machine nor one of the servers",
       );
     }

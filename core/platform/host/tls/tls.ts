@@ -19,7 +19,7 @@ export interface TlsClient {
   /** Whether the server's certificate has to name the host that was asked for. */
   readonly checksHost: boolean;
   /** Accepts any certificate: the connection is encrypted, but the peer is unknown. */
-  readonly believesAll?: boolean;
+  readonly trustsAll?: boolean;
   readonly versions: readonly TlsVersion[];
   /** The allowed cipher suites by IANA name; all of the runtime's if absent. */
   readonly cipherSuites?: readonly string[];
@@ -60,7 +60,7 @@ export interface TlsListening {
    */
   readonly admit: (peer: string) => (() => void) | null;
   /** Notified of each connection that ended before it was encrypted. */
-  readonly refused: (peer: string, reason: string) => void;
+  readonly rejected: (peer: string, reason: string) => void;
   /** If set, connections run on worker threads where the host can. Not with `allowsPlain`. */
   readonly threads?: TlsThreading;
 }

@@ -6,7 +6,7 @@
 // connections, since Java contacts a registry in plaintext by default. The registry
 // then redirects the client to TLS before any password is sent.
 
-import { INFO, type Trace, WARN } from "../../base/trace.ts";
+import { INFO, type Logger, WARN } from "../../base/logger.ts";
 import { ConfigError } from "../../config/config_error.ts";
 import type { MonitorConfig } from "../../config/monitor_rows.ts";
 import {
@@ -33,7 +33,7 @@ export interface JmxOptions {
   readonly table: () => MbeanTable;
   /** The server's own keys, on a port that allows plain connections. */
   readonly tls: () => Promise<TlsListening>;
-  readonly trace: Trace;
+  readonly logger: Logger;
 }
 
 /**
@@ -44,8 +44,8 @@ export interface JmxOptions {
 export async function startJmxServer(
   options: JmxOptions,
 ): Promise<Listener | null> {
-  const { host, config, inheritedPort, trace } = options;
-  refuseUnprotected(config);
+  const { host, config, inheritedPort, logger } = options;
+  rejectUnprotected(config);
   const tls = config["jmx.ssl"] ? await options.tls() : null;
   const clients = new Clients(options, tls);
   const address = {
@@ -58,7 +58,7 @@ export async function startJmxServer(
       (io) => void clients.serve(io),
       tls,
     );
-    trace(`JMX on ${address.host}, port ${listener.address.port}`, INFO);
+    logger(`JMX on ${address.host}, port ${listener.address.port}`, INFO);
     const close = () => {
       listener.close();
       clients.close();
@@ -70,12 +70,12 @@ export async function startJmxServer(
     if (config["jmx.port"] !== null) {
       throw new ConfigError(problem, { key: "jmx.port" });
     }
-    trace(`No JMX on JMX_PORT: ${problem}`, WARN);
+    logger(`No JMX on JMX_PORT: ${problem}`, WARN);
     return null;
   }
 }
 
-function refuseUnprotected(config: MonitorConfig): void {
+function rejectUnprotected(config: MonitorConfig): void {
   const host = config["jmx.host"];
   if (
     THIS_MACHINE.test(host) ||
@@ -94,14 +94,14 @@ class Clients {
   readonly #objects: RemoteObjects;
 
   constructor(private readonly options: JmxOptions, tls: TlsListening | null) {
-    const { host, config, trace } = options;
+    const { host, config, logger } = options;
     const path = config["jmx.password.file"];
     this.#objects = new RemoteObjects({
       ...options,
       advertisedHost: config["jmx.advertised.host"] || null,
       usesTls: config["jmx.ssl"],
       requiresCertificate: tls?.server().clientCertificate === "required",
-      isUser: path ? passwordFile(host, path, trace) : null,
+      isUser: path ? passwordFile(host, path, logger) : null,
     });
   }
 
@@ -124,7 +124,7 @@ class Clients {
       const reason = error instanceof RmiError
         ? `it sent ${error.message}`
         : error;
-      this.options.trace(`JMX: closed ${io.peer}: ${reason}`, WARN);
+      this.options.logger(`JMX: closed ${io.peer}: ${reason}`, WARN);
     } finally {
       this.#drop(connection);
     }

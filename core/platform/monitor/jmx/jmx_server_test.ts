@@ -63,9 +63,9 @@ class Scene {
         Promise.resolve(tlsListening({
           server: () => ({ clientCertificate: "required" }) as TlsServer,
           allowsPlain: true,
-          trace: () => {},
+          logger: () => {},
         })),
-      trace: (line) => this.lines.push(line),
+      logger: (line) => this.lines.push(line),
     });
   }
 
@@ -100,8 +100,8 @@ function test(name: string, run: (scene: Scene) => Promise<void>): void {
 }
 
 /** What the object in a response has after its fields. */
-function contentOf(answer: Uint8Array): unknown[] {
-  const stream = new JavaReader(new Reader(answer.subarray(1)));
+function contentOf(response: Uint8Array): unknown[] {
+  const stream = new JavaReader(new Reader(response.subarray(1)));
   stream.next();
   return (stream.next() as ReadObject).more;
 }

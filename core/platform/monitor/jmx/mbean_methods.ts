@@ -21,8 +21,8 @@ import {
   valuesOf,
 } from "./java_values.ts";
 import {
-  type Answering,
   JavaException,
+  type MethodHandler,
   methodsByHash,
   type RemoteCall,
 } from "./remote_method.ts";
@@ -42,7 +42,7 @@ const NEWS = typeOf(java.NOTIFICATION_RESULT.name);
 
 const NEWS_WAIT_MAX_MS = 60_000;
 
-type Methods = Record<string, Answering>;
+type Methods = Record<string, MethodHandler>;
 
 export function mbeanMethods(table: () => MbeanTable) {
   return methodsByHash({
@@ -139,7 +139,7 @@ function listening(): Methods {
   };
 }
 
-export function refuseChange(): never {
+export function rejectChange(): never {
   throw new JavaException(
     java.NOT_ALLOWED,
     "The MBeans of kq can only be read",
@@ -159,7 +159,7 @@ const changing: Methods = Object.fromEntries([
   `addNotificationListener(${NAME}${NAME}${PACKED}${PACKED}${USER})V`,
   `removeNotificationListener(${NAME}${NAME}${PACKED}${PACKED}${USER})V`,
   `removeNotificationListener(${NAME}${NAME}${USER})V`,
-].map((signature) => [signature, refuseChange]));
+].map((signature) => [signature, rejectChange]));
 
 /** Of a string or an ObjectName; empty for all else. */
 function textOf(value: unknown): string {

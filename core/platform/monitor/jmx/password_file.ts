@@ -4,7 +4,7 @@
 
 import { decodeUtf8Lossy, encodeUtf8 } from "../../base/bytes.ts";
 import { hash, isSameSecret } from "../../base/hash.ts";
-import { ERROR, type Trace } from "../../base/trace.ts";
+import { ERROR, type Logger } from "../../base/logger.ts";
 import { ConfigError } from "../../config/config_error.ts";
 import { type Host, HostError } from "../../host/host.ts";
 
@@ -14,7 +14,7 @@ const KEY = "jmx.password.file";
  * @throws {ConfigError} If it cannot be used now; later, such a failure rejects all
  *   clients.
  */
-export function passwordFile(host: Host, path: string, trace: Trace) {
+export function passwordFile(host: Host, path: string, logger: Logger) {
   readPasswords(host, path);
   const hashOf = (text: string) => hash("SHA-256", encodeUtf8(text));
   return (user: string, password: string): boolean => {
@@ -24,7 +24,7 @@ export function passwordFile(host: Host, path: string, trace: Trace) {
         isSameSecret(hashOf(known), hashOf(password));
     } catch (error) {
       if (!(error instanceof ConfigError)) throw error;
-      trace(error.message, ERROR);
+      logger(error.message, ERROR);
       return false;
     }
   };

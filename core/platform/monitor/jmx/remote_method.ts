@@ -20,7 +20,7 @@ export interface RemoteCall
 }
 
 /** @throws {JavaException} */
-export type Answering = (
+export type MethodHandler = (
   given: unknown[],
   call: RemoteCall,
 ) => JavaValue | void | Promise<JavaValue>;
@@ -28,7 +28,7 @@ export type Answering = (
 export interface RemoteMethod {
   /** Of the values after a call's head. Only this tells where a call ends. */
   readonly valueCount: number;
-  readonly answer: Answering;
+  readonly respond: MethodHandler;
 }
 
 /** Thrown at the client. */
@@ -41,15 +41,15 @@ export class JavaException extends Error {
 
 /** @param methods By name and descriptor, as `close()V`; none has primitives after an object. */
 export function methodsByHash(
-  methods: Readonly<Record<string, Answering>>,
+  methods: Readonly<Record<string, MethodHandler>>,
 ): Map<bigint, RemoteMethod> {
   return new Map(
-    Object.entries(methods).map(([signature, answer]) => {
+    Object.entries(methods).map(([signature, respond]) => {
       const digest = hash("SHA-1", block((out) => writeUtf(out, signature)));
       const valueCount = signature.split(")")[0].split(";").length - 1;
       return [new Reader(digest.subarray(0, 8).toReversed()).bigInt64(), {
         valueCount,
-        answer,
+        respond,
       }];
     }),
   );

@@ -7,13 +7,13 @@
 // Source: Java Remote Method Invocation Specification; JMX Remote API, "RMI Connector".
 
 import { encodeHex } from "../../base/bytes.ts";
-import { type Trace, WARN } from "../../base/trace.ts";
+import { type Logger, WARN } from "../../base/logger.ts";
 import type { Host } from "../../host/host.ts";
 import type { MbeanTable } from "../mbean_table.ts";
 import * as java from "./java_classes.ts";
 import { writeUtf } from "./java_stream.ts";
 import { block, type JavaClass, type JavaValue } from "./java_writer.ts";
-import { mbeanMethods, refuseChange } from "./mbean_methods.ts";
+import { mbeanMethods, rejectChange } from "./mbean_methods.ts";
 import {
   JavaException,
   methodsByHash,
@@ -29,7 +29,7 @@ const SERVER = 100;
 const SERVER_NAME = "jmxrmi";
 const LEASE_MS = 600_000;
 /** Makes guessing slow. */
-const REFUSAL_MS = 1000;
+const REJECTION_MS = 1000;
 
 export interface RemoteOptions {
   readonly host: Host;
@@ -41,7 +41,7 @@ export interface RemoteOptions {
   readonly requiresCertificate: boolean;
   /** `null` if no authentication is required. */
   readonly isUser: ((name: string, password: string) => boolean) | null;
-  readonly trace: Trace;
+  readonly logger: Logger;
 }
 
 /** By their hashes; RMI's own objects go by numbers. */
@@ -70,7 +70,7 @@ export class RemoteObjects {
     if (methods === undefined) {
       throw new JavaException(java.NO_OBJECT, "No such object: connect again");
     }
-    return methods.get(key) ?? refuseChange();
+    return methods.get(key) ?? rejectChange();
   }
 
   #registry(): Methods {
@@ -83,9 +83,9 @@ export class RemoteObjects {
     return new Map([
       [1, {
         valueCount: 0,
-        answer: () => ({ of: java.STRINGS, items: [SERVER_NAME] }),
+        respond: () => ({ of: java.STRINGS, items: [SERVER_NAME] }),
       }],
-      [2, { valueCount: 1, answer: lookUp }],
+      [2, { valueCount: 1, respond: lookUp }],
     ]);
   }
 
@@ -101,7 +101,7 @@ export class RemoteObjects {
     [name, password]: unknown[],
     call: RemoteCall,
   ): Promise<JavaValue> {
-    const { isUser, requiresCertificate, trace } = this.#options;
+    const { isUser, requiresCertificate, logger } = this.#options;
     const lacksCertificate = requiresCertificate && call.certificate === null;
     const isWhole = typeof name === "string" && typeof password === "string";
     if (
@@ -115,8 +115,8 @@ export class RemoteObjects {
       : isWhole
       ? "wrong user or password"
       : "it takes a user and a password";
-    trace(`JMX: refused ${call.peer}: ${reason}`, WARN);
-    await call.wait(REFUSAL_MS);
+    logger(`JMX: refused ${call.peer}: ${reason}`, WARN);
+    await call.wait(REJECTION_MS);
     throw new JavaException(
       java.NOT_ALLOWED,
       `Authentication failed: ${reason}`,
@@ -141,10 +141,10 @@ export class RemoteObjects {
 
 /** `clean` and `dirty`; nothing here is ever collected. */
 const leases: Methods = new Map<number, RemoteMethod>([
-  [0, { valueCount: 4, answer: () => {} }],
+  [0, { valueCount: 4, respond: () => {} }],
   [1, {
     valueCount: 3,
-    answer: () => ({ of: java.LEASE, fields: { value: LEASE_MS } }),
+    respond: () => ({ of: java.LEASE, fields: { value: LEASE_MS } }),
   }],
 ]);
 

@@ -108,7 +108,7 @@ export class RmiConnection {
     const pace = new Pace(this.#clock);
     const wait = (delayMs: number) => this.#wait(delayMs);
     try {
-      const value = await method.answer(given, {
+      const value = await method.respond(given, {
         peer,
         local,
         certificate,

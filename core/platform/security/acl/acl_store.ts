@@ -47,7 +47,7 @@ import {
 export interface AclStoreOptions {
   readonly znodes: ZnodeClient;
   readonly clock: Clock;
-  readonly trace: (line: string) => void;
+  readonly logger: (line: string) => void;
   /** Called where the rules cannot be followed any more. */
   readonly onFailure: (error: unknown) => void;
 }
@@ -107,7 +107,7 @@ export class AclStore {
     await store.#begin();
     store.#stopListening = options.znodes.onState((state) => {
       if (state === "connected") {
-        store.#inBackground(() => store.#beginAnew());
+        store.#inBackground(() => store.#reload());
       }
     });
     return store;
@@ -215,7 +215,7 @@ export class AclStore {
     });
   }
 
-  async #beginAnew(): Promise<void> {
+  async #reload(): Promise<void> {
     if (this.#znodes.sessionId === this.#session) return;
     await this.#begin();
   }
@@ -313,7 +313,7 @@ export class AclStore {
       return parseChange(path, patternType, data);
     } catch (error) {
       if (!(error instanceof AclLayoutError)) throw error;
-      this.#options.trace(error.message);
+      this.#options.logger(error.message);
       return null;
     }
   }
@@ -328,7 +328,9 @@ export class AclStore {
       return await this.#readRules(pattern);
     } catch (error) {
       if (!(error instanceof AclLayoutError)) throw error;
-      this.#options.trace(`${error.message}; the previous ACLs stay in effect`);
+      this.#options.logger(
+        `${error.message}; the previous ACLs stay in effect`,
+      );
       return this.#book.rulesOf(pattern);
     }
   }

@@ -57,7 +57,7 @@ async function withCoordinator(test: (world: World) => Promise<void>) {
         const store = await AclStore.open({
           znodes: session,
           clock: host.clock,
-          trace: (line) => lines.push(line),
+          logger: (line) => lines.push(line),
           onFailure: (error) => lines.push(`failed: ${error}`),
         });
         stores.push(store);

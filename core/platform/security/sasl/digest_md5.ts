@@ -22,9 +22,9 @@ import {
 import { hash, isSameSecret } from "../../base/hash.ts";
 import type { Secret } from "../../config/secret.ts";
 import {
-  type SaslAnswer,
   type SaslClient,
   SaslError,
+  type SaslReply,
   type SaslServer,
   WRONG_CREDENTIALS,
 } from "./mechanism.ts";
@@ -68,7 +68,7 @@ export class DigestServer implements SaslServer {
     this.#options = options;
   }
 
-  answer(token: Uint8Array): SaslAnswer {
+  respond(token: Uint8Array): SaslReply {
     if (this.#isOver) {
       throw new SaslError(
         "Authentication failed: the exchange is already complete",
@@ -89,7 +89,7 @@ export class DigestServer implements SaslServer {
     };
   }
 
-  #check(token: Uint8Array, nonce: string): SaslAnswer {
+  #check(token: Uint8Array, nonce: string): SaslReply {
     const { place, users } = this.#options;
     const said = directivesOf(token);
     const user = said.get("username") ?? "";
@@ -160,13 +160,13 @@ export class DigestClient implements SaslClient {
     return new Uint8Array(0);
   }
 
-  next(answer: Uint8Array): Uint8Array | null {
+  next(response: Uint8Array): Uint8Array | null {
     if (this.#expected !== null) {
-      if (directivesOf(answer).get("rspauth") === this.#expected) return null;
+      if (directivesOf(response).get("rspauth") === this.#expected) return null;
       throw new SaslError("the server does not know the password itself");
     }
     const { place, user, password, randomBytes } = this.#options;
-    const challenge = directivesOf(answer);
+    const challenge = directivesOf(response);
     const uri = `${place.service}/${place.realm}`;
     const said = new Map([
       ["charset", "utf-8"],

@@ -48,12 +48,12 @@ Deno.test("digestProof() gives what RFC 2831 prints", () => {
 Deno.test("a user logs in by DIGEST-MD5, whatever letters name and password have", () => {
   for (const [user, password] of [["bob", "gehéim"], ['Z"ë,=\\', "😀"]]) {
     const { server, client } = sides(user, password);
-    const challenge = server.answer(client.first());
+    const challenge = server.respond(client.first());
     equal(challenge.login, null);
-    const end = server.answer(client.next(challenge.token)!);
+    const end = server.respond(client.next(challenge.token)!);
     deepEqual(end.login, { user, endsMs: null, isByToken: false });
     equal(client.next(end.token), null);
-    throws(() => server.answer(new Uint8Array(0)), SaslError);
+    throws(() => server.respond(new Uint8Array(0)), SaslError);
   }
 });
 
@@ -65,29 +65,29 @@ Deno.test("a wrong password, an unknown user and another service are refused", (
       sides("bob", "gehéim", QUORUM_PLACE),
     ]
   ) {
-    const { token } = server.answer(client.first());
-    throws(() => server.answer(client.next(token)!), SaslError);
+    const { token } = server.respond(client.first());
+    throws(() => server.respond(client.next(token)!), SaslError);
   }
 });
 
 Deno.test("an answer holds for its own challenge alone, and malformed ones for none", () => {
   const { server, client } = sides("bob", "gehéim");
-  const answer = client.next(server.answer(client.first()).token)!;
+  const response = client.next(server.respond(client.first()).token)!;
   const other = sides("bob", "gehéim").server;
-  other.answer(new Uint8Array(0));
-  throws(() => other.answer(answer), /does not match the challenge/);
+  other.respond(new Uint8Array(0));
+  throws(() => other.respond(response), /does not match the challenge/);
   for (
     const text of [
       "",
       "username",
       'username="bob',
-      decodeUtf8(answer) + ',username="x"',
-      decodeUtf8(answer).replace(/response=\w+/, "response="),
+      decodeUtf8(response) + ',username="x"',
+      decodeUtf8(response).replace(/response=\w+/, "response="),
     ]
   ) {
     const { server } = sides("bob", "gehéim");
-    server.answer(new Uint8Array(0));
-    throws(() => server.answer(encodeUtf8(text)), SaslError);
+    server.respond(new Uint8Array(0));
+    throws(() => server.respond(encodeUtf8(text)), SaslError);
   }
 });
 

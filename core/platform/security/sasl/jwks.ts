@@ -14,7 +14,7 @@ export interface JwksOptions {
   readonly load: () => Promise<Uint8Array>;
   /** How old a reading may become. */
   readonly refreshMs: number;
-  readonly trace: (line: string) => void;
+  readonly logger: (line: string) => void;
 }
 
 /** Tokens with names of keys that there are not must not have them read all the time. */
@@ -67,7 +67,7 @@ export class Jwks {
   }
 
   async #readOnce(): Promise<void> {
-    const { clock, load, trace } = this.#options;
+    const { clock, load, logger } = this.#options;
     try {
       this.#keys = parseJwks(await load());
       this.#readMs = clock.monotonicMs();
@@ -75,7 +75,7 @@ export class Jwks {
       if (this.#keys === null) throw error;
       // The former ones do until it can be read again.
       this.#readMs = clock.monotonicMs();
-      trace(
+      logger(
         `Keeping the current token signing keys: ${(error as Error).message}`,
       );
     }

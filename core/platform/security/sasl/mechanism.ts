@@ -16,7 +16,7 @@ export interface SaslLogin {
 }
 
 /** What a server says to one token of the client. */
-export interface SaslAnswer {
+export interface SaslReply {
   readonly token: Uint8Array;
   /** `null` while the client has more to prove. */
   readonly login: SaslLogin | null;
@@ -29,7 +29,7 @@ export interface SaslServer {
    *
    * @throws {SaslError} If the client has not proved who it is; the exchange is over.
    */
-  answer(token: Uint8Array): SaslAnswer | Promise<SaslAnswer>;
+  respond(token: Uint8Array): SaslReply | Promise<SaslReply>;
 }
 
 /** The client's side of one exchange. */
@@ -43,19 +43,19 @@ export interface SaslClient {
    * @throws {SaslError} If the server makes no sense, or does not know the password
    *   itself.
    */
-  next(answer: Uint8Array): Uint8Array | null;
+  next(response: Uint8Array): Uint8Array | null;
 }
 
 /** A failed authentication. */
 export class SaslError extends Error {
   override readonly name = "SaslError";
   /** What the client may know: never whether the user exists. */
-  readonly told: string;
+  readonly clientMessage: string;
 
   /** @param reason For the operator: never a password or a token. */
-  constructor(reason: string, told?: string) {
+  constructor(reason: string, clientMessage?: string) {
     super(reason);
-    this.told = told ?? reason;
+    this.clientMessage = clientMessage ?? reason;
   }
 }
 

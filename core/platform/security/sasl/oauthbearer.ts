@@ -16,10 +16,10 @@ import type { Secret } from "../../config/secret.ts";
 import type { Jwks } from "./jwks.ts";
 import { checkJwt, type JwtIdentity, type JwtRules, parseJwt } from "./jwt.ts";
 import {
-  type SaslAnswer,
   type SaslClient,
   SaslError,
   type SaslLogin,
+  type SaslReply,
   type SaslServer,
 } from "./mechanism.ts";
 
@@ -56,22 +56,24 @@ const TOKEN = /^auth=bearer +([\w.~+/=-]+)$/i;
 /** The server's side of one exchange. */
 export class BearerServer implements SaslServer {
   readonly #validate: TokenValidator;
-  #refusal: SaslError | null = null;
+  #rejection: SaslError | null = null;
 
   constructor(validate: TokenValidator) {
     this.#validate = validate;
   }
 
-  async answer(message: Uint8Array): Promise<SaslAnswer> {
-    if (this.#refusal !== null) throw this.#refusal;
+  async respond(message: Uint8Array): Promise<SaslReply> {
+    if (this.#rejection !== null) throw this.#rejection;
     const [authorized, token] = parseFirst(message);
     try {
       const login = await this.#check(authorized, token);
       return { token: NO_BYTES, login };
     } catch (error) {
       if (!(error instanceof SaslError)) throw error;
-      const status = error instanceof TokenRejection ? error.told : INVALID;
-      this.#refusal = new SaslError(error.message, status);
+      const status = error instanceof TokenRejection
+        ? error.clientMessage
+        : INVALID;
+      this.#rejection = new SaslError(error.message, status);
       return { token: encodeUtf8(status), login: null };
     }
   }
@@ -107,7 +109,7 @@ function parseFirst(message: Uint8Array): [authorized: string, token: string] {
 export class BearerClient implements SaslClient {
   readonly mechanism = "OAUTHBEARER";
   readonly #token: Secret;
-  #refusal: string | null = null;
+  #rejection: string | null = null;
 
   /** @param extensions SASL extensions (KIP-342), sent after the token. */
   constructor(
@@ -126,10 +128,10 @@ export class BearerClient implements SaslClient {
     );
   }
 
-  next(answer: Uint8Array): Uint8Array | null {
-    if (answer.length === 0 && this.#refusal === null) return null;
-    if (this.#refusal !== null) throw new SaslError(this.#refusal);
-    this.#refusal = decodeUtf8Lossy(answer);
+  next(response: Uint8Array): Uint8Array | null {
+    if (response.length === 0 && this.#rejection === null) return null;
+    if (this.#rejection !== null) throw new SaslError(this.#rejection);
+    this.#rejection = decodeUtf8Lossy(response);
     return Uint8Array.of(1);
   }
 }

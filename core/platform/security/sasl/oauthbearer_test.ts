@@ -61,14 +61,14 @@ function serverOf(rules: Partial<JwtRules> = {}) {
   }));
 }
 
-async function refusalOf(token: string, rules: Partial<JwtRules> = {}) {
+async function rejectionOf(token: string, rules: Partial<JwtRules> = {}) {
   const server = serverOf(rules);
   const client = new BearerClient(new Secret(token));
-  const { token: told, login } = await server.answer(client.first());
+  const { token: reported, login } = await server.respond(client.first());
   equal(login, null, "It must not get in");
-  equal(decodeUtf8(told), '{"status":"invalid_token"}');
+  equal(decodeUtf8(reported), '{"status":"invalid_token"}');
   let reason = "";
-  await rejects(server.answer(client.next(told)!), (error) => {
+  await rejects(server.respond(client.next(reported)!), (error) => {
     reason = (error as SaslError).message;
     return !reason.includes(token);
   });
@@ -86,13 +86,13 @@ Deno.test("a token by each kind of key says who a client is", async () => {
     const client = new BearerClient(
       new Secret(tokenOf({ alg, kid }, CLAIMS, key)),
     );
-    const answer = await serverOf().answer(client.first());
-    deepEqual(answer.login, {
+    const reply = await serverOf().respond(client.first());
+    deepEqual(reply.login, {
       user: "alice",
       endsMs: (NOW_S + 60) * 1000,
       isByToken: false,
     }, alg);
-    equal(client.next(answer.token), null);
+    equal(client.next(reply.token), null);
   }
 });
 
@@ -115,7 +115,7 @@ Deno.test("what is not signed by the issuer's key proves nothing", async () => {
   ];
   for (const token of forged) {
     match(
-      await refusalOf(token),
+      await rejectionOf(token),
       /not signed by a key|not a JWT/,
       token,
     );
@@ -140,7 +140,7 @@ Deno.test("a token has to hold now, be for this server, and have a name", async 
   for (const [changes, reason, rules] of cases) {
     const claims = { ...CLAIMS, ...changes };
     const token = tokenOf({ alg: "ES256", kid: "ec" }, claims, ec.privateKey);
-    match(await refusalOf(token, rules), reason);
+    match(await rejectionOf(token, rules), reason);
   }
 });
 
@@ -155,9 +155,9 @@ Deno.test("malformed messages and acting for others are refused", async () => {
       `y,,\x01auth=Bearer ${token}\x01\x01`,
       `n,,\x01auth=Bearer ${token}\x01auth=Bearer ${token}\x01\x01`,
     ]
-  ) await rejects(serverOf().answer(encodeUtf8(text)), SaslError);
+  ) await rejects(serverOf().respond(encodeUtf8(text)), SaslError);
   const as = (who: string) =>
-    serverOf().answer(
+    serverOf().respond(
       encodeUtf8(`n,a=${who},\x01auth=Bearer ${token}\x01\x01`),
     );
   equal((await as("bob")).login, null);
@@ -176,7 +176,7 @@ Deno.test("keys are read again hourly, and for an unknown one at most each 10 s"
         : Promise.reject(new Error("gone"));
     },
     refreshMs: 3_600_000,
-    trace: (line) => lines.push(line),
+    logger: (line) => lines.push(line),
   });
   const ask = async (keyId: string | null) => (await jwks.keysOf(keyId)).length;
   deepEqual([await ask("ec"), await ask("x"), await ask(null)], [1, 0, 0]);

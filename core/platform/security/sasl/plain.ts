@@ -9,9 +9,9 @@ import { decodeUtf8, encodeUtf8, NO_BYTES } from "../../base/bytes.ts";
 import { hash, isSameSecret } from "../../base/hash.ts";
 import type { Secret } from "../../config/secret.ts";
 import {
-  type SaslAnswer,
   type SaslClient,
   SaslError,
+  type SaslReply,
   type SaslServer,
   WRONG_CREDENTIALS,
 } from "./mechanism.ts";
@@ -21,10 +21,10 @@ export type PlainUsers = ReadonlyMap<string, Secret>;
 
 /** The server's side; knows the users by their names. */
 export function plainServer(users: PlainUsers): SaslServer {
-  return { answer: (token) => check(token, users) };
+  return { respond: (token) => check(token, users) };
 }
 
-function check(token: Uint8Array, users: PlainUsers): SaslAnswer {
+function check(token: Uint8Array, users: PlainUsers): SaslReply {
   const parts = textOf(token).split("\0");
   if (parts.length !== 3) {
     throw new SaslError(

@@ -54,20 +54,20 @@ export class ScramClient implements SaslClient {
     return encodeUtf8(HEADER + this.#bare);
   }
 
-  next(answer: Uint8Array): Uint8Array | null {
-    if (this.#expected === null) return this.#prove(answer);
-    const isRight = isSameSecret(answer, encodeUtf8(this.#expected));
+  next(response: Uint8Array): Uint8Array | null {
+    if (this.#expected === null) return this.#prove(response);
+    const isRight = isSameSecret(response, encodeUtf8(this.#expected));
     if (isRight) return null;
     throw new SaslError(
-      decodeUtf8Lossy(answer).startsWith("e=")
+      decodeUtf8Lossy(response).startsWith("e=")
         ? "the server rejected the password proof"
         : "the server does not know the password itself: it is not the one that it pretends to be",
     );
   }
 
-  #prove(answer: Uint8Array): Uint8Array {
+  #prove(response: Uint8Array): Uint8Array {
     const { mechanism, password } = this.#options;
-    const { text, nonce, salt, iterations } = parseServerFirst(answer);
+    const { text, nonce, salt, iterations } = parseServerFirst(response);
     if (!nonce.startsWith(this.#nonce) || nonce === this.#nonce) {
       throw new SaslError("the server answered another client's message");
     }

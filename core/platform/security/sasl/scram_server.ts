@@ -10,7 +10,7 @@
 
 import { encodeBase64, encodeUtf8 } from "../../base/bytes.ts";
 import { hash, hmac, isSameSecret } from "../../base/hash.ts";
-import { type SaslAnswer, SaslError, type SaslServer } from "./mechanism.ts";
+import { SaslError, type SaslReply, type SaslServer } from "./mechanism.ts";
 import {
   SCRAM_ITERATIONS_MIN,
   type ScramCredential,
@@ -68,7 +68,7 @@ export class ScramServer implements SaslServer {
     this.#options = options;
   }
 
-  answer(token: Uint8Array): SaslAnswer | Promise<SaslAnswer> {
+  respond(token: Uint8Array): SaslReply | Promise<SaslReply> {
     if (this.#isOver) {
       throw new SaslError(
         "Authentication failed: the exchange is already complete",
@@ -80,7 +80,7 @@ export class ScramServer implements SaslServer {
     return this.#finish(token, challenge);
   }
 
-  async #begin(token: Uint8Array): Promise<SaslAnswer> {
+  async #begin(token: Uint8Array): Promise<SaslReply> {
     const { find, randomBytes } = this.#options;
     const first = parseClientFirst(token);
     if (first.authorized !== "" && first.authorized !== first.user) {
@@ -100,7 +100,7 @@ export class ScramServer implements SaslServer {
     return { token: encodeUtf8(text), login: null };
   }
 
-  #finish(token: Uint8Array, challenge: Challenge): SaslAnswer {
+  #finish(token: Uint8Array, challenge: Challenge): SaslReply {
     const { mechanism } = this.#options;
     const { first, account, isToken, nonce, text } = challenge;
     const final = parseClientFinal(token);

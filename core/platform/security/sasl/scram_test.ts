@@ -91,9 +91,9 @@ Deno.test("a user logs in by SCRAM, whatever letters name and password have", as
       const password = `${user},=\0 `;
       const server = serverOf(mechanism, { [user]: kept(mechanism, password) });
       const client = clientOf(mechanism, user, password);
-      const challenge = await server.answer(client.first());
+      const challenge = await server.respond(client.first());
       equal(challenge.login, null);
-      const end = await server.answer(client.next(challenge.token)!);
+      const end = await server.respond(client.next(challenge.token)!);
       deepEqual(end.login, { user, endsMs: null, isByToken: false });
       equal(client.next(end.token), null);
     }
@@ -102,42 +102,42 @@ Deno.test("a user logs in by SCRAM, whatever letters name and password have", as
 
 Deno.test("a wrong password and an unknown user look the same to the client", async () => {
   const users = { alice: kept(SHA256, "right") };
-  const told = new Set<string>();
+  const reported = new Set<string>();
   for (const [user, reason] of [["alice", /wrong pass/], ["bob", /no user/]]) {
     const salts = new Set<string>();
     for (let time = 0; time < 2; time++) {
       const server = serverOf(SHA256, users);
       const client = clientOf(SHA256, user as string, "wrong");
-      const challenge = await server.answer(client.first());
+      const challenge = await server.respond(client.first());
       salts.add(/s=.*/.exec(decodeUtf8(challenge.token))![0]);
-      throws(() => server.answer(client.next(challenge.token)!), (error) => {
-        told.add((error as SaslError).told);
+      throws(() => server.respond(client.next(challenge.token)!), (error) => {
+        reported.add((error as SaslError).clientMessage);
         return (reason as RegExp).test(String(error));
       });
     }
     equal(salts.size, 1, "The salt of a name never changes");
   }
-  equal(told.size, 1);
+  equal(reported.size, 1);
 });
 
 Deno.test("a proof is taken once, for its own nonce and header", async () => {
   const users = { alice: kept(SHA256, "right") };
   const client = clientOf(SHA256, "alice", "right");
   const server = serverOf(SHA256, users);
-  const challenge = await server.answer(client.first());
+  const challenge = await server.respond(client.first());
   const proof = client.next(challenge.token)!;
   const other = serverOf(SHA256, users);
-  await other.answer(client.first());
-  throws(() => other.answer(proof), SaslError);
+  await other.respond(client.first());
+  throws(() => other.respond(proof), SaslError);
   const text = decodeUtf8(proof);
   const changed = serverOf(SHA256, users);
-  await changed.answer(client.first());
+  await changed.respond(client.first());
   throws(
-    () => changed.answer(encodeUtf8(text.replace("c=biws", "c=eSws"))),
+    () => changed.respond(encodeUtf8(text.replace("c=biws", "c=eSws"))),
     SaslError,
   );
-  await server.answer(proof);
-  throws(() => server.answer(proof), SaslError);
+  await server.respond(proof);
+  throws(() => server.respond(proof), SaslError);
 });
 
 Deno.test("a user may log in for nobody else, and malformed messages are refused", async () => {
@@ -154,10 +154,13 @@ Deno.test("a user may log in for nobody else, and malformed messages are refused
     ]
   ) {
     const server = serverOf(SHA256, users);
-    await rejects(async () => await server.answer(encodeUtf8(text)), SaslError);
+    await rejects(
+      async () => await server.respond(encodeUtf8(text)),
+      SaslError,
+    );
   }
   await rejects(
-    async () => await serverOf(SHA256, users).answer(new Uint8Array([255])),
+    async () => await serverOf(SHA256, users).respond(new Uint8Array([255])),
     SaslError,
   );
 });
@@ -166,7 +169,7 @@ Deno.test("a client of librdkafka that says its nonce twice logs in", async () =
   const server = serverOf(SHA256, { alice: kept(SHA256, "right") });
   const client = clientOf(SHA256, "alice", "right");
   const nonce = /r=(.*)/.exec(decodeUtf8(client.first()))![1];
-  const challenge = decodeUtf8((await server.answer(client.first())).token);
+  const challenge = decodeUtf8((await server.respond(client.first())).token);
   // The proof signs what was said, so the client has to say it so itself.
   const [, all, salt, count] = /r=(.*),s=(.*),i=(.*)/.exec(challenge)!;
   const salted = pbkdf2(
@@ -183,7 +186,7 @@ Deno.test("a client of librdkafka that says its nonce twice logs in", async () =
     encodeUtf8(`n=alice,r=${nonce},${challenge},${withoutProof}`),
   );
   const proof = encodeBase64(clientKey.map((byte, i) => byte ^ signature[i]));
-  const { login } = await server.answer(
+  const { login } = await server.respond(
     encodeUtf8(`${withoutProof},p=${proof}`),
   );
   equal(login?.user, "alice");
@@ -192,15 +195,15 @@ Deno.test("a client of librdkafka that says its nonce twice logs in", async () =
 Deno.test("a delegation token logs its owner in", async () => {
   const server = serverOf(SHA512, { id: kept(SHA512, "secret") });
   const client = clientOf(SHA512, "id", "secret", true);
-  const challenge = await server.answer(client.first());
-  const { login } = await server.answer(client.next(challenge.token)!);
+  const challenge = await server.respond(client.first());
+  const { login } = await server.respond(client.next(challenge.token)!);
   deepEqual(login, { user: "owner", endsMs: null, isByToken: true });
 });
 
 Deno.test("a client does not take a server that does not know the password", async () => {
   const client = clientOf(SHA256, "alice", "right");
   const server = serverOf(SHA256, { alice: kept(SHA256, "right") });
-  client.next((await server.answer(client.first())).token);
+  client.next((await server.respond(client.first())).token);
   throws(() => client.next(encodeUtf8("v=AAAA")), /pretends/);
   const other = clientOf(SHA256, "alice", "right");
   throws(

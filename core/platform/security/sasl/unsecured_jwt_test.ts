@@ -116,7 +116,7 @@ Deno.test("a client gets Kafka's status for a missing scope", async () => {
   const server = new BearerServer((token) =>
     validate(token, { unsecuredValidatorRequiredScope: "a b" })
   );
-  const { token, login } = await server.answer(
+  const { token, login } = await server.respond(
     new BearerClient(new Secret(tokenOf({}))).first(),
   );
   equal(login, null);

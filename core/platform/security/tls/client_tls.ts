@@ -37,7 +37,7 @@ export async function tlsClientOf(
     identity,
     authorities: await authoritiesOf(config, host),
     checksHost: checksHosts(config),
-    believesAll: config["enable.ssl.certificate.verification"] === false,
+    trustsAll: config["enable.ssl.certificate.verification"] === false,
   };
 }
 

@@ -37,7 +37,7 @@ export type FileReader = Pick<
 
 const crypto = () => process.getBuiltinModule("node:crypto");
 
-const refuse = (key: string, reason: string): never => {
+const reject = (key: string, reason: string): never => {
   throw new ConfigError(`${key}: ${reason}`, { key });
 };
 
@@ -56,7 +56,7 @@ export async function identityOf(
   if (key !== null || chain !== null) {
     mustBePem(config, "keystore", "ssl.keystore.key");
     if (key === null || chain === null) {
-      return refuse(
+      return reject(
         key === null ? "ssl.keystore.key" : "ssl.keystore.certificate.chain",
         "expected a text in PEM, as the other of the two is one",
       );
@@ -92,7 +92,7 @@ export async function identityOf(
     return chainProblem(all, trusted, parseCertificate(all[0]).notBeforeMs) ===
       null;
   }) ?? store.keys[0];
-  if (first === undefined) return refuse(place, "no private key is in it");
+  if (first === undefined) return reject(place, "no private key is in it");
   const own = await unlock(first.privateKey, place, null);
   return checked(own, certificates(first.chain, place), place);
 }
@@ -161,7 +161,7 @@ function readStore(host: FileReader, key: string, path: string): Uint8Array {
     return host.readFile(path);
   } catch (error) {
     if (!(error instanceof HostError)) throw error;
-    return refuse(key, error.message);
+    return reject(key, error.message);
   }
 }
 
@@ -172,7 +172,7 @@ function mustBePem(
 ): void {
   const key = `ssl.${store}.type` as const;
   if (config[key].toUpperCase() === "PEM") return;
-  refuse(key, `expected PEM, as ${given} is a text, got ${config[key]}`);
+  reject(key, `expected PEM, as ${given} is a text, got ${config[key]}`);
 }
 
 /** What is in a store of Java's; a text for a file in PEM. */
@@ -200,7 +200,7 @@ async function openStore(
       : password === "key"
       ? "ssl.key.password"
       : `ssl.${store}.password`;
-    return refuse(key, `cannot open ${path} (${kind}): ${message}`);
+    return reject(key, `cannot open ${path} (${kind}): ${message}`);
   }
 }
 
@@ -213,7 +213,7 @@ export async function fromPem(
   const key = pemBlocks(text).find(({ label }) =>
     label.endsWith("PRIVATE KEY")
   );
-  if (key === undefined) return refuse(place, "no private key is in it");
+  if (key === undefined) return reject(place, "no private key is in it");
   const chain = certificates(text, place);
   return checked(await unlock(key.text, place, password), chain, place);
 }
@@ -229,12 +229,12 @@ async function unlock(
   } catch {
     // The runtime's own words name neither the password nor the key.
     if (!text.includes("ENCRYPTED")) {
-      return refuse(place, "its private key cannot be read (PKCS #8 can be)");
+      return reject(place, "its private key cannot be read (PKCS #8 can be)");
     }
   }
   const key = "ssl.key.password";
   if (passphrase === undefined) {
-    return refuse(key, `expected the password of the private key in ${place}`);
+    return reject(key, `expected the password of the private key in ${place}`);
   }
   const opened = text.includes("DEK-Info")
     ? await openTraditionalKey(text, passphrase)
@@ -244,7 +244,7 @@ async function unlock(
   try {
     return crypto().createPrivateKey(opened ?? "");
   } catch {
-    return refuse(key, `it does not open the private key in ${place}`);
+    return reject(key, `it does not open the private key in ${place}`);
   }
 }
 
@@ -255,14 +255,14 @@ function checked(key: KeyObject, chain: string, place: string): TlsIdentity {
   try {
     isPair = new (crypto().X509Certificate)(own).checkPrivateKey(key);
   } catch (error) {
-    return refuse(
+    return reject(
       place,
       `its key or certificate is not supported: ${(error as Error).message}`,
     );
   }
   if (!isPair) {
     const subject = nameText(parseCertificate(own).subject);
-    refuse(
+    reject(
       place,
       `its private key is not that of its first certificate, ${subject}`,
     );
@@ -276,7 +276,7 @@ function certificates(text: string, place: string): string {
   const found = pemBlocks(text).filter(({ label }) =>
     label.endsWith("CERTIFICATE")
   );
-  if (found.length === 0) refuse(place, "no certificate is in it");
+  if (found.length === 0) reject(place, "no certificate is in it");
   const plain = found.map(({ text }, index) => {
     try {
       // OpenSSL's TRUSTED CERTIFICATE has trust settings after the certificate.
@@ -286,11 +286,11 @@ function certificates(text: string, place: string): string {
         derValues(settings.content).some(({ tag }) => tag === 0xa0);
       return isRejected ? "" : toPem("CERTIFICATE", whole);
     } catch {
-      return refuse(place, `its certificate ${index + 1} cannot be read`);
+      return reject(place, `its certificate ${index + 1} cannot be read`);
     }
   });
   return [...new Set(plain)].join("") ||
-    refuse(place, "all its certificates are marked as rejected");
+    reject(place, "all its certificates are marked as rejected");
 }
 
 /** @throws {ConfigError} If the keys fail a trial handshake. */
@@ -302,11 +302,11 @@ export async function expectUsableKeys(
   const problem = await host.tryKeys?.(server);
   if (!problem) return;
   if (problem.includes("ssl.cipher.suites")) {
-    refuse(
+    reject(
       "ssl.cipher.suites",
       `${problem}. The client's order decides and most prefer AES-256-GCM: allow it`,
     );
   }
   const path = config["ssl.keystore.location"] || config["ssl.key.location"];
-  refuse(path ? `ssl.keystore.location: ${path}` : "ssl.keystore.key", problem);
+  reject(path ? `ssl.keystore.location: ${path}` : "ssl.keystore.key", problem);
 }

@@ -166,11 +166,11 @@ Deno.test("tlsVersions() offers what is asked for, or refuses", () => {
       "TLS_AES_128_GCM_SHA256,TLS_AES_256_GCM_SHA384,TLS_CHACHA20_POLY1305_SHA256",
   };
   deepEqual(tlsVersions(ssl(only13)), ["TLSv1.3"]);
-  const refused: Record<string, string>[] = [
+  const rejected: Record<string, string>[] = [
     { "enabled.protocols": "TLSv1.1" },
     { "cipher.suites": "TLS_RSA_WITH_AES_128_CBC_SHA" },
   ];
-  for (const texts of refused) {
+  for (const texts of rejected) {
     throws(() => tlsVersions(ssl(texts)), {
       name: "ConfigError",
       message: /^ssl\.(enabled\.protocols|cipher\.suites): expected/,

@@ -45,7 +45,7 @@ function splitRules(text: string): string[] {
   const rules: string[] = [];
   while (item.lastIndex < text.length) {
     const match = item.exec(text);
-    if (match === null) throw refuse(text);
+    if (match === null) throw reject(text);
     if (match[1].trim() !== "") rules.push(match[1].trim());
   }
   return rules;
@@ -58,7 +58,7 @@ function parseRule(
   if (text === "DEFAULT") return (subject) => subject;
   const match = /^RULE:((?:\\.|[^\\/])*)\/((?:\\.|[^\\/])*)\/([LU]?)$/
     .exec(text);
-  if (match === null) throw refuse(text);
+  if (match === null) throw reject(text);
   const [, source, replacement, letters] = match;
   let whole: RegExp, each: RegExp;
   try {
@@ -115,7 +115,7 @@ function expand(
   );
 }
 
-function refuse(got: string): ConfigError {
+function reject(got: string): ConfigError {
   return new ConfigError(
     `${KEY}: expected a comma-separated list of DEFAULT or ` +
       `RULE:PATTERN/REPLACEMENT/[L|U], got ${JSON.stringify(got)}`,

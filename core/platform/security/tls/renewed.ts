@@ -28,7 +28,7 @@ export class Renewed<T> {
   #value: T | null = null;
   #source: string | null = null;
   /** Of what could not be used at the last look. */
-  #refused: string | null = null;
+  #rejected: string | null = null;
   #readMs = -Infinity;
   readonly #readings = new Serial();
 
@@ -67,15 +67,15 @@ export class Renewed<T> {
       if (before !== null && now === this.#source) return before;
       const value = await load(before);
       this.#source = now;
-      this.#refused = null;
+      this.#rejected = null;
       this.#value = value;
       if (before !== null) renewed?.(value);
       return value;
     } catch (error) {
       if (before === null) throw error;
       // It is tried at each look, as its time may come, and said once.
-      if (now !== this.#refused) kept?.(error);
-      this.#refused = now;
+      if (now !== this.#rejected) kept?.(error);
+      this.#rejected = now;
       return before;
     } finally {
       this.#readMs = clock.monotonicMs();

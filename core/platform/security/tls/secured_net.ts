@@ -2,7 +2,7 @@
 
 import type { ClientNet, Net } from "../../host/host.ts";
 import type { TlsClient, TlsListening, TlsServer } from "../../host/tls/tls.ts";
-import { type Trace, WARN } from "../../base/trace.ts";
+import { type Logger, WARN } from "../../base/logger.ts";
 
 /** Handshakes at once: each holds some 60 kB and can be begun by anybody. */
 const HANDSHAKES_MAX = 250;
@@ -13,16 +13,16 @@ export interface ListeningOptions {
   /** Whether who does not begin with TLS is served as well. */
   readonly allowsPlain: boolean;
   readonly clientHosts?: TlsListening["clientHosts"];
-  readonly trace: Trace;
+  readonly logger: Logger;
 }
 
 /** How a port speaks TLS that has no limits of its own. */
 export function tlsListening(
-  { server, allowsPlain, clientHosts, trace }: ListeningOptions,
+  { server, allowsPlain, clientHosts, logger }: ListeningOptions,
 ): TlsListening {
   let handshakes = 0;
-  const refused = (peer: string, reason: string) =>
-    trace(`Refused ${peer}: ${reason}`, WARN);
+  const rejected = (peer: string, reason: string) =>
+    logger(`Refused ${peer}: ${reason}`, WARN);
   return {
     server,
     allowsPlain,
@@ -30,13 +30,13 @@ export function tlsListening(
     handshakeMs: HANDSHAKE_MS,
     admit: (peer) => {
       if (handshakes >= HANDSHAKES_MAX) {
-        refused(peer, `${handshakes} TLS handshakes are already in progress`);
+        rejected(peer, `${handshakes} TLS handshakes are already in progress`);
         return null;
       }
       handshakes++;
       return () => handshakes--;
     },
-    refused,
+    rejected,
   };
 }
 

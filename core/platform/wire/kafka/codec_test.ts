@@ -175,7 +175,7 @@ Deno.test("codecFor() keeps what it built and refuses unknown versions", () => {
   throws(() => codecFor(metadataRequest, -1), /no version -1/);
 });
 
-function refused(
+function rejected(
   schema: Parameters<typeof codecFor>[0],
   version: number,
   hex: string,
@@ -191,33 +191,33 @@ function refused(
 
 Deno.test("a count is held against the frame before anything is made", () => {
   // Metadata v1: topics, an array that may be null.
-  refused(metadataRequest, 1, "7fffffff", /2147483647 elements in 0 bytes/);
-  refused(metadataRequest, 1, "fffffffe", /size -2/);
-  refused(metadataRequest, 1, "00000002" + "0001" + "61", /2 elements/);
-  refused(metadataRequest, 9, "ffffffff0f", /elements/);
+  rejected(metadataRequest, 1, "7fffffff", /2147483647 elements in 0 bytes/);
+  rejected(metadataRequest, 1, "fffffffe", /size -2/);
+  rejected(metadataRequest, 1, "00000002" + "0001" + "61", /2 elements/);
+  rejected(metadataRequest, 9, "ffffffff0f", /elements/);
   // JoinGroup v0: protocols, an array that may not be null.
   const join = "0001" + "67" + "00000001" + "0000" + "0000";
-  refused(joinGroupRequest, 0, join + "ffffffff", /protocols is null/);
+  rejected(joinGroupRequest, 0, join + "ffffffff", /protocols is null/);
 });
 
 Deno.test("a nested count is held against the frame as well", () => {
   const oneBroker = "00000000";
   const topic = "00000001" + "0000" + "0001" + "61" + "7fffffff";
-  refused(metadataResponse, 0, oneBroker + topic, /2147483647 elements/);
+  rejected(metadataResponse, 0, oneBroker + topic, /2147483647 elements/);
 });
 
 Deno.test("varints end within 32 bits", () => {
-  refused(metadataRequest, 9, "ffffffffff", /varint/);
-  refused(metadataRequest, 9, "ffffffff1f", /varint/);
-  refused(metadataRequest, 9, "8080808080", /varint/);
-  refused(metadataRequest, 9, "80", /0 left/);
+  rejected(metadataRequest, 9, "ffffffffff", /varint/);
+  rejected(metadataRequest, 9, "ffffffff1f", /varint/);
+  rejected(metadataRequest, 9, "8080808080", /varint/);
+  rejected(metadataRequest, 9, "80", /0 left/);
 });
 
 Deno.test("a string is bounded, not null and UTF-8", () => {
-  refused(heartbeatRequest, 4, "00", /groupId is null/);
-  refused(heartbeatRequest, 4, "09" + "61", /8 bytes asked for, 1 left/);
-  refused(heartbeatRequest, 4, "818002" + "61".repeat(32768), /at most 32767/);
-  refused(heartbeatRequest, 0, "8000", /size -32768/);
+  rejected(heartbeatRequest, 4, "00", /groupId is null/);
+  rejected(heartbeatRequest, 4, "09" + "61", /8 bytes asked for, 1 left/);
+  rejected(heartbeatRequest, 4, "818002" + "61".repeat(32768), /at most 32767/);
+  rejected(heartbeatRequest, 0, "8000", /size -32768/);
   for (
     const [bytes, size] of [
       ["80", 1],
@@ -227,7 +227,7 @@ Deno.test("a string is bounded, not null and UTF-8", () => {
       ["f4908080", 4],
     ] as const
   ) {
-    refused(heartbeatRequest, 0, `000${size}${bytes}`, /not UTF-8/);
+    rejected(heartbeatRequest, 0, `000${size}${bytes}`, /not UTF-8/);
   }
 });
 
@@ -238,11 +238,11 @@ Deno.test("tagged fields ascend, fill their size and stay in the frame", () => {
     decodeWhole(heartbeatRequest, 4, Uint8Array.fromHex(body + tags));
   strictEqual(whole("01" + "05" + "03" + "aabbcc").groupId, "g");
   strictEqual(whole("01" + "05" + "00").groupId, "g");
-  refused(heartbeatRequest, 4, body + "8080808008", /0 left/);
-  refused(heartbeatRequest, 4, body + "02" + "0501aa" + "0501bb", /5 after 5/);
-  refused(heartbeatRequest, 4, body + "02" + "0501aa" + "0401bb", /4 after 5/);
-  refused(heartbeatRequest, 4, body + "01" + "05" + "04" + "aa", /4 bytes/);
-  refused(heartbeatRequest, 4, body + "00" + "00", /1 bytes after the end/);
+  rejected(heartbeatRequest, 4, body + "8080808008", /0 left/);
+  rejected(heartbeatRequest, 4, body + "02" + "0501aa" + "0501bb", /5 after 5/);
+  rejected(heartbeatRequest, 4, body + "02" + "0501aa" + "0401bb", /4 after 5/);
+  rejected(heartbeatRequest, 4, body + "01" + "05" + "04" + "aa", /4 bytes/);
+  rejected(heartbeatRequest, 4, body + "00" + "00", /1 bytes after the end/);
 });
 
 Deno.test("a tagged field that is known must fill exactly its size", () => {
@@ -259,8 +259,8 @@ Deno.test("a tagged field that is known must fill exactly its size", () => {
   ok(hex.endsWith("01" + "00" + "04" + "04616263"));
   strictEqual(decodeWhole(fetchRequest, 12, body).clusterId, "abc");
   const cut = hex.slice(0, -12);
-  refused(fetchRequest, 12, cut + "00" + "05" + "0461626300", /5 bytes/);
-  refused(fetchRequest, 12, cut + "00" + "03" + "04616263", /3 bytes/);
+  rejected(fetchRequest, 12, cut + "00" + "05" + "0461626300", /5 bytes/);
+  rejected(fetchRequest, 12, cut + "00" + "03" + "04616263", /3 bytes/);
 });
 
 Deno.test("a frame of tiny elements cannot fill the memory", () => {
@@ -394,5 +394,5 @@ Deno.test("a value may be null up to the last version that allows it", () => {
     );
   strictEqual(decodeWhole(schema, 1, write(1)).text, null);
   throws(() => write(2), /text: it cannot be null/);
-  refused(schema, 2, "ffff", /text is null/);
+  rejected(schema, 2, "ffff", /text is null/);
 });

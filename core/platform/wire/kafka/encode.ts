@@ -140,7 +140,7 @@ function missingValue(field: FullField, place: Place): string {
     field.since !== undefined || field.until !== undefined;
   return isOptional
     ? place.program.use(defaultValue(field, place.exact))
-    : refusal("no value given", place);
+    : rejection("no value given", place);
 }
 
 /** Whether a value is the one that its absence stands for. */
@@ -255,26 +255,26 @@ function sized(
 function unlessNull(write: string, writeNull: string, place: Place): string {
   const orElse = place.nullable
     ? writeNull
-    : refusal("it cannot be null", place);
+    : rejection("it cannot be null", place);
   return `if (value !== null) { ${write} } else { ${orElse} }`;
 }
 
 /** An expression that throws. */
-function refusal(reason: string, { program, path }: Place): string {
-  return `${program.use(refuse)}(${quote(path)}, ${quote(reason)})`;
+function rejection(reason: string, { program, path }: Place): string {
+  return `${program.use(reject)}(${quote(path)}, ${quote(reason)})`;
 }
 
-function refuse(path: string, reason: string): never {
+function reject(path: string, reason: string): never {
   throw new EncodeError(`Cannot write ${path}: ${reason}`);
 }
 
 function stringSize(text: string, path: string): number {
   const size = utf8Size(text);
   if (size <= 0x7fff) return size;
-  refuse(path, `text of ${size} bytes, at most 32767 can be`);
+  reject(path, `text of ${size} bytes, at most 32767 can be`);
 }
 
 function whole(value: number, path: string, min: number, max: number): number {
   if (value >= min && value <= max && Number.isInteger(value)) return value;
-  refuse(path, `${value} is no whole number from ${min} to ${max}`);
+  reject(path, `${value} is no whole number from ${min} to ${max}`);
 }

@@ -46,6 +46,6 @@ Deno.test("encodeResponseFrame() uses the buffer given while it lasts", () => {
   strictEqual(reader.int32(), large.length - 4);
   const header = { apiKey: 1, apiVersion: 12 };
   strictEqual(decodeResponseHeader(reader, header).correlationId, 3);
-  const answer = codecFor(fetchResponse, 12).decode(reader);
-  strictEqual(answer.responses[0].partitions[0].records?.length, 100_000);
+  const response = codecFor(fetchResponse, 12).decode(reader);
+  strictEqual(response.responses[0].partitions[0].records?.length, 100_000);
 });

@@ -112,7 +112,7 @@ export function isZkError(
  *
  * @throws What was thrown, where it is neither a `ZkError` nor a `DecodeError`.
  */
-export function refusalCode(error: unknown): number {
+export function rejectionCode(error: unknown): number {
   if (error instanceof ZkError) return error.code;
   if (error instanceof DecodeError) return zkErrors.MARSHALLING_ERROR.code;
   throw error;

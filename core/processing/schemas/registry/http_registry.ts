@@ -105,7 +105,7 @@ export class HttpRegistry implements Registry {
     const late = new AbortController();
     const cancel = this.#clock.after(TIMEOUT_MS, () => late.abort());
     try {
-      const answer = await this.#ask({
+      const response = await this.#ask({
         method,
         url: new URL(path, this.#url),
         headers: {
@@ -115,18 +115,18 @@ export class HttpRegistry implements Registry {
         body: body === null ? null : JSON.stringify(body),
         signal: late.signal,
       });
-      const text = await bodyText(answer.body);
-      if (answer.status === 200 && /^\d+\s*$/.test(text)) {
+      const text = await bodyText(response.body);
+      if (response.status === 200 && /^\d+\s*$/.test(text)) {
         return Number(text) as T;
       }
       const json = jsonObject(text);
-      if (answer.status === 200 && json !== null) return json as T;
+      if (response.status === 200 && json !== null) return json as T;
       // A plain 404 is a wrong address, and says nothing of a schema.
       const code = Number(json?.error_code);
       if (
-        answer.status === 404
+        response.status === 404
           ? code > 40400
-          : code > 0 && [409, 422].includes(answer.status)
+          : code > 0 && [409, 422].includes(response.status)
       ) {
         throw new RegistryError(code, String(json?.message));
       }
@@ -134,7 +134,7 @@ export class HttpRegistry implements Registry {
         "the response is not from a schema registry";
       throw new HostError(
         "other",
-        `${this.#url.origin} answered ${method} /${path} with ${answer.status}: ${reason}`,
+        `${this.#url.origin} answered ${method} /${path} with ${response.status}: ${reason}`,
       );
     } catch (error) {
       if (!late.signal.aborted) throw error;

@@ -36,18 +36,18 @@ export interface TestWorld {
  * @returns Why it failed, with its place in the test's text; `null` where it passed.
  */
 export function runTest(
-  { text, isRefused }: SqlTest,
+  { text, isRejected }: SqlTest,
   world: TestWorld,
 ): SqlError | null {
   try {
     new TestRun(world).run(text);
   } catch (error) {
-    if (isRefused) return null;
+    if (isRejected) return null;
     return error instanceof SqlError
       ? error
       : new SqlError((error as Error).message);
   }
-  return isRefused
+  return isRejected
     ? new SqlError("nothing failed, but --@expected.error says so")
     : null;
 }

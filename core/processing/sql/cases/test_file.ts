@@ -13,7 +13,7 @@ export interface SqlTest {
   /** Its place in the file. */
   readonly at: number;
   /** Whether a statement of it has to fail. */
-  readonly isRefused: boolean;
+  readonly isRejected: boolean;
 }
 
 const TEST = /^--@test:[ \t]*(.*)$/gm;
@@ -40,7 +40,7 @@ export function readTests(file: string): SqlTest[] {
       name: head[1].trim(),
       text,
       at: head.index,
-      isRefused: ERROR.test(text),
+      isRejected: ERROR.test(text),
     };
   });
 }

@@ -136,8 +136,8 @@ export class OneShot {
   #emitTombstone(row: Row): void {
     if (this.#leftCount <= 0) return;
     this.#emitRow(row);
-    const told = this.#rows.pop();
-    if (told !== undefined) this.#rows.push(Tombstone.from(told));
+    const reported = this.#rows.pop();
+    if (reported !== undefined) this.#rows.push(Tombstone.from(reported));
   }
 
   /** The rows since the last call. */

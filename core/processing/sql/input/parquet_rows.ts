@@ -60,10 +60,10 @@ export async function openParquet(
       return bytes.buffer;
     },
   };
-  const refuse = (error: Error): never => {
+  const reject = (error: Error): never => {
     throw new SqlError(`${path} cannot be read as Parquet: ${error.message}`);
   };
-  const metadata = await parquetMetadataAsync(file).catch(refuse);
+  const metadata = await parquetMetadataAsync(file).catch(reject);
   const [type, convert] = structOf(parquetSchema(metadata).children);
   async function* rows(): AsyncGenerator<Row[]> {
     let rowStart = 0;
@@ -76,7 +76,7 @@ export async function openParquet(
         utf8: false,
         rowStart,
         rowEnd,
-      }).catch(refuse);
+      }).catch(reject);
       yield objects.map(convert);
       rowStart = rowEnd;
     }

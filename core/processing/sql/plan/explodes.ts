@@ -17,7 +17,7 @@ function makesRows(expression: Expression, { functions }: Scope): boolean {
 }
 
 /** @throws {SqlError} If one stands in any of these. */
-export function refuseExplodes(
+export function rejectExplodes(
   expressions: readonly (Expression | null)[],
   place: string,
   scope: Scope,
@@ -52,7 +52,7 @@ export function takeExplodes(
     if (isTable) {
       throw new SqlError(`${name} is for streams, not for tables`, at);
     }
-    refuseExplodes(args, `inside ${name}`, scope);
+    rejectExplodes(args, `inside ${name}`, scope);
     const type = compileTyped(expression, scope).type as Extract<
       SqlType,
       { kind: "ARRAY" }

@@ -5,7 +5,7 @@ import { expressionText } from "../text/format.ts";
 import type { Expression, Query, SourceKind } from "../text/syntax.ts";
 import { compileTyped, condition } from "./compile.ts";
 import type { PlanContext } from "./context.ts";
-import { refuseExplodes, takeExplodes } from "./explodes.ts";
+import { rejectExplodes, takeExplodes } from "./explodes.ts";
 import { hasAggregate } from "./grouping.ts";
 import { planGroups } from "./plan_groups.ts";
 import { planJoins } from "./plan_joins.ts";
@@ -59,9 +59,9 @@ export function planQuery(query: Query, context: PlanContext): QueryPlan {
     ...partitionBy ?? [],
     ...query.joins.map(({ on }) => on),
   ];
-  refuseExplodes(clauses, "anywhere but after SELECT", scope);
+  rejectExplodes(clauses, "anywhere but after SELECT", scope);
   if (isGrouped) {
-    refuseExplodes(
+    rejectExplodes(
       items.map(({ expression }) => expression),
       "beside aggregates",
       scope,

@@ -36,7 +36,7 @@ function only<T>(
  *
  * @throws {DeniedError}
  */
-export async function checkRights(
+export async function checkPermissions(
   change: Change,
   user: SqlCluster,
 ): Promise<void> {

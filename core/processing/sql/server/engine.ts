@@ -13,7 +13,7 @@ import { Schemas } from "../registry/schemas.ts";
 import { SqlError } from "../sql_error.ts";
 import { parseStatements } from "../text/statements.ts";
 import type { Statement } from "../text/syntax.ts";
-import { checkRights, deletedSources, prepareChange } from "./changes.ts";
+import { checkPermissions, deletedSources, prepareChange } from "./changes.ts";
 import {
   type Command,
   commandRecord,
@@ -122,7 +122,7 @@ export class Engine {
       );
       const effect = apply(statement, after, this.surroundings)!;
       const change = { statement, effect, before, after };
-      await checkRights(change, user);
+      await checkPermissions(change, user);
       const starts = await prepareChange(change, user, this.schemas);
       const { cluster, clock } = this.world;
       const record = commandRecord(

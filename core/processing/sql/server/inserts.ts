@@ -48,7 +48,7 @@ export async function insertRow(
 }
 
 /** Each row is acknowledged once it is written. */
-export async function answerInserts(call: Call): Promise<void> {
+export async function handleInserts(call: Call): Promise<void> {
   const { exchange } = call;
   const isArray = exchange.header("accept") === "application/json";
   let write: ((line: string) => Promise<Entity>) | null = null;

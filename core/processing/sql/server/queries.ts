@@ -60,7 +60,7 @@ interface Opening {
   readonly offline: Set<string>;
 }
 
-export async function answerQuery(call: Call, path: string): Promise<void> {
+export async function handleQuery(call: Call, path: string): Promise<void> {
   const { exchange } = call;
   const asked = await askedBy(
     call,
@@ -75,7 +75,7 @@ export async function answerQuery(call: Call, path: string): Promise<void> {
   );
 }
 
-export async function answerSocket(call: Call): Promise<void> {
+export async function handleSocket(call: Call): Promise<void> {
   const { exchange } = call;
   exchange.begin(101, {});
   try {

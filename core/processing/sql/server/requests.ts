@@ -46,7 +46,7 @@ export interface ServerFacts {
 export type Route = readonly [
   method: string,
   path: RegExp,
-  answer: (call: Call, ...args: string[]) => unknown,
+  response: (call: Call, ...args: string[]) => unknown,
 ];
 
 /** A request that cannot be served; its code begins with the status. */

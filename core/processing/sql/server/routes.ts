@@ -5,9 +5,9 @@
 import type { HttpExchange } from "../../../platform/host/http.ts";
 import type { SqlCluster } from "../cluster/cluster.ts";
 import type { Engine } from "./engine.ts";
-import { answerInserts } from "./inserts.ts";
+import { handleInserts } from "./inserts.ts";
 import type { Logins } from "./authentication.ts";
-import { answerQuery, answerSocket, closePush } from "./queries.ts";
+import { closePush, handleQuery, handleSocket } from "./queries.ts";
 import { REGISTRY_ROUTES } from "./registry_routes.ts";
 import {
   type Call,
@@ -18,16 +18,16 @@ import {
   sendJson,
   type ServerFacts,
 } from "./requests.ts";
-import { answerStatements, terminateAll } from "./statements.ts";
+import { handleStatements, terminateAll } from "./statements.ts";
 import { STATUS_ROUTES } from "./status_routes.ts";
 import { type Site, siteViolation } from "../../../platform/http/site_guard.ts";
 
 const ROUTES: readonly Route[] = [
-  ["POST", /^\/ksql$/, answerStatements],
+  ["POST", /^\/ksql$/, handleStatements],
   ["POST", /^\/ksql\/terminate$/, terminateAll],
-  ["POST", /^\/(query|query-stream)$/, answerQuery],
-  ["WS", /^\/ws\/query$/, answerSocket],
-  ["POST", /^\/inserts-stream$/, answerInserts],
+  ["POST", /^\/(query|query-stream)$/, handleQuery],
+  ["WS", /^\/ws\/query$/, handleSocket],
+  ["POST", /^\/inserts-stream$/, handleInserts],
   ["POST", /^\/close-query$/, async (call) => {
     await closePush(call, String((await readBody(call.exchange)).queryId));
     return {};
@@ -58,7 +58,7 @@ export class Routes {
     this.#logins = logins;
   }
 
-  async answer(exchange: HttpExchange): Promise<void> {
+  async respond(exchange: HttpExchange): Promise<void> {
     const as = (user: SqlCluster) => route({ ...this.#shared, exchange, user });
     try {
       const violation = siteViolation(exchange, this.site);
@@ -90,8 +90,8 @@ async function route(call: Call): Promise<void> {
       routes.length === 0 ? 40400 : 40500,
     );
   }
-  const [, pattern, answer] = found;
-  const json = await answer(
+  const [, pattern, respond] = found;
+  const json = await respond(
     call,
     ...pattern.exec(path)!.slice(1).map(decodeURIComponent),
   );

@@ -93,7 +93,7 @@ Deno.test("what fails says which statement, and keeps those before it", async ()
   equal(entities.error_code, 40002);
   equal(entities.statementText, "SELECT 1 FROM nothing;");
   equal(entities.entities.length, 2);
-  const refusals: [path: string, body: unknown, message: RegExp][] = [
+  const rejections: [path: string, body: unknown, message: RegExp][] = [
     ["/ksql", "no json", /no JSON object/],
     ["/ksql", {}, /needs the statements as/],
     ["/ksql", {
@@ -120,10 +120,10 @@ Deno.test("what fails says which statement, and keeps those before it", async ()
     ],
     ["/nothing", {}, /there is no POST/],
   ];
-  for (const [path, body, message] of refusals) {
-    const answer = await post(path, body);
-    match(answer.text, message);
-    equal(answer.status >= 400, true);
+  for (const [path, body, message] of rejections) {
+    const reply = await post(path, body);
+    match(reply.text, message);
+    equal(reply.status >= 400, true);
   }
 });
 
@@ -160,10 +160,10 @@ Deno.test("commands have ksqlDB's form, and of two servers' the first counts", a
   const both = [serverOn(cluster), serverOn(cluster)];
   const topic = "_confluent-ksql-s_command_topic";
   await cluster.write(topic, jsonRecord(null, "no command", 0));
-  const answers = await Promise.all(
+  const responses = await Promise.all(
     both.map(({ run }) => run("CREATE TYPE t AS INT -- why\n;")),
   );
-  deepStrictEqual(answers.map(({ status }) => status), [200, 400]);
+  deepStrictEqual(responses.map(({ status }) => status), [200, 400]);
   const { key, value } = cluster.live.read(topic)[1];
   equal(decodeUtf8(key!), '"type/T/create"');
   deepStrictEqual(Object.keys(jsonObject(value)!), [

@@ -27,7 +27,7 @@ import {
 } from "./requests.ts";
 
 /** @throws {RequestError} For the first that fails; those before it stay done. */
-export async function answerStatements(call: Call): Promise<Entity[]> {
+export async function handleStatements(call: Call): Promise<Entity[]> {
   const asked = await askedBy(call, await readBody(call.exchange), "ksql");
   return await runStatements(call, asked);
 }

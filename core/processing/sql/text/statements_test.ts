@@ -3,7 +3,7 @@ import { SqlSession } from "../../../testing/fixtures/sql_session.ts";
 import { SqlError } from "../sql_error.ts";
 import { parseStatements } from "./statements.ts";
 
-function refusal(text: string): SqlError {
+function rejection(text: string): SqlError {
   try {
     parseStatements(text);
   } catch (error) {
@@ -42,7 +42,7 @@ Deno.test("bare names count in upper case, quoted ones as they are", () => {
 Deno.test("errors say what was expected, and where", () => {
   const text = "SELECT a\nFROM x WERE a = 1";
   equal(
-    refusal(text).placedIn(text),
+    rejection(text).placedIn(text),
     'line 2:13: expected the end of the statement, or ;, got "a"',
   );
   const others: readonly (readonly [string, RegExp])[] = [
@@ -89,7 +89,7 @@ Deno.test("depth and length cannot bring it down", () => {
   ];
   for (const text of nested) {
     ok(
-      /nested more than \d+ deep/.test(refusal(text).message),
+      /nested more than \d+ deep/.test(rejection(text).message),
       text.slice(0, 30),
     );
   }

@@ -3,14 +3,17 @@
 
 import type { ForeignKey, Joiner } from "../api.ts";
 import {
-  answerAgain,
-  answerQuestion,
   askForeign,
   type ForeignJoin,
   receiveQuestion,
-  resolveAnswer,
+  resendResponse,
+  resolveResponse,
+  respondToSubscription,
 } from "../operators/foreign_key.ts";
-import { answerSerde, questionSerde } from "../operators/foreign_key_serdes.ts";
+import {
+  questionSerde,
+  responseSerde,
+} from "../operators/foreign_key_serdes.ts";
 import { tableSource } from "../operators/table_source.ts";
 import type { Processor } from "../processor.ts";
 import { serdes } from "../serdes.ts";
@@ -58,20 +61,20 @@ export function addForeignJoin(
   addTopic(graph, registration);
   const ask = named(REGISTRATION, "-subscription-registration-processor");
   const lefts = graph.serdesOf(ask, left.key, left.value);
-  const rights = graph.serdesOf(ask, right.key, right.value);
+  const rightSerdes = graph.serdesOf(ask, right.key, right.value);
   const askState = { isVersioned: false };
   const shared: ForeignJoin<Any, Any, Any, Any, Any> = {
     isLeft,
     on: options.on,
     join,
     ...lefts,
-    foreignKey: rights.key,
+    foreignKey: rightSerdes.key,
     questions: "",
   };
   const askNode = step(ask, askForeign(shared, askState), []);
   askNode.onVersionedParent = () => askState.isVersioned = true;
   add([left.node], askNode);
-  const question = { key: rights.key, value: questionSerde(lefts.key) };
+  const question = { key: rightSerdes.key, value: questionSerde(lefts.key) };
   const questionSource = addPassage(graph, [askNode], registration, {
     ...question,
     sink: named("KTABLE-SINK-", "-subscription-registration-sink"),
@@ -100,16 +103,16 @@ export function addForeignJoin(
   const receiveNode = step(receive, receiveQuestion(join2), [questions]);
   add([questionSource], receiveNode);
   const rightValues = right.origin.values();
-  const answerNode = step(
+  const responseNode = step(
     named(PROCESSOR, "-subscription-join-foreign"),
-    answerQuestion(rightValues),
+    respondToSubscription(rightValues),
     rightValues.stores,
   );
-  add([receiveNode], answerNode);
+  add([receiveNode], responseNode);
   const againState = { isVersioned: false };
   const againNode = step(
     named(PROCESSOR, "-foreign-join-subscription"),
-    answerAgain(join2, againState),
+    resendResponse(join2, againState),
     [questions],
   );
   againNode.onVersionedParent = () => againState.isVersioned = true;
@@ -117,22 +120,27 @@ export function addForeignJoin(
 
   const response = `${named(RESPONSE, "-subscription-response")}-topic`;
   addTopic(graph, response);
-  const answerSource = addPassage(graph, [answerNode, againNode], response, {
-    key: lefts.key,
-    value: answerSerde(rights.value),
-    sink: named("KTABLE-SINK-", "-subscription-response-sink"),
-    source: () => named("KTABLE-SOURCE-", "-subscription-response-source"),
-    partition: (_key, answer) => answer.partition,
-  });
-  const sources = new Set([...left.sources, answerSource.name]);
+  const responseSource = addPassage(
+    graph,
+    [responseNode, againNode],
+    response,
+    {
+      key: lefts.key,
+      value: responseSerde(rightSerdes.value),
+      sink: named("KTABLE-SINK-", "-subscription-response-sink"),
+      source: () => named("KTABLE-SOURCE-", "-subscription-response-source"),
+      partition: (_key, result) => result.partition,
+    },
+  );
+  const sources = new Set([...left.sources, responseSource.name]);
   graph.topology.copartition([...sources]);
   const leftValues = left.origin.values();
   const resolveNode = step(
     named(RESOLVER, "-subscription-response-resolver"),
-    resolveAnswer(join2, leftValues),
+    resolveResponse(join2, leftValues),
     leftValues.stores,
   );
-  add([answerSource], resolveNode);
+  add([responseSource], resolveNode);
 
   const name = named(OUTPUT, "-result");
   const store = options.store ?? graph.numberedStore(OUTPUT);

@@ -118,7 +118,7 @@ class Builder implements StreamsBuilder<Any, Any> {
           "them all first, or begin with a new builder",
       );
     }
-    if (options.named) refuseNumbered(topology);
+    if (options.named) rejectNumbered(topology);
     return topology;
   }
 
@@ -132,7 +132,7 @@ class Builder implements StreamsBuilder<Any, Any> {
   }
 }
 
-function refuseNumbered({ plan }: Topology): void {
+function rejectNumbered({ plan }: Topology): void {
   const topics = [
     ...plan.repartitions.keys(),
     ...plan.subtopologies.flatMap(({ stores }) =>

@@ -100,7 +100,7 @@ Deno.test("a topology without a serde is not built", () => {
 });
 
 Deno.test("what cannot be built says what to change", () => {
-  const refuse = (
+  const reject = (
     build: (builder: ReturnType<typeof streamsBuilder<string, string>>) => void,
     reason: RegExp,
   ) =>
@@ -109,30 +109,30 @@ Deno.test("what cannot be built says what to change", () => {
       build(builder);
       builder.build({ named: true });
     }, reason);
-  refuse((builder) => {
+  reject((builder) => {
     builder.stream("in").to("out");
     builder.table("in");
   }, /in is already read by KSTREAM-SOURCE-0000000000/);
-  refuse((builder) => {
+  reject((builder) => {
     builder.stream("in").groupByKey().count();
   }, /KSTREAM-AGGREGATE-STATE-STORE-\d+-changelog: the names change/);
-  refuse((builder) => {
+  reject((builder) => {
     builder.table("in").suppress({ until: "close" });
   }, /needs a table with windows/);
-  refuse((builder) => {
+  reject((builder) => {
     builder.stream("in").split({ 1: () => true });
   }, /a branch cannot be called 1/);
-  refuse((builder) => {
+  reject((builder) => {
     builder.stream("in").filter(() => true, { name: "a/b" });
   }, /"a\/b" cannot be a name/);
-  refuse((builder) => {
+  reject((builder) => {
     builder.stream("in").groupByKey().windowedBy({
       sizeMs: 5,
       advanceMs: 6,
       graceMs: 0,
     });
   }, /advanceMs is 6, more than sizeMs/);
-  refuse((builder) => {
+  reject((builder) => {
     builder.table("in", { kind: "versioned" }).toStream().toTable({
       store: "s",
     });

@@ -14,10 +14,10 @@ import type { Processor } from "../processor.ts";
 import type { Serde } from "../serde.ts";
 import type { KeyValueStore } from "../stores/key_value_store.ts";
 import {
-  type Answer,
   foreignPrefix,
   Instruction,
   type Question,
+  type SubscriptionResponse,
 } from "./foreign_key_serdes.ts";
 import { murmur3 } from "./murmur3.ts";
 import { settled } from "./settled.ts";
@@ -75,13 +75,13 @@ export function askForeign<K, V, F, W, O>(
         const isMoved = last !== null && (next === null || !isSame(next, last));
         if (isLeft) {
           if (isMoved) ask(last, Instruction.FORGET);
-          ask(next, Instruction.ANSWER);
+          ask(next, Instruction.RESPOND);
         } else if (next === null) {
-          if (last !== null) ask(last, Instruction.FORGET_AND_ANSWER);
+          if (last !== null) ask(last, Instruction.FORGET_AND_RESPOND);
         } else if (isMoved) {
           ask(last, Instruction.FORGET);
-          ask(next, Instruction.ANSWER);
-        } else ask(next, Instruction.ANSWER_MATCH);
+          ask(next, Instruction.RESPOND);
+        } else ask(next, Instruction.RESPOND_IF_MATCH);
       },
     };
   };
@@ -108,7 +108,7 @@ export function receiveQuestion<K, V, F, W, O>(
       process(record: Message<F | null, Question<K>>) {
         const { key: asked, value: question, timestampMs, headers } = record;
         const { instruction, primaryKey } = question;
-        if (asked === null && instruction !== Instruction.ANSWER) {
+        if (asked === null && instruction !== Instruction.RESPOND) {
           return context.drop("nullKey");
         }
         if (asked !== null) {
@@ -116,7 +116,7 @@ export function receiveQuestion<K, V, F, W, O>(
             foreignPrefix(foreignKey.encode(asked, "")),
             key.encode(primaryKey, ""),
           ]);
-          const isKept = instruction >= Instruction.ANSWER;
+          const isKept = instruction >= Instruction.RESPOND;
           store.put(bytes, isKept ? question : null, timestampMs);
         }
         const value = { foreignKey: asked, question };
@@ -127,23 +127,25 @@ export function receiveQuestion<K, V, F, W, O>(
 }
 
 /** Responds to a subscription from the right table. */
-export function answerQuestion<K, F, W>(
-  rights: ValueSource<F, W>,
-): () => Processor<K, Asked<K, F>, K, Answer<W>> {
+export function respondToSubscription<K, F, W>(
+  rightValues: ValueSource<F, W>,
+): () => Processor<K, Asked<K, F>, K, SubscriptionResponse<W>> {
   return () => {
-    let context: OperatorContext<K, Answer<W>>;
+    let context: OperatorContext<K, SubscriptionResponse<W>>;
     let values: ValueGetter<F, W>;
     return {
-      init(given: OperatorContext<K, Answer<W>>) {
+      init(given: OperatorContext<K, SubscriptionResponse<W>>) {
         context = given;
-        values = rights.open(given);
+        values = rightValues.open(given);
       },
       process({ key, value: { foreignKey, question }, ...record }) {
         const { instruction, hash, partition } = question;
         if (instruction === Instruction.FORGET) return;
         const found = foreignKey === null ? null : values.get(foreignKey);
-        if (found === null && instruction === Instruction.ANSWER_MATCH) return;
-        const isForgotten = instruction === Instruction.FORGET_AND_ANSWER;
+        if (found === null && instruction === Instruction.RESPOND_IF_MATCH) {
+          return;
+        }
+        const isForgotten = instruction === Instruction.FORGET_AND_RESPOND;
         const value = isForgotten ? null : found?.value ?? null;
         context.forward({
           key,
@@ -157,15 +159,15 @@ export function answerQuestion<K, F, W>(
 }
 
 /** Responds to all subscribers of a right row when it changes. */
-export function answerAgain<K, V, F, W, O>(
+export function resendResponse<K, V, F, W, O>(
   { foreignKey, questions }: ForeignJoin<K, V, F, W, O>,
   state: ForeignJoinState,
-): () => Processor<F, Update<W>, K, Answer<W>> {
+): () => Processor<F, Update<W>, K, SubscriptionResponse<W>> {
   return () => {
-    let context: OperatorContext<K, Answer<W>>;
+    let context: OperatorContext<K, SubscriptionResponse<W>>;
     let store: KeyValueStore<Uint8Array, Question<K>>;
     return {
-      init(given: OperatorContext<K, Answer<W>>) {
+      init(given: OperatorContext<K, SubscriptionResponse<W>>) {
         context = given;
         store = given.store(questions);
       },
@@ -178,10 +180,10 @@ export function answerAgain<K, V, F, W, O>(
           const start = bytes.subarray(0, prefix.length);
           if (!bytesEqual(start, prefix)) break;
           const { hash, partition, primaryKey } = question;
-          const answer = { hash, value, partition };
+          const response = { hash, value, partition };
           context.forward({
             key: primaryKey,
-            value: answer,
+            value: response,
             timestampMs,
             headers,
           });
@@ -192,10 +194,10 @@ export function answerAgain<K, V, F, W, O>(
 }
 
 /** Joins a response with the left row, if that is still the one that subscribed. */
-export function resolveAnswer<K, V, F, W, O>(
+export function resolveResponse<K, V, F, W, O>(
   { join, isLeft, value: valueSerde }: ForeignJoin<K, V, F, W, O>,
   lefts: ValueSource<K, V>,
-): () => Processor<K, Answer<W>, K, O | null> {
+): () => Processor<K, SubscriptionResponse<W>, K, O | null> {
   return () => {
     let context: OperatorContext<K, O | null>;
     let values: ValueGetter<K, V>;
@@ -204,19 +206,19 @@ export function resolveAnswer<K, V, F, W, O>(
         context = given;
         values = lefts.open(given);
       },
-      process({ key, value: answer, timestampMs, headers }) {
+      process({ key, value: reply, timestampMs, headers }) {
         const left = values.get(key)?.value ?? null;
         const hash = left === null
           ? null
           : murmur3(valueSerde.encode(left, ""));
-        const isCurrent = hash === null || answer.hash === null
-          ? hash === answer.hash
-          : bytesEqual(hash, answer.hash);
+        const isCurrent = hash === null || reply.hash === null
+          ? hash === reply.hash
+          : bytesEqual(hash, reply.hash);
         if (!isCurrent) return;
-        const isDeleted = answer.value === null && (!isLeft || left === null);
+        const isDeleted = reply.value === null && (!isLeft || left === null);
         const value = isDeleted
           ? null
-          : settled(join(left as V, answer.value, key));
+          : settled(join(left as V, reply.value, key));
         context.forward({ key, value, timestampMs, headers });
       },
     };

@@ -22,11 +22,11 @@ export const Instruction = {
   /** Forget the key; no response. */
   FORGET: 0,
   /** Forget the key, and respond that there is nothing. */
-  FORGET_AND_ANSWER: 1,
+  FORGET_AND_RESPOND: 1,
   /** Respond in any case. */
-  ANSWER: 2,
+  RESPOND: 2,
   /** Respond if there is a value. */
-  ANSWER_MATCH: 3,
+  RESPOND_IF_MATCH: 3,
 } as const;
 
 /** A left row asks for the right one of its foreign key. */
@@ -40,7 +40,7 @@ export interface Question<K> {
 }
 
 /** The response for the value with this hash. */
-export interface Answer<W> {
+export interface SubscriptionResponse<W> {
   readonly hash: Uint8Array | null;
   readonly value: W | null;
   readonly partition: number | null;
@@ -80,14 +80,16 @@ export function questionSerde<K>(key: Serde<K>): Serde<Question<K>> {
   };
 }
 
-export function answerSerde<W>(value: Serde<W>): Serde<Answer<W>> {
+export function responseSerde<W>(
+  value: Serde<W>,
+): Serde<SubscriptionResponse<W>> {
   return {
     prepare: value.prepare?.bind(value),
-    encode: (answer, topic) =>
+    encode: (reply, topic) =>
       concatBytes([
-        Uint8Array.of(answer.hash === null ? NO_HASH : 0),
-        answer.hash ?? NO_BYTES,
-        answer.value === null ? NO_BYTES : value.encode(answer.value, topic),
+        Uint8Array.of(reply.hash === null ? NO_HASH : 0),
+        reply.hash ?? NO_BYTES,
+        reply.value === null ? NO_BYTES : value.encode(reply.value, topic),
       ]),
     decode(bytes, topic) {
       const hasHash = (bytes[0] & NO_HASH) === 0;

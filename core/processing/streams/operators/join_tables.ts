@@ -108,13 +108,13 @@ export function joinedValues<K, V, W, O>(
     stores: [...new Set([...left.stores, ...right.stores])],
     open(context) {
       const lefts = left.open(context);
-      const rights = right.open(context);
+      const rightValues = right.open(context);
       return {
         isVersioned: false,
         get(key) {
           const own = lefts.get(key);
           if (own === null && kind !== "outer") return null;
-          const other = rights.get(key);
+          const other = rightValues.get(key);
           if (other === null && (kind === "inner" || own === null)) return null;
           const value = settled(
             join(own?.value ?? null, other?.value ?? null, key),

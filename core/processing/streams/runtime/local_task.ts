@@ -134,17 +134,17 @@ export class LocalTask {
 
   /** Begins to process, from where the group has committed. */
   start(committed: readonly CommittedOffset[]): void {
-    const told = committed.map((offset) => ({
+    const reported = committed.map((offset) => ({
       ...offset,
       ...decodeOffsetMetadata(offset.metadata),
     }));
     this.engine.resume(
-      told.map(({ topic, offset, partitionMs }) => ({
+      reported.map(({ topic, offset, partitionMs }) => ({
         topic,
         offset,
         partitionMs,
       })),
-      new Map(told.flatMap(({ emitted }) => [...emitted])),
+      new Map(reported.flatMap(({ emitted }) => [...emitted])),
     );
     this.engine.start();
     this.isRunning = true;

@@ -23,7 +23,7 @@ export class Outbox {
   #pause: Promise<void> | null = null;
   /** What waits to be told the number of a topic's partitions, in its order. */
   readonly #asking = new Map<string, ((count: number) => void)[]>();
-  #answered: Promise<unknown> = Promise.resolve();
+  #responded: Promise<unknown> = Promise.resolve();
 
   constructor(producer: Producer) {
     this.#producer = producer;
@@ -75,7 +75,9 @@ export class Outbox {
     const known = this.#producer.cluster.metadata.topics.get(topic);
     if (known?.partitions.length) return use(known.partitions.length);
     this.#pause = this.#ask(topic, [use]);
-    this.#answered = Promise.all([this.#answered, this.#pause]).then(() => {});
+    this.#responded = Promise.all([this.#responded, this.#pause]).then(
+      () => {},
+    );
   }
 
   /**
@@ -84,7 +86,7 @@ export class Outbox {
    * @throws Why a record was not.
    */
   async flush(): Promise<void> {
-    await this.#answered;
+    await this.#responded;
     await this.#producer.flush();
     if (this.#failure !== null) throw this.#failure;
   }

@@ -4,23 +4,23 @@
 import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
 
 type Functions = Record<string, (...given: unknown[]) => unknown>;
-type Answers = readonly (() => unknown)[];
+type Results = readonly (() => unknown)[];
 
-function firstFound(answers: Answers): unknown {
-  for (const answer of answers) {
-    const found = answer();
+function firstFound(responses: Results): unknown {
+  for (const respond of responses) {
+    const found = respond();
     if (found !== null) return found;
   }
   return null;
 }
 
-function listed(answers: Answers): unknown[] {
-  return answers.flatMap((answer) => answer());
+function listed(responses: Results): unknown[] {
+  return responses.flatMap((respond) => respond());
 }
 
 /** Read as it is asked for: a store may be larger than the memory. */
-function* chained(answers: Answers): IterableIterator<unknown> {
-  for (const answer of answers) yield* answer() as Iterable<unknown>;
+function* chained(responses: Results): IterableIterator<unknown> {
+  for (const respond of responses) yield* respond() as Iterable<unknown>;
 }
 
 /** How the answers of the tasks become one. */

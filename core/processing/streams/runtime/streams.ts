@@ -24,7 +24,7 @@ import { claimName } from "./assignment/member_name.ts";
 import { storeView } from "./store_view.ts";
 import { type StoreOwner, StoreQueries } from "./store_queries.ts";
 import { readStreamsSettings, type StreamsSettings } from "./settings.ts";
-import { RefusedWork } from "./assignment/leader_assignment.ts";
+import { AssignmentRejectedError } from "./assignment/leader_assignment.ts";
 import { Worker } from "./worker.ts";
 
 export type { Decision, Hooks, StreamsState };
@@ -238,7 +238,9 @@ export class Streams {
     if (isLossOfPlace(error) || isOutage(error) && this.#mayWait()) {
       return "restart";
     }
-    if (error instanceof RefusedWork && error.isShutdown) return "stop";
+    if (error instanceof AssignmentRejectedError && error.isShutdown) {
+      return "stop";
+    }
     this.#meters.failureCount++;
     return this.#hooks.onError?.(error) ?? "stop";
   }

@@ -68,12 +68,12 @@ Deno.test("another program after a kill gets tasks of its own", () =>
 Deno.test("a handler may skip a result that is too large", () =>
   withWords(async (scene, world) => {
     const instance = new StreamsInstance(world, "app1", 1);
-    const told: string[] = [];
+    const reported: string[] = [];
     const streams = await instance.run(copying("lines"), {
       "max.request.size": "500",
     }, {
       onBadRecord(step, { message }) {
-        told.push(`${step}: ${message}`);
+        reported.push(`${step}: ${message}`);
         return "skip";
       },
     });
@@ -85,7 +85,10 @@ Deno.test("a handler may skip a result that is too large", () =>
       })),
     );
     deepStrictEqual(await scene.output(1), ["2 a"]);
-    match(told.join(), /^produce: .*max.request.size=500.*lines-1, offset 0/);
+    match(
+      reported.join(),
+      /^produce: .*max.request.size=500.*lines-1, offset 0/,
+    );
     await streams.close();
   }));
 

@@ -142,8 +142,8 @@ export function outerJoinValue<L, R>(
   left: Serde<L>,
   right: Serde<R>,
 ): OuterJoinValue<L, R> {
-  const refuse = () => {
+  const reject = () => {
     throw new Error("values of an outer join's store have a side");
   };
-  return { sides: { left, right }, encode: refuse, decode: refuse };
+  return { sides: { left, right }, encode: reject, decode: reject };
 }

@@ -83,9 +83,9 @@ Deno.test("a key-value store is a map, whatever its cache holds", () => {
 Deno.test("a cache writes only the last change of each key, in their order", () => {
   const context = contextOf(10_000);
   const store = new KeyValueStore<string, number[]>(plan(), context);
-  const told: [string, number[] | undefined, number[] | undefined][] = [];
+  const reported: [string, number[] | undefined, number[] | undefined][] = [];
   store.onChange((key, value, old) => {
-    told.push([key, value?.value, old?.value]);
+    reported.push([key, value?.value, old?.value]);
   }, true);
   store.put("a", [1]);
   store.put("b", [2]);
@@ -95,7 +95,7 @@ Deno.test("a cache writes only the last change of each key, in their order", () 
   store.put("a", [4]);
   store.put("c", null);
   store.flush();
-  deepStrictEqual(told, [
+  deepStrictEqual(reported, [
     ["b", [2], undefined],
     ["a", [3], undefined],
     ["a", [4], [3]],

@@ -16,7 +16,7 @@ export class NodeGraph {
   /** @throws {TopologyError} If it does not fit those before it. */
   add(node: TopologyNode): void {
     const { name } = node;
-    if (node.kind === "source") this.#refuseTakenTopics(name, node.topics);
+    if (node.kind === "source") this.#rejectTakenTopics(name, node.topics);
     if (this.#nodes.has(name)) {
       throw new TopologyError(
         `${name}: there is another operator of this name; give each its own`,
@@ -61,7 +61,7 @@ export class NodeGraph {
     return [...groups.values()];
   }
 
-  #refuseTakenTopics(name: string, topics: readonly string[] | RegExp): void {
+  #rejectTakenTopics(name: string, topics: readonly string[] | RegExp): void {
     for (const node of this.#nodes.values()) {
       if (node.kind !== "source") continue;
       const clash = firstClash(topics, node.topics);

@@ -34,8 +34,8 @@ import type {
 import {
   type ControlContext,
   leaderAndIsrOf,
-  type ReplicaAnswer,
-  replicaAnswers,
+  type ReplicaResult,
+  replicaResults,
   stopReplicaOf,
   updateMetadataOf,
 } from "./control_messages.ts";
@@ -52,7 +52,7 @@ const UPDATE_METADATA = exchange(updateMetadataRequest, updateMetadataResponse);
 /** Before a broker that did not answer is asked again. */
 const RETRY_MS = 100;
 /** How many consecutive failures occur before one is logged. */
-const FAILURES_TRACED = 50;
+const FAILURES_LOGGED = 50;
 const CONNECT_TIMEOUT_MS = 5000;
 
 export interface BrokerChannelOptions {
@@ -72,10 +72,10 @@ export interface BrokerChannelOptions {
     partition: PartitionImage,
   ) => number[];
   /** A broker has said whether it can use its replica. */
-  readonly onReplica: (answer: ReplicaAnswer) => void;
+  readonly onReplica: (result: ReplicaResult) => void;
   /** Called when the broker has acknowledged all pending state. */
-  readonly onTold: (told: ControlState) => void;
-  readonly trace: (line: string) => void;
+  readonly onAcknowledged: (acknowledged: ControlState) => void;
+  readonly logger: (line: string) => void;
 }
 
 const NONE: ReadonlySet<string> = new Set();
@@ -84,9 +84,9 @@ const NONE: ReadonlySet<string> = new Set();
 export class BrokerChannel {
   readonly #options: BrokerChannelOptions;
   #connection: KafkaConnection | null = null;
-  #told: ControlState | null = null;
+  #acknowledged: ControlState | null = null;
   #wanted: ControlState | null = null;
-  #hasToAnswer = false;
+  #mustRespond = false;
   #isRunning = false;
   #isClosed = false;
   /** In a row. */
@@ -102,7 +102,7 @@ export class BrokerChannel {
 
   /** What the broker knows; `null` for nothing yet. */
   get acknowledged(): ControlState | null {
-    return this.#told;
+    return this.#acknowledged;
   }
 
   publish(now: ControlState): void {
@@ -112,7 +112,7 @@ export class BrokerChannel {
 
   /** Has the broker say again of each of its replicas whether it can use it. */
   askForReplicas(): void {
-    this.#hasToAnswer = true;
+    this.#mustRespond = true;
     this.#run();
   }
 
@@ -128,30 +128,35 @@ export class BrokerChannel {
   }
 
   async #sendAll(): Promise<void> {
-    const { host, broker, onTold, trace } = this.#options;
+    const { host, broker, onAcknowledged, logger } = this.#options;
     while (!this.#isClosed) {
       const now = this.#wanted;
-      const hasToAnswer = this.#hasToAnswer;
-      if (now === null || (now === this.#told && !hasToAnswer)) break;
-      this.#hasToAnswer = false;
+      const mustRespond = this.#mustRespond;
+      if (now === null || (now === this.#acknowledged && !mustRespond)) break;
+      this.#mustRespond = false;
       try {
         // Those of kq follow the znodes, and hear only of what is not in them yet.
-        const told = broker.isKq === true
-          ? { image: now.image, deleted: this.#told?.deleted ?? NONE }
-          : this.#told;
-        const orders = controlRequestsFor(broker.id, told, now, hasToAnswer);
+        const acknowledged = broker.isKq === true
+          ? { image: now.image, deleted: this.#acknowledged?.deleted ?? NONE }
+          : this.#acknowledged;
+        const orders = controlRequestsFor(
+          broker.id,
+          acknowledged,
+          now,
+          mustRespond,
+        );
         for (const order of orders) await this.#send(order, now);
-        this.#told = now;
+        this.#acknowledged = now;
         this.#failureCount = 0;
-        if (!this.#isClosed) onTold(now);
+        if (!this.#isClosed) onAcknowledged(now);
       } catch (error) {
         if (this.#isClosed) return;
-        this.#hasToAnswer ||= hasToAnswer;
+        this.#mustRespond ||= mustRespond;
         this.#failureCount += 1;
         // A broker may register a while before it listens.
-        if (this.#failureCount === FAILURES_TRACED) {
+        if (this.#failureCount === FAILURES_LOGGED) {
           const why = error instanceof Error ? error.message : String(error);
-          trace(
+          logger(
             "Controller: cannot send a metadata update to broker " +
               `${broker.id}, retrying: ${why}`,
           );
@@ -176,7 +181,7 @@ export class BrokerChannel {
         const version = connection.versionOf(leaderAndIsrRequest);
         // Brokers that watch the znodes themselves need no requests.
         if (version < 0) return;
-        const answer = await connection.sendAs(
+        const response = await connection.sendAs(
           LEADER_AND_ISR,
           version,
           leaderAndIsrOf(
@@ -185,8 +190,8 @@ export class BrokerChannel {
             this.#options.endpointOf,
           ),
         );
-        check(answer.errorCode);
-        for (const replica of replicaAnswers(order.topics, answer)) {
+        check(response.errorCode);
+        for (const replica of replicaResults(order.topics, response)) {
           this.#options.onReplica(replica);
         }
         return;
@@ -194,7 +199,7 @@ export class BrokerChannel {
       case "metadata": {
         const version = connection.versionOf(updateMetadataRequest);
         if (version < 0) return;
-        const answer = await connection.sendAs(
+        const response = await connection.sendAs(
           UPDATE_METADATA,
           version,
           updateMetadataOf(
@@ -203,18 +208,18 @@ export class BrokerChannel {
             this.#options.offlineOf,
           ),
         );
-        return check(answer.errorCode);
+        return check(response.errorCode);
       }
       case "stop": {
         const version = connection.versionOf(stopReplicaRequest);
         if (version < 0) return;
-        const answer = await connection.sendAs(
+        const response = await connection.sendAs(
           STOP_REPLICA,
           version,
           stopReplicaOf(order.replicas, contextFor(version)),
         );
-        check(answer.errorCode);
-        for (const { errorCode } of answer.partitionErrors) {
+        check(response.errorCode);
+        for (const { errorCode } of response.partitionErrors) {
           // One on a lost directory goes when that is repaired.
           if (errorCode !== ErrorCode.KAFKA_STORAGE_ERROR) check(errorCode);
         }

@@ -11,7 +11,7 @@ import type {
 } from "../../metadata/cluster_image.ts";
 import type { LinkSecurity } from "../../../platform/rpc/client.ts";
 import { BrokerChannel } from "./broker_channel.ts";
-import type { ReplicaAnswer } from "./control_messages.ts";
+import type { ReplicaResult } from "./control_messages.ts";
 import type { ControlState } from "./control_requests.ts";
 
 export interface ChannelManagerOptions {
@@ -29,7 +29,7 @@ export interface ChannelManagerOptions {
    * depend on.
    */
   readonly onNews: () => void;
-  readonly trace: (line: string) => void;
+  readonly logger: (line: string) => void;
 }
 
 const NONE: ReadonlySet<string> = new Set();
@@ -99,8 +99,8 @@ export class ChannelManager {
       broker.isKq !== true
     );
     // An offline broker that is not kq comes back with its data.
-    return others.every(({ acknowledged: told }) =>
-      told?.deleted.has(name) === true
+    return others.every(({ acknowledged }) =>
+      acknowledged?.deleted.has(name) === true
     ) &&
       partitions.every(({ replicas }) =>
         replicas.every((id) => brokers.has(id) || this.#kinds.get(id) === true)
@@ -139,7 +139,7 @@ export class ChannelManager {
   #channelTo(broker: BrokerImage): BrokerChannel {
     const known = this.#links.get(broker.id);
     if (known !== undefined) return known;
-    const { host, brokerId, endpointOf, security, timeoutMs, onNews, trace } =
+    const { host, brokerId, endpointOf, security, timeoutMs, onNews, logger } =
       this.#options;
     const link = new BrokerChannel({
       host,
@@ -150,12 +150,12 @@ export class ChannelManager {
       security,
       timeoutMs,
       offlineOf: (topic, partition) => this.#offlineOf(topic, partition),
-      onReplica: (answer) => this.#replicaSaid(broker.id, answer),
+      onReplica: (result) => this.#replicaSaid(broker.id, result),
       // A topic that is being deleted has waited for that.
-      onTold: ({ deleted }) => {
+      onAcknowledged: ({ deleted }) => {
         if (deleted.size > 0) onNews();
       },
-      trace,
+      logger,
     });
     this.#links.set(broker.id, link);
     return link;
@@ -170,7 +170,7 @@ export class ChannelManager {
 
   #replicaSaid(
     brokerId: number,
-    { topicId, index, isUsable }: ReplicaAnswer,
+    { topicId, index, isUsable }: ReplicaResult,
   ): void {
     const key = `${index} ${topicId}`;
     const lost = this.#lost.get(key);

@@ -102,7 +102,7 @@ async function withBrokers(
       endpointOf: ({ endpoints }) => endpoints[0],
       timeoutMs: () => 30_000,
       onNews: () => newsCount++,
-      trace: (line) => lines.push(line),
+      logger: (line) => lines.push(line),
     });
     await test({
       host: sim.host,
@@ -234,7 +234,7 @@ Deno.test("a topic is gone once every broker that waits for the word has deleted
 Deno.test("a broker that does not answer is told again, and somebody hears of it in the end", () =>
   withBrokers(new Set(), async ({ links, lines, heard, pause, broker }) => {
     broker(1).script(LEADERS, "close", {
-      answer: () => ({ errorCode: ErrorCode.STALE_BROKER_EPOCH }),
+      respond: () => ({ errorCode: ErrorCode.STALE_BROKER_EPOCH }),
     });
     links.publish(1, ONE_TOPIC, []);
     await pause(1000);
@@ -252,16 +252,16 @@ Deno.test("a broker that does not answer is told again, and somebody hears of it
 
 Deno.test("a replica on a lost directory does not keep a topic from going, another failure does", () =>
   withBrokers(new Set(), async ({ links, pause, broker }) => {
-    const refusal = (errorCode: number) => ({
-      answer: () => ({
+    const rejection = (errorCode: number) => ({
+      respond: () => ({
         errorCode: 0,
         partitionErrors: [{ topicName: "b", partitionIndex: 0, errorCode }],
       }),
     });
     links.publish(1, ONE_TOPIC, []);
     await pause();
-    broker(1).script(STOP, refusal(ErrorCode.KAFKA_STORAGE_ERROR));
-    broker(2).script(STOP, refusal(ErrorCode.UNKNOWN_SERVER_ERROR));
+    broker(1).script(STOP, rejection(ErrorCode.KAFKA_STORAGE_ERROR));
+    broker(2).script(STOP, rejection(ErrorCode.UNKNOWN_SERVER_ERROR));
     links.publish(1, ONE_TOPIC, ["b"]);
     await pause();
     strictEqual(links.isGone(B, ONE_TOPIC), false);

@@ -87,7 +87,7 @@ function leaderStateOf(topic: TopicImage, state: PartitionImage): LeaderState {
 }
 
 /** What a broker says of one of its replicas. */
-export interface ReplicaAnswer {
+export interface ReplicaResult {
   readonly topicId: string;
   readonly index: number;
   readonly isUsable: boolean;
@@ -97,10 +97,10 @@ export interface ReplicaAnswer {
  * What a response to `leaderAndIsrOf` says; of replicas that were asked for too late,
  * nothing.
  */
-export function replicaAnswers(
+export function replicaResults(
   asked: readonly TopicPart[],
   { partitionErrors, topics }: LeaderAndIsrResponse,
-): ReplicaAnswer[] {
+): ReplicaResult[] {
   const ids = new Map(asked.map(({ topic }) => [topic.name, topic.topicId]));
   const all = [
     ...partitionErrors.map((each) => ({

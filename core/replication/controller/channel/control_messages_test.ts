@@ -25,7 +25,7 @@ import {
 import { Writer } from "../../../platform/wire/writer.ts";
 import {
   leaderAndIsrOf,
-  replicaAnswers,
+  replicaResults,
   stopReplicaOf,
   updateMetadataOf,
 } from "./control_messages.ts";
@@ -208,12 +208,12 @@ Deno.test("a broker says by the topic's name or its id whether it has its replic
     false,
   ) as unknown as Infer<typeof leaderAndIsrResponse>;
   for (
-    const answer of [
+    const response of [
       { ...empty, partitionErrors },
       { ...empty, topics: [{ topicId: A.topicId, partitionErrors }] },
     ]
   ) {
-    deepStrictEqual(replicaAnswers(PARTS, answer), [
+    deepStrictEqual(replicaResults(PARTS, response), [
       { topicId: A.topicId, index: 0, isUsable: true },
       { topicId: A.topicId, index: 1, isUsable: false },
     ]);

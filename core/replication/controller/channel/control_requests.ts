@@ -54,36 +54,38 @@ export const EPOCH_OF_DELETED = -2;
 /**
  * The requests that a broker is owed, in order.
  *
- * @param told The state that the broker has acknowledged; `null` for none.
- * @param hasToAnswer Whether it shall say again of each of its replicas that it has it.
+ * @param acknowledged The state that the broker has acknowledged; `null` for none.
+ * @param mustRespond Whether it shall say again of each of its replicas that it has it.
  */
 export function controlRequestsFor(
   brokerId: number,
-  told: ControlState | null,
+  acknowledged: ControlState | null,
   now: ControlState,
-  hasToAnswer = false,
+  mustRespond = false,
 ): ControlRequest[] {
-  const changed = changedPartitions(told, now);
-  const led = hasToAnswer ? changedPartitions(null, now) : changed;
+  const changed = changedPartitions(acknowledged, now);
+  const led = mustRespond ? changedPartitions(null, now) : changed;
   const leaders = partsOf(
     led,
     (partition, topic) =>
       partition.leaderEpoch >= 0 && partition.replicas.includes(brokerId) &&
-      (hasToAnswer ||
-        partition.leaderEpoch !== toldOf(told, topic, partition)?.leaderEpoch),
+      (mustRespond ||
+        partition.leaderEpoch !==
+          controlStateOf(acknowledged, topic, partition)?.leaderEpoch),
   );
   const ended = [...now.image.topics.values()].filter(({ name }) =>
-    now.deleted.has(name) && told?.deleted.has(name) !== true
+    now.deleted.has(name) && acknowledged?.deleted.has(name) !== true
   );
   const stops = [
-    ...leftReplicas(brokerId, told, changed),
+    ...leftReplicas(brokerId, acknowledged, changed),
     ...ended.flatMap((topic) => stopsOf(brokerId, topic)),
   ];
   const orders: ControlRequest[] = [];
-  const areBrokersNews = told?.image.brokers !== now.image.brokers;
+  const areBrokersNews = acknowledged?.image.brokers !== now.image.brokers;
   const metadata = partsOf(changed, ({ leaderEpoch }) => leaderEpoch >= 0);
   const all: ControlRequest = { kind: "metadata", topics: metadata, ended };
-  const isAllFirst = told === null || (areBrokersNews && leaders.length === 0);
+  const isAllFirst = acknowledged === null ||
+    (areBrokersNews && leaders.length === 0);
   if (isAllFirst) orders.push(all);
   else if (areBrokersNews) {
     orders.push({ kind: "metadata", topics: [], ended: [] });
@@ -101,28 +103,28 @@ export function controlRequestsFor(
  * deleted.
  */
 function changedPartitions(
-  told: ControlState | null,
+  acknowledged: ControlState | null,
   now: ControlState,
 ): TopicPart[] {
-  if (told?.image.topics === now.image.topics) return [];
+  if (acknowledged?.image.topics === now.image.topics) return [];
   const changed: TopicPart[] = [];
   for (const topic of now.image.topics.values()) {
     if (now.deleted.has(topic.name)) continue;
-    if (told?.image.topicsById.get(topic.topicId) === topic) continue;
+    if (acknowledged?.image.topicsById.get(topic.topicId) === topic) continue;
     const partitions = topic.partitions.filter((partition) =>
-      toldOf(told, topic, partition) !== partition
+      controlStateOf(acknowledged, topic, partition) !== partition
     );
     changed.push({ topic, partitions });
   }
   return changed;
 }
 
-function toldOf(
-  told: ControlState | null,
+function controlStateOf(
+  acknowledged: ControlState | null,
   { topicId }: TopicImage,
   { index }: PartitionImage,
 ): PartitionImage | undefined {
-  return told?.image.topicsById.get(topicId)?.partitions[index];
+  return acknowledged?.image.topicsById.get(topicId)?.partitions[index];
 }
 
 function partsOf(
@@ -138,13 +140,15 @@ function partsOf(
 /** Replicas that the broker had, and that are elsewhere now. */
 function leftReplicas(
   brokerId: number,
-  told: ControlState | null,
+  acknowledged: ControlState | null,
   changed: readonly TopicPart[],
 ): ReplicaStop[] {
   return changed.flatMap(({ topic, partitions }) =>
     partitions.filter((partition) =>
       !partition.replicas.includes(brokerId) &&
-      toldOf(told, topic, partition)?.replicas.includes(brokerId)
+      controlStateOf(acknowledged, topic, partition)?.replicas.includes(
+        brokerId,
+      )
     ).map(({ index, leaderEpoch }) => ({
       topic: topic.name,
       index,

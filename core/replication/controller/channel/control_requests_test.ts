@@ -23,7 +23,7 @@ function tellable(
 }
 
 /** Orders in one line each. */
-function told(orders: readonly ControlRequest[]): string[] {
+function reported(orders: readonly ControlRequest[]): string[] {
   const names = (
     parts: Extract<ControlRequest, { kind: "leaders" }>["topics"],
   ) =>
@@ -52,11 +52,11 @@ const A = topic("a", [partition(0, [1, 2]), partition(1, [3, 1])]);
 
 Deno.test("a broker that knows nothing hears of everything, then of its replicas", () => {
   const now = tellable(BASE, [A]);
-  deepStrictEqual(told(controlRequestsFor(2, null, now)), [
+  deepStrictEqual(reported(controlRequestsFor(2, null, now)), [
     "metadata a-0 a-1",
     "leaders a-0",
   ]);
-  deepStrictEqual(told(controlRequestsFor(2, now, now)), []);
+  deepStrictEqual(reported(controlRequestsFor(2, now, now)), []);
 });
 
 Deno.test("a new leader epoch goes to replicas, other changes are metadata", () => {
@@ -66,18 +66,20 @@ Deno.test("a new leader epoch goes to replicas, other changes are metadata", () 
     A.partitions[1],
   ]);
   const after = tellable(BASE, [shrunk]);
-  deepStrictEqual(told(controlRequestsFor(2, before, after)), ["metadata a-0"]);
+  deepStrictEqual(reported(controlRequestsFor(2, before, after)), [
+    "metadata a-0",
+  ]);
   const elected = tellable(BASE, [
     topic("a", [
       partition(0, [1, 2], { leader: 2, leaderEpoch: 1, partitionEpoch: 2 }),
       A.partitions[1],
     ]),
   ]);
-  deepStrictEqual(told(controlRequestsFor(2, after, elected)), [
+  deepStrictEqual(reported(controlRequestsFor(2, after, elected)), [
     "leaders a-0",
     "metadata a-0",
   ]);
-  deepStrictEqual(told(controlRequestsFor(3, after, elected)), [
+  deepStrictEqual(reported(controlRequestsFor(3, after, elected)), [
     "metadata a-0",
   ]);
 });
@@ -85,28 +87,28 @@ Deno.test("a new leader epoch goes to replicas, other changes are metadata", () 
 Deno.test("other brokers are told of before the leaders that are on them (KAFKA-4443)", () => {
   const before = tellable(BASE, []);
   const after = tellable({ brokers: new Map() }, [A]);
-  deepStrictEqual(told(controlRequestsFor(1, before, after)), [
+  deepStrictEqual(reported(controlRequestsFor(1, before, after)), [
     "metadata",
     "leaders a-0 a-1",
     "metadata a-0 a-1",
   ]);
   const alone = tellable({ brokers: new Map() }, []);
-  deepStrictEqual(told(controlRequestsFor(1, before, alone)), ["metadata"]);
+  deepStrictEqual(reported(controlRequestsFor(1, before, alone)), ["metadata"]);
 });
 
 Deno.test("a topic that is deleted ends for all, and its replicas go", () => {
   const before = tellable(BASE, [A]);
   const after = tellable(BASE, [A], ["a"]);
-  deepStrictEqual(told(controlRequestsFor(3, before, after)), [
+  deepStrictEqual(reported(controlRequestsFor(3, before, after)), [
     "metadata end a",
     "stop a-1@-2",
   ]);
-  deepStrictEqual(told(controlRequestsFor(4, before, after)), [
+  deepStrictEqual(reported(controlRequestsFor(4, before, after)), [
     "metadata end a",
   ]);
-  deepStrictEqual(told(controlRequestsFor(3, after, after)), []);
+  deepStrictEqual(reported(controlRequestsFor(3, after, after)), []);
   // A broker that comes only then hears of it as well.
-  deepStrictEqual(told(controlRequestsFor(3, null, after)), [
+  deepStrictEqual(reported(controlRequestsFor(3, null, after)), [
     "metadata end a",
     "stop a-1@-2",
   ]);
@@ -117,7 +119,7 @@ Deno.test("a replica that is elsewhere now is deleted, in the leader epoch that 
   const after = tellable(BASE, [
     topic("a", [partition(0, [1, 3], { leaderEpoch: 4 }), A.partitions[1]]),
   ]);
-  deepStrictEqual(told(controlRequestsFor(2, before, after)), [
+  deepStrictEqual(reported(controlRequestsFor(2, before, after)), [
     "metadata a-0",
     "stop a-0@4",
   ]);
@@ -125,7 +127,7 @@ Deno.test("a replica that is elsewhere now is deleted, in the leader epoch that 
 
 Deno.test("a broker that has lost a directory is asked for each of its replicas", () => {
   const now = tellable(BASE, [A]);
-  deepStrictEqual(told(controlRequestsFor(1, now, now, true)), [
+  deepStrictEqual(reported(controlRequestsFor(1, now, now, true)), [
     "leaders a-0 a-1",
   ]);
 });
@@ -134,9 +136,9 @@ Deno.test("what has no leader yet is told once it has one", () => {
   const none = partition(0, [1], { leader: -1, leaderEpoch: -1 });
   const before = tellable(BASE, []);
   const made = tellable(BASE, [topic("a", [none])]);
-  deepStrictEqual(told(controlRequestsFor(1, before, made)), []);
+  deepStrictEqual(reported(controlRequestsFor(1, before, made)), []);
   const led = tellable(BASE, [topic("a", [partition(0, [1])])]);
-  deepStrictEqual(told(controlRequestsFor(1, made, led)), [
+  deepStrictEqual(reported(controlRequestsFor(1, made, led)), [
     "leaders a-0",
     "metadata a-0",
   ]);

@@ -37,7 +37,7 @@ export function decideChanges(
 ): PartitionChange[] {
   const liveBrokers = new Set(image.brokers.keys());
   const { leaving = NONE } = rules;
-  const ledAnew: PartitionChange[] = [];
+  const newlyLed: PartitionChange[] = [];
   const rest: PartitionChange[] = [];
   for (const topic of rules.topics ?? image.topics.values()) {
     if (rules.isLeftAlone(topic)) continue;
@@ -58,7 +58,7 @@ export function decideChanges(
         isUncleanAllowed,
       });
       if (state !== null) {
-        const changes = state.leader === partition.leader ? rest : ledAnew;
+        const changes = state.leader === partition.leader ? rest : newlyLed;
         changes.push({
           topic: topic.name,
           index: partition.index,
@@ -70,7 +70,7 @@ export function decideChanges(
       }
     }
   }
-  return [...ledAnew, ...rest];
+  return [...newlyLed, ...rest];
 }
 
 const NOBODY: readonly number[] = [];

@@ -34,7 +34,7 @@ export interface LeaderAdminOptions {
   readonly recovery?: Pick<UncleanRecovery, "compareNow"> | null;
   /** Runs a change as controller; see `Controller.change`. */
   readonly asController: (
-    run: (term: ControllerEpoch) => Promise<void>,
+    run: (controllerEpoch: ControllerEpoch) => Promise<void>,
   ) => Promise<void>;
   /** Resolves to whether `test` came true of the image within `timeoutMs`. */
   readonly waitFor: (
@@ -53,13 +53,20 @@ export async function electLeader(
   const compared = options.election === "unclean" && recovery
     ? await recovery.compareNow(topic, index)
     : null;
-  await asController(async (term) => {
+  await asController(async (controllerEpoch) => {
     const { state, partitionEpoch } = decide(image(), options, compared);
-    const data = encodeState({ ...state, controllerEpoch: term.epoch });
+    const data = encodeState({
+      ...state,
+      controllerEpoch: controllerEpoch.epoch,
+    });
     const path = statePath(topic, index);
     try {
       const version = partitionEpoch;
-      await writeFenced(znodes, [{ kind: "set", path, data, version }], term);
+      await writeFenced(
+        znodes,
+        [{ kind: "set", path, data, version }],
+        controllerEpoch,
+      );
     } catch (error) {
       const isOthers = isZkError(error, "BAD_VERSION", "NO_NODE") &&
         error.operationIndex !== 0;

@@ -45,9 +45,9 @@ Deno.test("a leader ends its recovery with the next change of those in sync", ()
 });
 
 Deno.test("nobody joins a leader that recovers, and none begins to by itself", () => {
-  const refused = { kind: "refuse", errorCode: ErrorCode.INVALID_REQUEST };
-  deepStrictEqual(propose(RECOVERING, [2, 1], true), refused);
-  deepStrictEqual(propose(STATE, [2], true), refused);
+  const rejected = { kind: "refuse", errorCode: ErrorCode.INVALID_REQUEST };
+  deepStrictEqual(propose(RECOVERING, [2, 1], true), rejected);
+  deepStrictEqual(propose(STATE, [2], true), rejected);
 });
 
 Deno.test("a preferred leader goes on with the recovery of the one before", () => {

@@ -7,7 +7,7 @@
 //
 // Source: KIP-966, "Unclean recovery".
 
-import { ERROR, type Trace, WARN } from "../../../platform/base/trace.ts";
+import { ERROR, type Logger, WARN } from "../../../platform/base/logger.ts";
 import { type Clock, sleep } from "../../../platform/host/host.ts";
 import { hasNewDiskSince } from "../../metadata/broker_start.ts";
 import {
@@ -64,7 +64,7 @@ export interface UncleanRecoveryOptions extends RecoveryOptions {
   readonly image: () => ClusterImage;
   /** Asks the controller to decide on these topics again. */
   readonly onDue: (topics: readonly string[]) => void;
-  readonly trace: Trace;
+  readonly logger: Logger;
 }
 
 /** An election together with what to log once it is written. */
@@ -218,7 +218,7 @@ export class UncleanRecovery {
       readonly isUncleanAllowed: boolean;
     },
   ): RecoveryChange | null {
-    const { clock, timeoutMs, trace } = this.#options;
+    const { clock, timeoutMs, logger } = this.#options;
     const logs = live.flatMap((id) => attempt.reports.get(id)?.log ?? []);
     const waitMs = Math.min(
       timeoutMs(),
@@ -241,7 +241,7 @@ export class UncleanRecovery {
     if (isComplete && !attempt.isLogged) {
       attempt.isLogged = true;
       const missing = brokerList(missingReplicas(partition, logs));
-      trace(
+      logger(
         `${attempt.topic}-${attempt.index} has no replica that is known to be complete. Waiting for ${missing} ` +
           `to compare logs (${waitMs} ms; without limit if only an empty disk is back). To elect now and risk data loss, run kq election unclean`,
         WARN,
@@ -257,7 +257,7 @@ export class UncleanRecovery {
     { elected, missing }: Recovery,
     logs: readonly ReplicaLog[],
   ): RecoveryChange {
-    const { clock, onLoss, trace } = this.#options;
+    const { clock, onLoss, logger } = this.#options;
     const { index, partitionEpoch } = partition;
     const recordCount = knownLossCount(elected, logs);
     const isUnclean = missing.length > 0 || recordCount > 0;
@@ -275,7 +275,7 @@ export class UncleanRecovery {
         `Elected broker ${elected.brokerId} as leader of ${topic}-${index} by comparing logs (${compared}): ${
           describeLoss(elected, logs, missing)
         }`;
-      trace(message, isUnclean ? ERROR : WARN);
+      logger(message, isUnclean ? ERROR : WARN);
       if (recordCount === 0) return;
       const facts = { recordCount, timeMs: clock.wallMs(), message };
       onLoss({ topic, partition: index, kind: "missing", ...facts });

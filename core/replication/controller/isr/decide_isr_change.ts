@@ -53,9 +53,9 @@ export function decideIsrChange(
   const wasRecovering = state.isRecovering === true;
   if (
     leaderEpoch > state.leaderEpoch || proposal.partitionEpoch > partitionEpoch
-  ) return refuse(ErrorCode.NOT_CONTROLLER);
+  ) return reject(ErrorCode.NOT_CONTROLLER);
   if (leaderEpoch < state.leaderEpoch || state.leader !== leaderId) {
-    return refuse(ErrorCode.FENCED_LEADER_EPOCH);
+    return reject(ErrorCode.FENCED_LEADER_EPOCH);
   }
   const ids = isr.map((member) => member.brokerId);
   // A response may have been lost.
@@ -63,14 +63,14 @@ export function decideIsrChange(
     return { kind: "keep" };
   }
   if (proposal.partitionEpoch < partitionEpoch) {
-    return refuse(ErrorCode.INVALID_UPDATE_VERSION);
+    return reject(ErrorCode.INVALID_UPDATE_VERSION);
   }
   if (
     !ids.includes(leaderId) ||
     (isRecovering && (!wasRecovering || isr.length > 1))
-  ) return refuse(ErrorCode.INVALID_REQUEST);
+  ) return reject(ErrorCode.INVALID_REQUEST);
   const joins = isr.filter(({ brokerId }) => !state.isr.includes(brokerId));
-  if (!joins.every(isEligible)) return refuse(ErrorCode.INELIGIBLE_REPLICA);
+  if (!joins.every(isEligible)) return reject(ErrorCode.INELIGIBLE_REPLICA);
   const isrEpochs = isr.map(({ brokerId, brokerEpoch }) =>
     state.isrEpochs?.[state.isr.indexOf(brokerId)] ?? brokerEpoch
   );
@@ -86,6 +86,6 @@ function isSame(a: readonly number[], b: readonly number[]): boolean {
   return a.length === b.length && a.every((id) => b.includes(id));
 }
 
-function refuse(errorCode: number): IsrDecision {
+function reject(errorCode: number): IsrDecision {
   return { kind: "refuse", errorCode };
 }

@@ -28,7 +28,7 @@ export interface IsrOutcome {
 export interface IsrChangesOptions {
   readonly znodes: ZnodeClient;
   /** The current controller epoch; `null` if this broker is not the controller. */
-  readonly term: () =>
+  readonly controllerEpoch: () =>
     | { readonly epoch: number; readonly epochVersion: number }
     | null;
   /** Whether a topic is gone, though another may have its name. */
@@ -55,12 +55,12 @@ export function changeIsrs(
 }
 
 async function changeOne(
-  { znodes, term, isDeleted, isEligible, minIsr }: IsrChangesOptions,
+  { znodes, controllerEpoch, isDeleted, isEligible, minIsr }: IsrChangesOptions,
   leaderId: number,
   proposal: IsrProposal,
 ): Promise<IsrOutcome> {
   const { topic, index } = proposal;
-  if (isDeleted(topic)) return refused(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
+  if (isDeleted(topic)) return rejected(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
   const path = statePath(topic, index);
   try {
     // Read again: the image may be behind the controller's own writes.
@@ -77,12 +77,12 @@ async function changeOne(
       (member) => isEligible(topic, index, member),
       minIsr?.(topic, index),
     );
-    if (decision.kind === "refuse") return refused(decision.errorCode);
+    if (decision.kind === "refuse") return rejected(decision.errorCode);
     if (decision.kind === "keep") {
       return { errorCode: ErrorCode.NONE, stored };
     }
-    const now = term();
-    if (now === null) return refused(ErrorCode.NOT_CONTROLLER);
+    const now = controllerEpoch();
+    if (now === null) return rejected(ErrorCode.NOT_CONTROLLER);
     const next = { ...decision.state, controllerEpoch: now.epoch };
     assert(
       next.leader === state.leader && next.leaderEpoch === state.leaderEpoch &&
@@ -107,23 +107,23 @@ async function changeOne(
     };
   } catch (error) {
     if (isZkError(error, "NO_NODE")) {
-      return refused(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
+      return rejected(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
     }
     if (isZkError(error, "BAD_VERSION")) {
       // The first step is about the controller: another was elected, who may agree.
-      return refused(
+      return rejected(
         error.operationIndex === 0
           ? ErrorCode.NOT_CONTROLLER
           : ErrorCode.INVALID_UPDATE_VERSION,
       );
     }
     if (isZkError(error, "SESSION_EXPIRED", "CONNECTION_LOSS")) {
-      return refused(ErrorCode.NOT_CONTROLLER);
+      return rejected(ErrorCode.NOT_CONTROLLER);
     }
     throw error;
   }
 }
 
-function refused(errorCode: number): IsrOutcome {
+function rejected(errorCode: number): IsrOutcome {
   return { errorCode, stored: null };
 }

@@ -49,7 +49,7 @@ async function withState(
       const [{ errorCode, stored }] = await changeIsrs(
         {
           znodes,
-          term: () => ({ epoch: 3, epochVersion: 0 }),
+          controllerEpoch: () => ({ epoch: 3, epochVersion: 0 }),
           isDeleted: () => false,
           isEligible: () => true,
           ...options,
@@ -79,19 +79,22 @@ Deno.test("changeIsrs() writes what a leader proposes, in the controller's epoch
 
 Deno.test("changeIsrs() tells why it changes nothing", () =>
   withState(async (propose, znodes) => {
-    const refused = (code: number) => `error ${code}`;
-    const unknown = refused(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
+    const rejected = (code: number) => `error ${code}`;
+    const unknown = rejected(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
     deepStrictEqual(await propose({ topic: "gone" }), unknown);
     deepStrictEqual(await propose({}, { isDeleted: () => true }), unknown);
     deepStrictEqual(
       await propose({ leaderEpoch: 3 }),
-      refused(ErrorCode.FENCED_LEADER_EPOCH),
+      rejected(ErrorCode.FENCED_LEADER_EPOCH),
     );
-    const deposed = refused(ErrorCode.NOT_CONTROLLER);
-    deepStrictEqual(await propose({}, { term: () => null }), deposed);
+    const deposed = rejected(ErrorCode.NOT_CONTROLLER);
+    deepStrictEqual(
+      await propose({}, { controllerEpoch: () => null }),
+      deposed,
+    );
     // Another controller was elected, and nobody has told this one.
-    const term = () => ({ epoch: 3, epochVersion: 5 });
-    deepStrictEqual(await propose({}, { term }), deposed);
+    const controllerEpoch = () => ({ epoch: 3, epochVersion: 5 });
+    deepStrictEqual(await propose({}, { controllerEpoch }), deposed);
     deepStrictEqual((await znodes.get(statePath("t", 0))).stat.version, 0);
     const lost = {
       ...znodes,

@@ -10,7 +10,7 @@
 // raises the controller epoch, which fences both a running controller and an earlier
 // holder of the lock.
 
-import { INFO, type Trace } from "../../../platform/base/trace.ts";
+import { INFO, type Logger } from "../../../platform/base/logger.ts";
 import type {
   ZnodeClient,
   ZnodeOperation,
@@ -80,7 +80,7 @@ export interface Participant extends BrokerKnowledge {
 export interface RecoveryOptions {
   readonly host: Host;
   readonly znodes: ZnodeClient;
-  readonly trace: Trace;
+  readonly logger: Logger;
 }
 
 /** The content of /kq/recovery. */
@@ -201,7 +201,7 @@ export async function awaitRecovery(
     readonly hasData: boolean;
   },
 ): Promise<void> {
-  const { host: { clock }, znodes, trace } = options;
+  const { host: { clock }, znodes, logger } = options;
   const deadlineMs = clock.monotonicMs() + timeoutMs;
   let reported = "";
   for (;;) {
@@ -221,7 +221,7 @@ export async function awaitRecovery(
       const limit = isBlank
         ? ""
         : ` up to ${timeoutMs} ms (metadata.recovery.timeout.ms)`;
-      trace(`Metadata recovery: waiting${limit} for ${awaited}`);
+      logger(`Metadata recovery: waiting${limit} for ${awaited}`);
     }
     reported = awaited;
     await sleep(clock, POLL_MS);
@@ -244,7 +244,7 @@ function finishRecovery(
   options: RecoveryOptions,
   clusterId: string,
 ): Promise<void> {
-  const { host: { clock }, znodes, trace } = options;
+  const { host: { clock }, znodes, logger } = options;
   return withLock(options, clusterId, async (progress, epoch) => {
     const [before, state] = await Promise.all([
       readSnapshot(znodes),
@@ -270,8 +270,8 @@ function finishRecovery(
     ], epoch);
     const awaited = awaitedBy(progress);
     const done = `Metadata recovery finished with ${after.topics.size} topics`;
-    if (awaited === null) return trace(done, INFO);
-    trace(
+    if (awaited === null) return logger(done, INFO);
+    logger(
       `${done}, without ${awaited}: changes to settings, users and ACLs that only they know are not restored`,
     );
   });
@@ -331,12 +331,12 @@ function controllerEpochOperations(
 }
 
 function logChanges(
-  { trace }: RecoveryOptions,
+  { logger }: RecoveryOptions,
   before: MetadataSnapshot,
   after: MetadataSnapshot,
 ): void {
   for (const change of describeChanges(before, after)) {
-    trace(`Metadata recovery: ${formatChange(change)}`, INFO);
+    logger(`Metadata recovery: ${formatChange(change)}`, INFO);
   }
 }
 

@@ -43,7 +43,7 @@ import { LayoutError } from "../../metadata/znode_layout.ts";
 
 export interface ToolNotesOptions {
   readonly znodes: ZnodeClient;
-  readonly trace: (line: string) => void;
+  readonly logger: (line: string) => void;
 }
 
 /**
@@ -66,7 +66,7 @@ export class AdminZnodes {
    */
   async move(
     image: ClusterImage,
-    term: ControllerEpoch,
+    controllerEpoch: ControllerEpoch,
     watch: ZnodeWatcher,
   ): Promise<void> {
     const { znodes } = this.#options;
@@ -89,7 +89,9 @@ export class AdminZnodes {
     });
     for (const [name, each] of steps) {
       // The topic was changed concurrently: the image that shows it comes here again.
-      if (!await writeMoves(znodes, { name, steps: each }, term)) return;
+      if (!await writeMoves(znodes, { name, steps: each }, controllerEpoch)) {
+        return;
+      }
     }
     this.#begunZxid = note.mzxid;
     if (rest.length === note.content.length) return;
@@ -132,7 +134,7 @@ export class AdminZnodes {
       return decideStep(found, replicas, image.brokers);
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error;
-      this.#options.trace(
+      this.#options.logger(
         `Ignoring the reassignment of ${topic}-${partition} to ${replicas} ` +
           `requested in ${REASSIGN_PARTITIONS}: ${error.message}`,
       );
@@ -146,7 +148,7 @@ export class AdminZnodes {
     parse: (path: string, data: Uint8Array) => T,
     watch: ZnodeWatcher,
   ) {
-    const { znodes, trace } = this.#options;
+    const { znodes, logger } = this.#options;
     if (await znodes.exists(path, watch) === null) return null;
     try {
       const { data, stat } = await znodes.get(path);
@@ -155,7 +157,7 @@ export class AdminZnodes {
     } catch (error) {
       if (isZkError(error, "NO_NODE")) return null;
       if (!(error instanceof LayoutError)) throw error;
-      trace(`Controller: ${error.message}`);
+      logger(`Controller: ${error.message}`);
       return null;
     }
   }

@@ -55,9 +55,9 @@ Deno.test("partitions move as a tool has noted, and the note goes with the last"
       partitionsOf(world, "t")[0].replicas.join() === "2,3"
     );
     deepEqual(partitionsOf(world, "t")[1].replicas, [1]);
-    const refused = world.brokers.flatMap(({ lines }) => lines)
+    const rejected = world.brokers.flatMap(({ lines }) => lines)
       .filter((line) => line.includes("Ignoring the reassignment"));
-    equal(refused.length, 2, refused.join("\n"));
+    equal(rejected.length, 2, rejected.join("\n"));
   }));
 
 Deno.test("a partition that is called off does not begin to move again", () =>
@@ -72,10 +72,10 @@ Deno.test("a partition that is called off does not begin to move again", () =>
     const isMoving = () => partitionsOf(world, "t")[0].replicas.length === 2;
     await until(world.zk.host, isMoving);
     const { cluster } = world.broker(controllerId).broker;
-    const [refusal] = await moveIn(cluster, "t", [
+    const [rejection] = await moveIn(cluster, "t", [
       { index: 0, replicas: null },
     ]);
-    equal(refusal, null);
+    equal(rejection, null);
     await until(
       world.zk.host,
       async () => await znodes.exists(REASSIGN_PARTITIONS) === null,

@@ -38,7 +38,7 @@ export interface MoveAdminOptions {
   readonly image: () => ClusterImage;
   /** Runs a change as controller; see `Controller.change`. */
   readonly asController: <T>(
-    run: (term: ControllerEpoch) => Promise<T>,
+    run: (controllerEpoch: ControllerEpoch) => Promise<T>,
   ) => Promise<T>;
   readonly throttles: ReassignmentThrottles;
   /** Resolves to whether `test` came true of the image within `timeoutMs`. */
@@ -48,7 +48,7 @@ export interface MoveAdminOptions {
   ) => Promise<boolean>;
 }
 
-type Refusals = readonly (KafkaError | null)[];
+type Rejections = readonly (KafkaError | null)[];
 
 /** Moves of one topic. */
 interface TopicMoves {
@@ -58,7 +58,7 @@ interface TopicMoves {
 
 /** What becomes of them. */
 interface Decided {
-  readonly refusals: Refusals;
+  readonly rejections: Rejections;
   readonly steps: readonly ReassignmentStep[];
 }
 
@@ -67,14 +67,16 @@ export async function moveReplicas(
   options: MoveAdminOptions,
   moves: ReadonlyMap<string, readonly ReplicaMove[]>,
   bytesPerSecond: number | null,
-): Promise<ReadonlyMap<string, Refusals>> {
+): Promise<ReadonlyMap<string, Rejections>> {
   const all = [...moves].map(([topic, moves]) => ({ topic, moves }));
-  const begun = await options.asController(async (term) => {
+  const begun = await options.asController(async (controllerEpoch) => {
     if (bytesPerSecond !== null) {
-      await throttle(options, all, bytesPerSecond, term);
+      await throttle(options, all, bytesPerSecond, controllerEpoch);
     }
     const begun: Decided[] = [];
-    for (const each of all) begun.push(await begin(options, each, term));
+    for (const each of all) {
+      begun.push(await begin(options, each, controllerEpoch));
+    }
     return begun;
   });
   const isSeen = (image: ClusterImage) =>
@@ -86,7 +88,7 @@ export async function moveReplicas(
     );
   await options.waitFor(isSeen, SEEN_MS);
   return new Map(
-    all.map(({ topic }, place) => [topic, begun[place].refusals]),
+    all.map(({ topic }, place) => [topic, begun[place].rejections]),
   );
 }
 
@@ -98,9 +100,9 @@ export function throttleMoves(
   { clock, asController, throttles }: MoveAdminOptions,
   bytesPerSecond: number | null,
 ): Promise<void> {
-  return asController((term) =>
+  return asController((controllerEpoch) =>
     mustWrite(clock, async () => {
-      await throttles.change(bytesPerSecond, term);
+      await throttles.change(bytesPerSecond, controllerEpoch);
       return true;
     })
   );
@@ -111,7 +113,7 @@ function throttle(
   { clock, throttles, image }: MoveAdminOptions,
   all: readonly TopicMoves[],
   bytesPerSecond: number,
-  term: ControllerEpoch,
+  controllerEpoch: ControllerEpoch,
 ): Promise<void> {
   return mustWrite(clock, async () => {
     const now = image();
@@ -124,7 +126,7 @@ function throttle(
       }));
       return [each.topic, partitions] as const;
     });
-    await throttles.set(new Map(moving), bytesPerSecond, term);
+    await throttles.set(new Map(moving), bytesPerSecond, controllerEpoch);
     return true;
   });
 }
@@ -132,7 +134,7 @@ function throttle(
 async function begin(
   { clock, znodes, image }: MoveAdminOptions,
   wanted: TopicMoves,
-  term: ControllerEpoch,
+  controllerEpoch: ControllerEpoch,
 ): Promise<Decided> {
   const { topic, moves } = wanted;
   const isGoing = await znodes.exists(deleteTopicPath(topic)) !== null;
@@ -141,11 +143,11 @@ async function begin(
     decided = decideAll(isGoing ? null : image(), wanted);
     const { steps } = decided;
     return steps.length === 0 ||
-      await writeMoves(znodes, { name: topic, steps }, term);
+      await writeMoves(znodes, { name: topic, steps }, controllerEpoch);
   });
   if (isWritten) return decided!;
-  const refusal = changedByOthers(`Topic '${topic}' is`);
-  return { refusals: moves.map(() => refusal), steps: [] };
+  const rejection = changedByOthers(`Topic '${topic}' is`);
+  return { rejections: moves.map(() => rejection), steps: [] };
 }
 
 /** @param image `null` where the topic is being deleted. */
@@ -154,7 +156,7 @@ function decideAll(
   { topic, moves }: TopicMoves,
 ): Decided {
   const steps: ReassignmentStep[] = [];
-  const refusals = moves.map(({ index, replicas }) => {
+  const rejections = moves.map(({ index, replicas }) => {
     const found = image && partitionOf(image, topic, index);
     try {
       steps.push(decideStep(found, replicas, image?.brokers ?? new Map()));
@@ -164,7 +166,7 @@ function decideAll(
       throw error;
     }
   });
-  return { refusals, steps };
+  return { rejections, steps };
 }
 
 /** @throws {KafkaError} REQUEST_TIMED_OUT. */
@@ -243,23 +245,23 @@ function checkReplicas(
   origin: readonly number[],
   brokers: readonly number[],
 ): void {
-  const refuse = (text: string) => {
+  const reject = (text: string) => {
     throw new KafkaError("INVALID_REPLICA_ASSIGNMENT", text);
   };
   if (replicas.length === 0) {
-    refuse("Empty replica list specified in partition reassignment.");
+    reject("Empty replica list specified in partition reassignment.");
   }
   if (new Set(replicas).size < replicas.length) {
-    refuse(
+    reject(
       `Duplicate replica ids in partition reassignment replica list: ${replicas}`,
     );
   }
   if (replicas.some((id) => id < 0)) {
-    refuse(`Invalid broker id in replica list: ${replicas}`);
+    reject(`Invalid broker id in replica list: ${replicas}`);
   }
   const added = replicas.filter((id) => !origin.includes(id));
   if (added.some((id) => !brokers.includes(id))) {
-    refuse(
+    reject(
       `Replica assignment has brokers that are not alive. Replica list: ${added}, live broker list: ${brokers}`,
     );
   }

@@ -58,13 +58,13 @@ Deno.test("a partition is moved where it can be, and called back on the way", ()
       [2, [7], /not alive/],
       [2, null, /No partition reassignment/],
     ];
-    const refusals = await moveIn(
+    const rejections = await moveIn(
       one,
       "t",
       cases.map(([index, replicas]) => ({ index, replicas })),
     );
     for (const [place, [, , message]] of cases.entries()) {
-      match(`${refusals[place]?.message}`, message);
+      match(`${rejections[place]?.message}`, message);
     }
     await rejects(moveIn(two, "t", [{ index: 0, replicas: [2] }]), {
       errorName: "NOT_CONTROLLER",
@@ -125,7 +125,7 @@ Deno.test("a topic gets the replicas that it shall have, a few partitions at a t
     const lines: string[] = [];
     const { cluster: one, znodes } = await join(1, {
       wantedReplicas: () => new Map([["t", 2], ["unknown", 2]]),
-      trace: (line) => lines.push(line),
+      logger: (line) => lines.push(line),
     });
     await one.createTopic({
       name: "t",

@@ -57,18 +57,18 @@ const NOTHING: ThrottleNote = { replicas: [], rates: [] };
 /** Sets and removes the replication throttles of reassignments. */
 export class ReassignmentThrottles {
   readonly #znodes: ZnodeClient;
-  readonly #trace: (line: string) => void;
+  readonly #logger: (line: string) => void;
   /** Only the controller writes it, so it is read once per controller epoch. */
   #kept: KeptNote | null = null;
 
   constructor(
-    { znodes, trace }: {
+    { znodes, logger }: {
       readonly znodes: ZnodeClient;
-      readonly trace: (line: string) => void;
+      readonly logger: (line: string) => void;
     },
   ) {
     this.#znodes = znodes;
-    this.#trace = trace;
+    this.#logger = logger;
   }
 
   /**
@@ -80,22 +80,22 @@ export class ReassignmentThrottles {
   async set(
     moves: ReadonlyMap<string, readonly MovingPartition[]>,
     bytesPerSecond: number,
-    term: ControllerEpoch,
+    controllerEpoch: ControllerEpoch,
   ): Promise<void> {
     const replicas = [...moves].flatMap(([topic, partitions]) =>
       partitions.flatMap((each) => throttledOf(topic, each))
     );
-    await this.#throttle(replicas, bytesPerSecond, term);
+    await this.#throttle(replicas, bytesPerSecond, controllerEpoch);
   }
 
   /** Gives all that is throttled another rate; `null` has it throttled no longer. */
   async change(
     bytesPerSecond: number | null,
-    term: ControllerEpoch,
+    controllerEpoch: ControllerEpoch,
   ): Promise<void> {
-    const { replicas } = await this.#read(term);
-    if (bytesPerSecond === null) await this.#end(replicas, term);
-    else await this.#throttle(replicas, bytesPerSecond, term);
+    const { replicas } = await this.#read(controllerEpoch);
+    if (bytesPerSecond === null) await this.#end(replicas, controllerEpoch);
+    else await this.#throttle(replicas, bytesPerSecond, controllerEpoch);
   }
 
   /**
@@ -103,8 +103,11 @@ export class ReassignmentThrottles {
    *
    * @throws {ZkError} As `set`.
    */
-  async lift({ topics }: ClusterImage, term: ControllerEpoch): Promise<void> {
-    const { replicas, isThere } = await this.#read(term);
+  async lift(
+    { topics }: ClusterImage,
+    controllerEpoch: ControllerEpoch,
+  ): Promise<void> {
+    const { replicas, isThere } = await this.#read(controllerEpoch);
     if (!isThere) return;
     const seen = endedReplicas(
       replicas,
@@ -118,40 +121,42 @@ export class ReassignmentThrottles {
       fresh.set(topic, await this.#readPartitions(topic, indexes));
     }
     const ended = endedReplicas(seen, (topic) => fresh.get(topic)!);
-    if (ended.length > 0 || replicas.length === 0) await this.#end(ended, term);
+    if (ended.length > 0 || replicas.length === 0) {
+      await this.#end(ended, controllerEpoch);
+    }
   }
 
   async #throttle(
     replicas: readonly ThrottledReplica[],
     bytesPerSecond: number,
-    term: ControllerEpoch,
+    controllerEpoch: ControllerEpoch,
   ): Promise<void> {
     if (replicas.length === 0) return;
-    const note = await this.#read(term);
+    const note = await this.#read(controllerEpoch);
     const value = String(bytesPerSecond);
     await this.#change(
       entitiesOf(replicas),
       (configs) => setThrottle(note, { replicas, value }, configs),
-      term,
+      controllerEpoch,
     );
   }
 
   async #end(
     ended: readonly NotedReplica[],
-    term: ControllerEpoch,
+    controllerEpoch: ControllerEpoch,
   ): Promise<void> {
-    const note = await this.#read(term);
+    const note = await this.#read(controllerEpoch);
     await this.#change(
       entitiesOf(ended, note.rates),
       (configs) => endThrottle(note, ended, configs),
-      term,
+      controllerEpoch,
     );
   }
 
   async #change(
     entities: readonly ConfigEntity[],
     decide: (configs: Configs) => ThrottleChange,
-    term: ControllerEpoch,
+    controllerEpoch: ControllerEpoch,
   ): Promise<void> {
     const kept = await Promise.all(
       entities.map((entity) => readConfig(this.#znodes, entity)),
@@ -167,7 +172,7 @@ export class ReassignmentThrottles {
         ? []
         : configOperations(entity, kept[place], wanted);
     });
-    const before = await this.#read(term);
+    const before = await this.#read(controllerEpoch);
     const isNeeded = note.replicas.length > 0;
     const noted = noteOperation(isNeeded ? note : null, before.isThere);
     this.#kept = null;
@@ -176,9 +181,9 @@ export class ReassignmentThrottles {
       note.replicas.length < before.replicas.length
         ? [...operations, ...noted]
         : [...noted, ...operations],
-      term,
+      controllerEpoch,
     );
-    this.#kept = { ...note, epoch: term.epoch, isThere: isNeeded };
+    this.#kept = { ...note, epoch: controllerEpoch.epoch, isThere: isNeeded };
   }
 
   async #read({ epoch }: ControllerEpoch): Promise<KeptNote> {
@@ -194,7 +199,7 @@ export class ReassignmentThrottles {
       return parseThrottle(MOVE_THROTTLE, data);
     } catch (error) {
       if (!(error instanceof LayoutError)) throw error;
-      this.#trace(`Controller: ${error.message}`);
+      this.#logger(`Controller: ${error.message}`);
       return NOTHING;
     }
   }

@@ -135,8 +135,8 @@ Deno.test("the throttle of a move ends with it, however that ends", () =>
       ({ topics }) => topics.get("t")!.config.get(FOLLOWERS) === "0:3",
     );
     // What is refused is not throttled.
-    const [refusal] = (await move(cluster, [9], 5)).get("t")!;
-    equal(refusal?.errorName, "INVALID_REPLICA_ASSIGNMENT");
+    const [rejection] = (await move(cluster, [9], 5)).get("t")!;
+    equal(rejection?.errorName, "INVALID_REPLICA_ASSIGNMENT");
     equal(setIn(cluster).brokers[3][FOLLOWER_RATE], "1000");
   }));
 

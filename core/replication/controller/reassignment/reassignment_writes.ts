@@ -25,7 +25,7 @@ export async function writeMoves(
     readonly name: string;
     readonly steps: readonly ReassignmentStep[];
   },
-  term: ControllerEpoch,
+  controllerEpoch: ControllerEpoch,
 ): Promise<boolean> {
   const path = topicPath(name);
   const { data, stat } = await znodes.get(path);
@@ -54,10 +54,10 @@ export async function writeMoves(
     ...steps.map(({ index, state, partitionEpoch }) => ({
       kind: "set" as const,
       path: statePath(name, index),
-      data: encodeState({ ...state, controllerEpoch: term.epoch }),
+      data: encodeState({ ...state, controllerEpoch: controllerEpoch.epoch }),
       version: partitionEpoch,
     })),
-  ], term);
+  ], controllerEpoch);
   return true;
 }
 

@@ -18,12 +18,15 @@ Deno.test("a move that was decided on other replicas than the znode has is not w
       [2],
       () => 1,
     );
-    const term = { epoch: 1, epochVersion: -1 };
+    const controllerEpoch = { epoch: 1, epochVersion: -1 };
     for (
       const other of [{ replicas: [3] }, { adding: [1] }, { removing: [1] }]
     ) {
       const steps = [{ ...step, before: { ...step.before, ...other } }];
-      equal(await writeMoves(znodes, { name: "t", steps }, term), false);
+      equal(
+        await writeMoves(znodes, { name: "t", steps }, controllerEpoch),
+        false,
+      );
     }
     equal(await textOf(znodes, topicPath("t")), stored);
   }));

@@ -1,7 +1,7 @@
 // Advances reassignments on the controller: completes those whose new replicas are in
 // the ISR, and starts some for topics that are below their target replication factor.
 
-import { INFO, type Trace } from "../../../platform/base/trace.ts";
+import { INFO, type Logger } from "../../../platform/base/logger.ts";
 import type { ZnodeClient } from "../../../platform/coordination/znode_client.ts";
 import type { ClusterImage, TopicImage } from "../../metadata/cluster_image.ts";
 import {
@@ -22,7 +22,7 @@ export interface ReassignmentsOptions {
   readonly znodes: ZnodeClient;
   /** How many replicas some topics shall have, by their names. */
   readonly wantedReplicas: () => ReadonlyMap<string, number>;
-  readonly trace: Trace;
+  readonly logger: Logger;
 }
 
 /**
@@ -34,7 +34,7 @@ export class Reassignments {
   /** Topics with a reassignment in progress. */
   readonly #moving = new Set<string>();
   /** Topics that were traced, until they have all their replicas. */
-  readonly #told = new Set<string>();
+  readonly #reported = new Set<string>();
 
   constructor(options: ReassignmentsOptions) {
     this.#options = options;
@@ -57,7 +57,7 @@ export class Reassignments {
    */
   async advance(
     image: ClusterImage,
-    term: ControllerEpoch,
+    controllerEpoch: ControllerEpoch,
     { isLeftAlone, leaving }: {
       readonly isLeftAlone: (topic: TopicImage) => boolean;
       readonly leaving: ReadonlySet<number>;
@@ -87,7 +87,7 @@ export class Reassignments {
     }
     for (const [name, each] of steps) {
       if (each.length > 0) {
-        await writeMoves(znodes, { name, steps: each }, term);
+        await writeMoves(znodes, { name, steps: each }, controllerEpoch);
       }
     }
   }
@@ -110,12 +110,12 @@ export class Reassignments {
       countMax: RAISED_AT_ONCE - inFlight.length,
     });
     if (raises.length === 0) {
-      if (inFlight.length === 0) this.#told.delete(name);
+      if (inFlight.length === 0) this.#reported.delete(name);
       return [];
     }
-    if (!this.#told.has(name)) {
-      this.#told.add(name);
-      this.#options.trace(
+    if (!this.#reported.has(name)) {
+      this.#reported.add(name);
+      this.#options.logger(
         `Raising the replication factor of ${name} to the configured ` +
           `${factor}, now that there are enough brokers`,
         INFO,

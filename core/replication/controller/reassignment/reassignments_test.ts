@@ -49,7 +49,7 @@ async function raised(
       ZnodeClient
     > as ZnodeClient,
     wantedReplicas: () => new Map([[topic.name, 3]]),
-    trace: (line) => lines.push(line),
+    logger: (line) => lines.push(line),
   });
   const image = {
     brokers: brokersOf(kinds),

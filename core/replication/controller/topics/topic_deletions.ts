@@ -46,7 +46,7 @@ interface Deletion {
 /** What the writes of one call share. */
 interface Writer {
   readonly znodes: ZnodeClient;
-  readonly term: ControllerEpoch;
+  readonly controllerEpoch: ControllerEpoch;
   readonly clock: Clock;
   isFirst: boolean;
 }
@@ -56,11 +56,11 @@ export async function deleteTopics(
   znodes: ZnodeClient,
   names: readonly string[],
   image: ClusterImage,
-  term: ControllerEpoch,
+  controllerEpoch: ControllerEpoch,
   clock: Clock,
 ): Promise<void> {
   const nowMs = clock.wallMs();
-  const writer = { znodes, term, clock, isFirst: true };
+  const writer = { znodes, controllerEpoch, clock, isFirst: true };
   let failure: ZkError | null = null;
   const deletions = names.map((name) => ({
     paths: pathsOf(name, image),
@@ -144,7 +144,7 @@ async function writeDeletions(
   writer: Writer,
   group: readonly Deletion[],
 ): Promise<void> {
-  const { znodes, term, clock } = writer;
+  const { znodes, controllerEpoch, clock } = writer;
   const operations = [
     createOperation(KQ_ROOT),
     createOperation(TOMBSTONES),
@@ -160,6 +160,6 @@ async function writeDeletions(
     const needed = part.filter(({ kind, path }) =>
       missing.has(path) === (kind === "create")
     );
-    await writeFenced(znodes, needed, term);
+    await writeFenced(znodes, needed, controllerEpoch);
   }
 }

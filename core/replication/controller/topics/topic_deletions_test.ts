@@ -10,7 +10,7 @@ import type { ClusterImage } from "../../metadata/cluster_image.ts";
 import { deleteTopics } from "./topic_deletions.ts";
 import { CONTROLLER_EPOCH, topicPath } from "../../metadata/znode_layout.ts";
 
-const TERM = { epoch: 1, epochVersion: 0 };
+const ACTIVE_EPOCH = { epoch: 1, epochVersion: 0 };
 const NO_PARTITIONS = { topics: new Map() } as unknown as ClusterImage;
 
 async function create(znodes: ZnodeClient, paths: readonly string[]) {
@@ -56,7 +56,7 @@ Deno.test("many topics are deleted in one write, up to a limit", () => {
         return znodes.multi(operations);
       },
     });
-    await deleteTopics(counting, names, NO_PARTITIONS, TERM, clock);
+    await deleteTopics(counting, names, NO_PARTITIONS, ACTIVE_EPOCH, clock);
     deepEqual(counts, [62, 62, 26]);
     deepEqual(await left(), []);
   });
@@ -68,7 +68,7 @@ for (const stuck of ["a", "c"]) {
     return withTopics(names, async (znodes, left, clock) => {
       await create(znodes, [`${topicPath(stuck)}/stray`]);
       await rejects(
-        deleteTopics(znodes, names, NO_PARTITIONS, TERM, clock),
+        deleteTopics(znodes, names, NO_PARTITIONS, ACTIVE_EPOCH, clock),
         (error) => isZkError(error, "NOT_EMPTY"),
       );
       deepEqual(await left(), [stuck]);

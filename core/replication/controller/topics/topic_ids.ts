@@ -25,8 +25,8 @@ export async function assignTopicIds(
   znodes: ZnodeClient,
   topics: readonly TopicImage[],
   image: ClusterImage,
-  { term, randomBytes }: {
-    readonly term: ControllerEpoch;
+  { controllerEpoch, randomBytes }: {
+    readonly controllerEpoch: ControllerEpoch;
     readonly randomBytes: (count: number) => Uint8Array;
   },
 ): Promise<ReadonlySet<string>> {
@@ -45,7 +45,7 @@ export async function assignTopicIds(
     const next = { ...assignment, topicId };
     await writeFenced(znodes, [
       { kind: "set", path, data: encodeTopic(next), version: stat.version },
-    ], term);
+    ], controllerEpoch);
   }
   return named;
 }

@@ -170,7 +170,7 @@ Deno.test("beside brokers of other kinds only topics that were never led get an 
       topics,
       testImage([testBroker(1)], topics),
       {
-        term: { epoch: 1, epochVersion: -1 },
+        controllerEpoch: { epoch: 1, epochVersion: -1 },
         randomBytes: (count) => host.randomBytes(count),
       },
     );

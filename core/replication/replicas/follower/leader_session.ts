@@ -94,7 +94,7 @@ export class LeaderSession<P> {
   }
 
   /** @param sessionId 0 where the leader keeps no session: every request is full then. */
-  answered(sessionId: number): void {
+  onResponse(sessionId: number): void {
     this.#id = sessionId;
     this.#epoch = epochAfterResponse(sessionId, this.#epoch);
   }

@@ -9,7 +9,7 @@ const at = (fetchOffset: number, leaderEpoch = 1): FetchPosition => ({
 });
 
 /** Names and offsets of what a request wants, and what it forgets. */
-function told(session: LeaderSession<string>) {
+function reported(session: LeaderSession<string>) {
   const { sessionId, sessionEpoch, wanted, forgotten } = session.next();
   const offsets = wanted.map(([name, { fetchOffset }]) => name + fetchOffset);
   return [sessionId, sessionEpoch, offsets.join(), forgotten.join()];
@@ -20,20 +20,20 @@ Deno.test("a session names everything once, then what has changed", () => {
   session.want("a", at(1));
   session.want("b", at(2));
   strictEqual(session.size, 2);
-  deepStrictEqual(told(session), [0, 0, "a1,b2", ""]);
-  session.answered(7);
-  deepStrictEqual(told(session), [7, 1, "", ""]);
-  session.answered(7);
+  deepStrictEqual(reported(session), [0, 0, "a1,b2", ""]);
+  session.onResponse(7);
+  deepStrictEqual(reported(session), [7, 1, "", ""]);
+  session.onResponse(7);
   session.want("a", at(1));
   session.want("b", at(3));
-  deepStrictEqual(told(session), [7, 2, "b3", ""]);
+  deepStrictEqual(reported(session), [7, 2, "b3", ""]);
 });
 
 Deno.test("whatever moves a position is a change", () => {
   const session = new LeaderSession<string>();
   session.want("a", at(1));
   session.next();
-  session.answered(7);
+  session.onResponse(7);
   const changes: Partial<FetchPosition>[] = [
     { leaderEpoch: 2 },
     { fetchOffset: 2 },
@@ -53,18 +53,18 @@ Deno.test("a leader is told what is not wanted any more, if it knows it", () => 
   session.want("a", at(1));
   session.want("b", at(1));
   session.next();
-  session.answered(7);
+  session.onResponse(7);
   session.want("c", at(1));
   session.leave("c");
   session.leave("a");
   session.leave("a");
   session.leave("unheard of");
-  deepStrictEqual(told(session), [7, 1, "", "a"]);
-  deepStrictEqual(told(session), [7, 1, "", ""]);
+  deepStrictEqual(reported(session), [7, 1, "", "a"]);
+  deepStrictEqual(reported(session), [7, 1, "", ""]);
   // Back before the leader has heard that it went.
   session.leave("b");
   session.want("b", at(5));
-  deepStrictEqual(told(session), [7, 1, "b5", ""]);
+  deepStrictEqual(reported(session), [7, 1, "b5", ""]);
 });
 
 Deno.test("an answer counts for what is wanted as it was asked for", () => {
@@ -87,15 +87,15 @@ Deno.test("a session that is lost, or that the leader does not keep, begins anew
   const session = new LeaderSession<string>();
   session.want("a", at(1));
   session.next();
-  session.answered(0);
-  deepStrictEqual(told(session), [0, 0, "a1", ""]);
-  session.answered(7);
+  session.onResponse(0);
+  deepStrictEqual(reported(session), [0, 0, "a1", ""]);
+  session.onResponse(7);
   session.want("b", at(1));
   session.leave("a");
   session.lost();
   // What was to be forgotten, a new session does not know.
-  deepStrictEqual(told(session), [0, 0, "b1", ""]);
+  deepStrictEqual(reported(session), [0, 0, "b1", ""]);
   strictEqual(session.asked("b")?.fetchOffset, 1);
-  session.answered(8);
-  deepStrictEqual(told(session), [8, 1, "", ""]);
+  session.onResponse(8);
+  deepStrictEqual(reported(session), [8, 1, "", ""]);
 });

@@ -14,10 +14,10 @@
 
 import {
   INFO,
+  type Logger,
   stackOf,
-  type Trace,
   WARN,
-} from "../../../platform/base/trace.ts";
+} from "../../../platform/base/logger.ts";
 import { isLoginFailure } from "../../../client/sasl_authentication.ts";
 import type { BrokerConfig } from "../../../platform/config/broker/broker_config.ts";
 import {
@@ -72,7 +72,7 @@ export interface ReplicaFetcherOptions {
   /** Of all leaders. */
   readonly holds: PausedPartitions;
   readonly metrics: ReplicationMetrics;
-  readonly trace: Trace;
+  readonly logger: Logger;
 }
 
 /** Fetches from one leader and appends the records to this broker's follower replicas. */
@@ -97,7 +97,7 @@ export class ReplicaFetcher {
     this.#truncator = new ReplicaTruncator(
       options.host,
       options.metrics.losses,
-      options.trace,
+      options.logger,
     );
     this.#behind = new WriteBehind(options.host.disk);
   }
@@ -164,13 +164,13 @@ export class ReplicaFetcher {
       } catch (error) {
         // A leader that is not to be reached: who leads next will be heard of.
         if (isLoginFailure(error)) {
-          this.#options.trace(
+          this.#options.logger(
             `Cannot replicate from broker ${this.leaderId}: ${error.message}`,
           );
         } else if (
           !(error instanceof KafkaError || error instanceof HostError)
         ) {
-          this.#options.trace(
+          this.#options.logger(
             `Cannot replicate from broker ${this.leaderId}: ${stackOf(error)}`,
           );
         }
@@ -238,7 +238,7 @@ export class ReplicaFetcher {
       this.#session.lost();
       return;
     }
-    this.#session.answered(response.sessionId);
+    this.#session.onResponse(response.sessionId);
     this.#options.metrics.fetched(this.leaderId);
     const { clock } = this.#options.host;
     let turnEndMs = clock.monotonicMs() + TURN_MS;
@@ -289,7 +289,7 @@ export class ReplicaFetcher {
     try {
       this.#append(partition, log, data);
     } catch (error) {
-      this.#options.trace(
+      this.#options.logger(
         `Cannot replicate ${log.name} from broker ${this.leaderId}: ` +
           `${error instanceof KafkaError ? error.message : stackOf(error)}`,
       );
@@ -354,12 +354,12 @@ export class ReplicaFetcher {
 
   /** The leader's log is elsewhere: it was truncated, or has lost its beginning. */
   #resolveOffset(partition: Partition): void {
-    const isSameTerm = this.#sameLeaderEpoch(partition);
+    const isSameEpoch = this.#sameLeaderEpoch(partition);
     const find = async () => {
       const latest = await this.#offsetAt(partition, LATEST);
       const earliest = await this.#offsetAt(partition, EARLIEST);
       const { log } = partition;
-      if (!isSameTerm() || log === null) return;
+      if (!isSameEpoch() || log === null) return;
       if (latest < log.logEndOffset) {
         this.#truncate(
           partition,
@@ -368,7 +368,7 @@ export class ReplicaFetcher {
           `the log of leader ${this.leaderId} ends there`,
         );
       } else if (earliest > log.logEndOffset) {
-        this.#options.trace(
+        this.#options.logger(
           `Truncated all of ${log.name} (end offset ${log.logEndOffset}): the log of leader ${this.leaderId} starts at offset ${earliest}`,
           INFO,
         );
@@ -389,11 +389,11 @@ export class ReplicaFetcher {
    *   follower is only behind.
    */
   #restartAtLeader(partition: Partition, divergence: string | null): void {
-    const { peers, holds, trace } = this.#options;
+    const { peers, holds, logger } = this.#options;
     const log = partition.log!;
     const { logEndOffset } = log;
-    const isSameTerm = this.#sameLeaderEpoch(partition);
-    const isWanted = () => isSameTerm() && partition.log === log;
+    const isSameEpoch = this.#sameLeaderEpoch(partition);
+    const isWanted = () => isSameEpoch() && partition.log === log;
     const onError = (error: unknown) => this.#rest(partition, error);
     const restart = async () => {
       const seed = await requestSeed(peers, partition);
@@ -405,7 +405,7 @@ export class ReplicaFetcher {
       const done = log.remote.restartFrom(seed, isWanted).then(() => {
         if (log.logEndOffset !== seed.localStartOffset) return;
         partition.forgetAcknowledged();
-        trace(
+        logger(
           `Restarted ${log.name} (end offset ${logEndOffset}) at offset ${seed.localStartOffset}: ` +
             (divergence ?? "earlier records are in tiered storage"),
           divergence === null ? INFO : WARN,
@@ -444,13 +444,13 @@ export class ReplicaFetcher {
         }],
       },
     );
-    const answer = topics[0]?.partitions[0];
-    if (answer === undefined || answer.errorCode !== ErrorCode.NONE) {
+    const response = topics[0]?.partitions[0];
+    if (response === undefined || response.errorCode !== ErrorCode.NONE) {
       throw KafkaError.ofCode(
-        answer?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR,
+        response?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR,
       );
     }
-    return answer.offset;
+    return response.offset;
   }
 
   #truncate(
@@ -507,7 +507,7 @@ export class ReplicaFetcher {
   }
 
   #rest({ topic, partition }: Partition, error: unknown): Promise<void> {
-    this.#options.trace(
+    this.#options.logger(
       `Cannot continue replicating ${topic}-${partition} from broker ` +
         `${this.leaderId}: ` +
         `${error instanceof KafkaError ? error.message : stackOf(error)}`,

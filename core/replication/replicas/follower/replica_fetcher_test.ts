@@ -35,7 +35,7 @@ interface FollowerScene extends PartitionScene {
   /** Offset, leader epoch and last epoch of what is asked next. */
   asked(): Promise<string>;
   /** What the leader says of the partition; nothing has come since where it is left out. */
-  answer(data?: { readonly [field: string]: unknown }): void;
+  respond(data?: { readonly [field: string]: unknown }): void;
   /** Takes over a new leader epoch, which broker 2 leads as well. */
   hear(leaderEpoch: number): void;
 }
@@ -52,7 +52,7 @@ function withFollower(
     appendTest(log, ["c"]);
     log.highWatermark = 1;
     const seen: string[] = [];
-    const answers: unknown[] = [];
+    const results: unknown[] = [];
     const until = async <T>(list: T[]): Promise<T> => {
       while (list.length === 0) await sleep(sim.host.clock, 1);
       return list.shift()!;
@@ -73,7 +73,7 @@ function withFollower(
           const { fetchOffset, currentLeaderEpoch, lastFetchedEpoch } = each;
           seen.push(`${fetchOffset} ${currentLeaderEpoch} ${lastFetchedEpoch}`);
         }
-        return await until(answers);
+        return await until(results);
       },
     };
     const holds = new PausedPartitions(() => fetcher.follow(partition));
@@ -90,7 +90,7 @@ function withFollower(
         config: () => config,
       }),
       holds,
-      trace: () => {},
+      logger: () => {},
       peers: peers as unknown as PeerBrokers,
     });
     const hear = (leaderEpoch: number) => {
@@ -103,7 +103,7 @@ function withFollower(
       ...scene,
       hear,
       asked: () => until(seen),
-      answer: (data) => {
+      respond: (data) => {
         const partitions = data === undefined ? [] : [{
           partitionIndex: 0,
           errorCode: 0,
@@ -114,7 +114,7 @@ function withFollower(
           ...data,
         }];
         const responses = [{ topicId: TOPIC_ID, partitions }];
-        answers.push({ errorCode: 0, sessionId: 5, responses });
+        results.push({ errorCode: 0, sessionId: 5, responses });
       },
     });
     fetcher.close();
@@ -122,30 +122,30 @@ function withFollower(
 }
 
 Deno.test("a follower asks from its end on, with the last epoch that it has", () =>
-  withFollower(async ({ log, asked, answer }) => {
+  withFollower(async ({ log, asked, respond }) => {
     strictEqual(await asked(), "3 1 0");
     // Nothing new: the epoch is known all the same (KAFKA-15510).
-    answer({ records: new Uint8Array(0) });
-    answer();
+    respond({ records: new Uint8Array(0) });
+    respond();
     const records = testBatch(["d"], {
       baseOffset: 3,
       partitionLeaderEpoch: 1,
     });
-    answer({ records, highWatermark: 4 });
+    respond({ records, highWatermark: 4 });
     strictEqual(await asked(), "4 1 1");
     strictEqual(log.highWatermark, 4);
   }));
 
 Deno.test("a refusal in a former leader epoch keeps nobody from the next one (KAFKA-7786)", () =>
-  withFollower(async ({ asked, answer, hear }) => {
+  withFollower(async ({ asked, respond, hear }) => {
     strictEqual(await asked(), "3 1 0");
     hear(2);
-    answer({ errorCode: ErrorCode.FENCED_LEADER_EPOCH });
+    respond({ errorCode: ErrorCode.FENCED_LEADER_EPOCH });
     strictEqual(await asked(), "3 2 0");
   }));
 
 Deno.test("each leader epoch has the logs compared, though the leader stays (KAFKA-7164)", () =>
-  withFollower(async ({ log, asked, answer, hear }) => {
+  withFollower(async ({ log, asked, respond, hear }) => {
     strictEqual(await asked(), "3 1 0");
     hear(2);
     // It was asked for before, and is not taken any more (KAFKA-18723).
@@ -153,29 +153,29 @@ Deno.test("each leader epoch has the logs compared, though the leader stays (KAF
       baseOffset: 3,
       partitionLeaderEpoch: 1,
     });
-    answer({ records, highWatermark: 4 });
+    respond({ records, highWatermark: 4 });
     strictEqual(await asked(), "3 2 0");
     strictEqual(log.logEndOffset, 3);
-    answer({ divergingEpoch: { epoch: 0, endOffset: 2 } });
+    respond({ divergingEpoch: { epoch: 0, endOffset: 2 } });
     strictEqual(await asked(), "2 2 0");
     strictEqual(log.logEndOffset, 2);
   }));
 
 Deno.test("readers see nothing more of a log before it is cut (KAFKA-14704)", () =>
-  withFollower(async ({ sim, log, asked, answer }) => {
+  withFollower(async ({ sim, log, asked, respond }) => {
     await asked();
-    answer({ highWatermark: 3, divergingEpoch: { epoch: 0, endOffset: 2 } });
+    respond({ highWatermark: 3, divergingEpoch: { epoch: 0, endOffset: 2 } });
     strictEqual(await asked(), "2 1 0");
     strictEqual(log.highWatermark, 1);
-    answer({ highWatermark: 3 });
+    respond({ highWatermark: 3 });
     await sleep(sim.host.clock, 10);
     strictEqual(log.highWatermark, 2);
   }));
 
 Deno.test("a follower whose records its leader has deleted begins anew there (KAFKA-9491)", () =>
-  withFollower(async ({ log, asked, answer }) => {
+  withFollower(async ({ log, asked, respond }) => {
     strictEqual(await asked(), "3 1 0");
-    answer({ errorCode: ErrorCode.OFFSET_OUT_OF_RANGE });
+    respond({ errorCode: ErrorCode.OFFSET_OUT_OF_RANGE });
     strictEqual(await asked(), "12 1 -1");
     deepStrictEqual(
       [log.logStartOffset, log.highWatermark, log.logEndOffset],

@@ -30,7 +30,7 @@ function append({ epochs, known }: Log, epoch: number): void {
   epochs.push(epoch);
 }
 
-function answer({ epochs, known }: Log, asked: number): EpochEnd {
+function respond({ epochs, known }: Log, asked: number): EpochEnd {
   return known.endOf(asked, epochs.length);
 }
 
@@ -54,10 +54,16 @@ Deno.test("two logs that parted agree after some cuts, whatever each had (KIP-10
     leader.known.assign(8, leader.epochs.length);
     for (let round = 0;; round++) {
       const asked = follower.known.latestEpoch;
-      const told = answer(leader, asked);
+      const reported = respond(leader, asked);
       const end = follower.epochs.length;
-      if (asked < 0 || (told.epoch === asked && told.endOffset >= end)) break;
-      const cut = decideTruncation(told, answer(follower, told.epoch), end);
+      if (
+        asked < 0 || (reported.epoch === asked && reported.endOffset >= end)
+      ) break;
+      const cut = decideTruncation(
+        reported,
+        respond(follower, reported.epoch),
+        end,
+      );
       follower.epochs.length = cut;
       follower.known.truncateEnd(cut);
       strictEqual(round < 20, true, `seed ${seed} never ends`);

@@ -6,7 +6,7 @@
 //
 // Source: KIP-497 (AlterPartition).
 
-import { INFO, type Trace } from "../../../platform/base/trace.ts";
+import { INFO, type Logger } from "../../../platform/base/logger.ts";
 import type { ClusterMembership } from "../../controller/cluster.ts";
 import type { IsrProposal } from "../../controller/isr/decide_isr_change.ts";
 import type { IsrOutcome } from "../../controller/isr/isr_changes.ts";
@@ -32,7 +32,7 @@ const RETRY_MS = 100;
  * Before a follower is proposed again that was rejected: it is about to stop, or was
  * registered again.
  */
-const REFUSED_MS = 500;
+const REJECTED_BACKOFF_MS = 500;
 
 /** Errors that mean that the controller has newer state, which will arrive here too. */
 const OUTDATED: ReadonlySet<number> = new Set([
@@ -47,7 +47,7 @@ export interface AlterPartitionManagerOptions {
   readonly cluster: ClusterMembership;
   readonly peers: Pick<PeerBrokers, "askInVersion">;
   readonly metrics: ReplicationMetrics;
-  readonly trace: Trace;
+  readonly logger: Logger;
 }
 
 /** The most partitions that one log line names. */
@@ -116,7 +116,7 @@ export class AlterPartitionManager {
         ? [`${topic}-${partition} from ${previous[index]} to ${isr}`]
         : []
     );
-    if (shrunk.length > 0) this.#options.trace(shrinkMessage(shrunk), INFO);
+    if (shrunk.length > 0) this.#options.logger(shrinkMessage(shrunk), INFO);
     let isAgain = false;
     for (const [index, [partition, isr]] of batch.entries()) {
       if (partition.leaderState?.proposed !== isr) continue;
@@ -136,7 +136,7 @@ export class AlterPartitionManager {
         if (!this.#waiting.has(partition)) this.#waiting.set(partition, isr);
       } else {
         partition.isrChangeRejected();
-        this.#options.clock.after(REFUSED_MS, () => {
+        this.#options.clock.after(REJECTED_BACKOFF_MS, () => {
           if (!this.#isClosed) partition.maybeExpandIsr();
         });
       }

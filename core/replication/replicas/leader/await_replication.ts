@@ -30,7 +30,7 @@ export async function reachAllReplicas(
   await durable;
   // The current leader decides; what this broker had alone may be gone.
   if (partition.isVisibleYet(endOffset)) return;
-  await new Promise<void>((done, refuse) => {
+  await new Promise<void>((done, reject) => {
     purgatory.add(
       {
         wake: () => {
@@ -38,11 +38,11 @@ export async function reachAllReplicas(
             if (!partition.isVisibleYet(endOffset)) return false;
             done();
           } catch (error) {
-            refuse(error);
+            reject(error);
           }
           return true;
         },
-        expire: () => refuse(new KafkaError("REQUEST_TIMED_OUT")),
+        expire: () => reject(new KafkaError("REQUEST_TIMED_OUT")),
       },
       [partition.writers],
       timeoutMs,

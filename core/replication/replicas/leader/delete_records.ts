@@ -35,14 +35,14 @@ export function deleteOnReplicas(
   partition.deleteRecordsBefore(offset);
   const now = look();
   if (!now.isLate) return now;
-  return new Promise((done, refuse) => {
+  return new Promise((done, reject) => {
     const settle = (isOver: boolean): boolean => {
       try {
         const found = look();
         if (found.isLate && !isOver) return false;
         done(found);
       } catch (error) {
-        refuse(error);
+        reject(error);
       }
       return true;
     };

@@ -77,14 +77,14 @@ Deno.test("a deletion tells when a replica has not followed in time", () =>
 Deno.test("a deletion waits for nobody who is gone", () =>
   withBrokers(3, async (world) => {
     const leaderId = await fiveRecords(world);
-    const away = leaderId % 3 + 1;
-    world.machines[away - 1].crash("kill");
+    const offline = leaderId % 3 + 1;
+    world.machines[offline - 1].crash("kill");
     // Its session has 6 s to end.
     const limits = { offset: 4, timeoutMs: 20_000 };
     const found = await deleteBefore(world, leaderId, limits);
     deepEqual(found, { errorCode: ErrorCode.NONE, lowWatermark: 4 });
-    world.machines[away - 1].restart();
-    const back = await world.start(away);
+    world.machines[offline - 1].restart();
+    const back = await world.start(offline);
     await until(
       world.host(leaderId),
       () => back.broker.partitions.get("t", 0).log?.logStartOffset === 4,

@@ -23,7 +23,7 @@ export interface Progress {
   fetchedMs: number;
   leaderEndThen: number;
   /** The controller would not have it in sync, and it has not fetched since. */
-  isRefused: boolean;
+  isRejected: boolean;
 }
 
 /** What a fetch tells of the follower that sends it. */
@@ -48,7 +48,7 @@ export function newProgress(
     caughtUpMs: isInSync ? nowMs : -Infinity,
     fetchedMs: -Infinity,
     leaderEndThen: 0,
-    isRefused: false,
+    isRejected: false,
   };
 }
 
@@ -68,7 +68,7 @@ export function noteFetch(
   progress.startOffset = fetch.startOffset;
   progress.fetchedMs = nowMs;
   progress.leaderEndThen = leaderEnd;
-  progress.isRefused = false;
+  progress.isRejected = false;
 }
 
 /** Whether a follower has all that there is, or had it within the time allowed. */

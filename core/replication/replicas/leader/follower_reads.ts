@@ -35,7 +35,7 @@ export interface OpenSession {
   /** When its last request came. */
   askedMs: number;
   /** When its last response was sent. */
-  answeredMs: number;
+  respondedMs: number;
   /** When the next request is due, and somewhat later. */
   dueMs: number;
   /** The follower's registration as it last said it. */
@@ -103,8 +103,8 @@ export class FollowerReads {
   }
 
   /** A follower gets its response now. */
-  answered(open: OpenSession): void {
-    open.answeredMs = this.#options.clock.monotonicMs();
+  onResponse(open: OpenSession): void {
+    open.respondedMs = this.#options.clock.monotonicMs();
   }
 
   /** Marks a partition as changed; `isUrgent` if followers must not wait for the change. */
@@ -142,7 +142,7 @@ export class FollowerReads {
     open.askedMs = nowMs;
     // A request that this broker finds after a pause of its own may be as old as that:
     // it proves that the follower followed when it was answered last.
-    open.dueMs = open.answeredMs + request.maxWaitMs + LATE_MS;
+    open.dueMs = open.respondedMs + request.maxWaitMs + LATE_MS;
     const { session } = open;
     for (const { topic, topicId, partitions } of request.topics) {
       const topicKey = session.usesTopicIds ? topicId : topic;
@@ -182,7 +182,7 @@ export class FollowerReads {
         waiting: new WaitList(),
         isWaking: false,
         askedMs: -Infinity,
-        answeredMs: -Infinity,
+        respondedMs: -Infinity,
         dueMs: -Infinity,
         brokerEpoch,
       };

@@ -24,8 +24,8 @@ export interface Followed<P> {
   currentLeaderEpoch: number;
   lastFetchedEpoch: number;
   /** The high watermark last sent to the follower. */
-  toldHighWatermark: number;
-  toldStartOffset: number;
+  sentHighWatermark: number;
+  sentStartOffset: number;
 }
 
 /** What a request says of one partition. */
@@ -94,8 +94,8 @@ export class FollowerSession<P> {
         ...wanted,
         key,
         partition: null,
-        toldHighWatermark: -1,
-        toldStartOffset: -1,
+        sentHighWatermark: -1,
+        sentStartOffset: -1,
       };
       this.#followed.set(key, followed);
     } else Object.assign(followed, wanted);
@@ -148,8 +148,8 @@ export class FollowerSession<P> {
       readonly startOffset: number;
     },
   ): void {
-    followed.toldHighWatermark = highWatermark;
-    followed.toldStartOffset = startOffset;
+    followed.sentHighWatermark = highWatermark;
+    followed.sentStartOffset = startOffset;
     this.#marked.delete(followed);
   }
 

@@ -37,8 +37,8 @@ Deno.test("what a follower names is looked at once, and again when something hap
   strictEqual(session.size, 2);
   strictEqual(session.isUrgent, true);
   strictEqual(names(session), "a-0,b-0");
-  const [{ toldHighWatermark, toldStartOffset }] = session.marked();
-  deepStrictEqual([toldHighWatermark, toldStartOffset], [-1, -1]);
+  const [{ sentHighWatermark, sentStartOffset }] = session.marked();
+  deepStrictEqual([sentHighWatermark, sentStartOffset], [-1, -1]);
   tellAll(session);
   strictEqual(names(session), "");
   strictEqual(session.isUrgent, false);
@@ -51,7 +51,7 @@ Deno.test("what a follower names is looked at once, and again when something hap
   strictEqual(names(session), "b-0,a-0");
   strictEqual(session.note("c-0", true), false);
   const [b] = session.marked();
-  deepStrictEqual([b.toldHighWatermark, b.toldStartOffset], [5, 1]);
+  deepStrictEqual([b.sentHighWatermark, b.sentStartOffset], [5, 1]);
 });
 
 Deno.test("a partition that is named again is the same one, with another offset", () => {
@@ -60,7 +60,7 @@ Deno.test("a partition that is named again is the same one, with another offset"
   const followed = session.want(wanted("a", 0, 9), find);
   strictEqual(session.size, 1);
   strictEqual(followed.fetchOffset, 9);
-  strictEqual(followed.toldHighWatermark, 5);
+  strictEqual(followed.sentHighWatermark, 5);
   session.want(wanted("a", 1), find);
   strictEqual(session.size, 2);
   strictEqual(session.note("a-1", false), true);

@@ -39,14 +39,14 @@ export function shrunkIsr(
  */
 export function mayJoin(
   { brokerId, endOffset }: Progress,
-  { isr, highWatermark, termStart, isLive }: {
+  { isr, highWatermark, epochStartOffset, isLive }: {
     readonly isr: readonly number[];
     readonly highWatermark: number;
     /** The leader's log end offset at the start of its leader epoch. */
-    readonly termStart: number;
+    readonly epochStartOffset: number;
     readonly isLive: (brokerId: number) => boolean;
   },
 ): boolean {
   return !isr.includes(brokerId) && endOffset >= highWatermark &&
-    endOffset >= termStart && isLive(brokerId);
+    endOffset >= epochStartOffset && isLive(brokerId);
 }

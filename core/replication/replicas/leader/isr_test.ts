@@ -30,7 +30,7 @@ Deno.test("a follower joins once it has all that may have been acknowledged", ()
   const at = {
     isr: [1],
     highWatermark: 5,
-    termStart: 7,
+    epochStartOffset: 7,
     isLive: (id: number) => id === 2,
   };
   const joins = (endOffset: number, more = {}) =>

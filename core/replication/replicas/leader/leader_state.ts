@@ -55,13 +55,13 @@ export interface LeaderStateOptions {
 /** Tracks follower progress and the ISR of one partition during one leader epoch. */
 export class LeaderState {
   readonly #brokerId: number;
-  readonly #termStart: number;
+  readonly #epochStartOffset: number;
   readonly #followers = new Map<number, Progress>();
   #state: IsrState;
   #proposed: readonly number[] | null = null;
 
   constructor(
-    { brokerId, state, epochStartOffset: termStart, nowMs, former = null }:
+    { brokerId, state, epochStartOffset, nowMs, former = null }:
       LeaderStateOptions,
   ) {
     assert(
@@ -69,7 +69,7 @@ export class LeaderState {
       "A leader's next epoch is higher than its last",
     );
     this.#brokerId = brokerId;
-    this.#termStart = termStart;
+    this.#epochStartOffset = epochStartOffset;
     this.#state = state;
     // Who has left the in-sync replicas has to be heard of again: it may be dead, and
     // nothing that is written from now on shall wait for it.
@@ -87,8 +87,8 @@ export class LeaderState {
    * The log end offset at the start of the leader epoch. Earlier records may have been
    * acknowledged.
    */
-  get termStart(): number {
-    return this.#termStart;
+  get epochStartOffset(): number {
+    return this.#epochStartOffset;
   }
 
   get followers(): ReadonlyMap<number, Progress> {
@@ -169,7 +169,12 @@ export class LeaderState {
     const follower = this.#followers.get(brokerId);
     if (follower === undefined || this.#proposed !== null) return null;
     const { isr } = this.#state;
-    const at = { isr, highWatermark, termStart: this.termStart, isLive };
+    const at = {
+      isr,
+      highWatermark,
+      epochStartOffset: this.epochStartOffset,
+      isLive,
+    };
     if (!mayJoin(follower, at)) return null;
     return this.#proposed = [...isr, brokerId];
   }
@@ -210,7 +215,7 @@ export class LeaderState {
       const follower = this.#followers.get(brokerId);
       // It may be about to stop: nothing waits for it until it fetches again.
       if (follower !== undefined && !this.#state.isr.includes(brokerId)) {
-        follower.isRefused = true;
+        follower.isRejected = true;
       }
     }
     this.#proposed = null;

@@ -92,10 +92,10 @@ Deno.test("partitions go on being copied when the number of fetchers changes", (
         broker.config["num.replica.fetchers"] === count
       );
       for (let partition = 0; partition < 6; partition++) {
-        const answer = await produceOne(client, "t", batchOf(["v"]), {
+        const response = await produceOne(client, "t", batchOf(["v"]), {
           partition,
         });
-        equal(answer.errorCode, ErrorCode.NONE);
+        equal(response.errorCode, ErrorCode.NONE);
       }
     }
     client.io.close();

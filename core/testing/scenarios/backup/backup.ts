@@ -125,7 +125,7 @@ class BackupStory {
         manifest.hasExactOffsets,
       );
     }
-    this.run.trace(
+    this.run.logger(
       `${ids.length} backups, ${exactCount} exact, ${rolledBackCount} commits rolled back`,
     );
     const id = random.pick(ids), translates = random.chance(0.4);
@@ -187,7 +187,7 @@ class BackupStory {
       await world.sleep(random.between(100, 1500));
       if (random.chance(0.4)) {
         const { machine, work } = random.pick(processes);
-        this.run.trace(`kill ${machine.name}`);
+        this.run.logger(`kill ${machine.name}`);
         machine.crash("kill");
         this.#start(machine, world.a, work);
       } else await this.#disturb(world.a);
@@ -222,7 +222,7 @@ class BackupStory {
         world.b,
         (tools) =>
           restore(tools).then(() => void (isDone = true), (error) => {
-            this.run.trace(`restore: ${error.message}`);
+            this.run.logger(`restore: ${error.message}`);
             // The previous process was killed after its last step.
             if (/already exists/.test(error.message)) isDone = true;
           }),
@@ -237,10 +237,10 @@ class BackupStory {
   }
 
   async #disturb(site: SimSite): Promise<void> {
-    const { random, trace } = this.run, { faults } = this.#bucket;
+    const { random, logger } = this.run, { faults } = this.#bucket;
     if (random.chance(0.25)) {
       const index = random.below(site.machines.length);
-      trace(`kill broker ${site.machines[index].name}`);
+      logger(`kill broker ${site.machines[index].name}`);
       site.machines[index].crash("kill");
       await this.world.sleep(random.between(4500, 7000));
       return await site.start([index]);
@@ -262,7 +262,7 @@ class BackupStory {
       lostResponseChance: random.pick([0, 0.2]),
       corruptReadChance: random.pick([0, 0.02]),
     });
-    trace(`store: ${JSON.stringify(faults)}`);
+    logger(`store: ${JSON.stringify(faults)}`);
   }
 
   #start(
@@ -307,7 +307,7 @@ class BackupStory {
         clock: host.clock,
         interrupted: new AbortController().signal,
         retryTimeoutMs: 120_000,
-        note: this.run.trace,
+        note: this.run.logger,
       },
     };
   }

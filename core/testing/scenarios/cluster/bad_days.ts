@@ -136,14 +136,14 @@ class BadDays {
         config,
         isFlushing: false,
         inSync: () => [],
-        trace: run.trace,
+        logger: run.logger,
       })
     );
     this.#writer = new ClusterWriter({
       host: machine("c1").host,
       random: random.fork(),
       bootstrap: this.#brokers.map(({ name }) => `${name}:${PORT}`).join(","),
-      trace: run.trace,
+      logger: run.logger,
       judge: (act) => act(),
       isCommitted: () => true,
     }, { name: "w", topic: TOPIC, partitionCount: 1, isIdempotent: false });
@@ -151,7 +151,7 @@ class BadDays {
       this.#brokers.map(({ sim }) => sim.disk),
       () => this.#writer.acknowledged[0].keys(),
     );
-    run.trace(`${this.#kinds}; ${JSON.stringify(config)}`);
+    run.logger(`${this.#kinds}; ${JSON.stringify(config)}`);
   }
 
   async run(): Promise<void> {
@@ -214,7 +214,7 @@ class BadDays {
 
   async #strike(kind: BadDayKind, target: ClusterBroker): Promise<void> {
     const random = this.#random;
-    this.#run.trace(
+    this.#run.logger(
       `${Math.round(this.#loop.nowMs)} -- ${kind} ${target.name}`,
     );
     switch (kind) {
@@ -256,7 +256,7 @@ class BadDays {
     await this.#coordinator.start();
     if (!isRestored) {
       await this.#wait(this.#random.between(0, 4000));
-      await this.#coordinator.beginRecovery(this.#clusterId, this.#run.trace);
+      await this.#coordinator.beginRecovery(this.#clusterId, this.#run.logger);
     }
     this.#noticedMs = this.#loop.nowMs + 12_000;
   }
@@ -356,8 +356,8 @@ class BadDays {
     }, "in sync");
     if (this.#isInSync) return;
     // The brokers had not yet saved the new topic, and have set its logs aside.
-    this.#run.trace("-- kq cluster recover");
-    await this.#coordinator.beginRecovery(this.#clusterId, this.#run.trace);
+    this.#run.logger("-- kq cluster recover");
+    await this.#coordinator.beginRecovery(this.#clusterId, this.#run.logger);
     await this.#until(() => {
       this.#startAll();
       return this.#isInSync;
@@ -404,7 +404,7 @@ class BadDays {
     for (const broker of this.#brokers) {
       const partition = partitionOn(broker);
       const cluster = broker.running?.broker.cluster;
-      this.#run.trace(`${broker.name}: ${
+      this.#run.logger(`${broker.name}: ${
         JSON.stringify({
           controllerId: cluster?.image.controllerId,
           state: cluster?.image.topics.get(TOPIC)?.partitions[0],

@@ -13,7 +13,7 @@ export interface ClusterBrokerOptions {
   readonly isFlushing: boolean;
   /** Partitions in whose ISR it is. */
   readonly inSync: (id: number) => Iterable<string>;
-  readonly trace: (line: string) => void;
+  readonly logger: (line: string) => void;
 }
 
 /** One broker of a simulated cluster, across all its restarts. */
@@ -71,11 +71,11 @@ export class ClusterBroker {
       "listeners": `PLAINTEXT://${this.name}:${PORT}`,
       ...config,
     }, (line) => {
-      if (isAlive()) this.#trace(line);
+      if (isAlive()) this.#logger(line);
     }).then(
       (running) => {
         if (!isAlive()) return;
-        this.#trace("serves");
+        this.#logger("serves");
         this.#isStarting = false;
         this.#running = running;
         running.running.failed.then((error) => {
@@ -84,7 +84,7 @@ export class ClusterBroker {
       },
       (error) => {
         if (!isAlive()) return;
-        this.#trace(`does not start: ${String(error)}`);
+        this.#logger(`does not start: ${String(error)}`);
         this.#isStarting = false;
         this.#isOver = true;
         this.#isInDoubt = this.#options.isFlushing;
@@ -94,7 +94,7 @@ export class ClusterBroker {
 
   crash(cause: "kill" | "power"): void {
     const { isFlushing, inSync } = this.#options;
-    this.#trace(cause);
+    this.#logger(cause);
     if (cause === "power" && !isFlushing) {
       for (const each of inSync(this.id)) this.tainted.add(each);
     }
@@ -107,29 +107,29 @@ export class ClusterBroker {
     const { running, sim } = this;
     const isAlive = sim.lifeTeller;
     if (running === null) return;
-    this.#trace("stops");
+    this.#logger("stops");
     running.stop().then((isClean) => {
       if (!isAlive()) return;
-      this.#trace(`has stopped${isClean ? "" : ", not cleanly"}`);
+      this.#logger(`has stopped${isClean ? "" : ", not cleanly"}`);
       this.#running = null;
       this.#isOver = true;
     }, (error) => {
       if (!isAlive()) return;
-      this.#trace(`could not stop: ${String(error)}`);
+      this.#logger(`could not stop: ${String(error)}`);
       this.#isOver = true;
     });
   }
 
   #fail(error: Error): void {
-    this.#trace(`has failed: ${error.message}`);
+    this.#logger(`has failed: ${error.message}`);
     // The others are well now; later it may have the last copy of what was not flushed.
     if (!this.#options.isFlushing) return this.crash("power");
     this.#isInDoubt = true;
     this.stop();
   }
 
-  #trace(line: string): void {
-    const { sim, trace } = this.#options;
-    trace(`${Math.round(sim.loop.nowMs)} ${this.name}: ${line}`);
+  #logger(line: string): void {
+    const { sim, logger } = this.#options;
+    logger(`${Math.round(sim.loop.nowMs)} ${this.name}: ${line}`);
   }
 }

@@ -30,7 +30,7 @@ interface Seen {
   readonly log: PartitionLog;
   readonly marks: LogMarks;
   highWatermark: number;
-  term: LeaderState | null;
+  leaderState: LeaderState | null;
 }
 
 /**
@@ -72,21 +72,28 @@ export class ClusterJudge {
     partition: Partition,
     all: Map<Partition, Seen>,
   ): void {
-    const { leaderState: term } = partition;
+    const { leaderState } = partition;
     let seen = all.get(partition);
     // What has failed in this very moment may have shown more just before.
     const log = partition.log ?? seen?.log ?? null;
     if (log === null || (!log.isOnline && log !== seen?.log)) return;
     if (seen?.log !== log) {
       const marks = new LogMarks(log, broker.sim.disk);
-      seen = { log, marks, highWatermark: log.logStartOffset, term: null };
+      seen = {
+        log,
+        marks,
+        highWatermark: log.logStartOffset,
+        leaderState: null,
+      };
       all.set(partition, seen);
     }
     // What it knew before its term began may be from a time with others in sync.
-    const isOfTerm = term === seen.term;
-    if (!isOfTerm) {
-      seen.term = term;
-      if (term !== null) this.#begins(broker, partition, term, seen.marks);
+    const isSameLeaderState = leaderState === seen.leaderState;
+    if (!isSameLeaderState) {
+      seen.leaderState = leaderState;
+      if (leaderState !== null) {
+        this.#begins(broker, partition, leaderState, seen.marks);
+      }
     }
     const { highWatermark } = log;
     if (highWatermark === seen.highWatermark) return;
@@ -108,10 +115,10 @@ export class ClusterJudge {
       );
     }
     seen.highWatermark = highWatermark;
-    if (term === null) return;
-    const { isr, replicas } = term.state;
+    if (leaderState === null) return;
+    const { isr, replicas } = leaderState.state;
     check(
-      !isOfTerm ||
+      !isSameLeaderState ||
         isr.length >=
           Math.min(log.config["min.insync.replicas"], replicas.length),
       `${name} shows all up to ${highWatermark}, with ${isr} in sync`,

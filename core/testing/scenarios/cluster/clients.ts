@@ -13,7 +13,7 @@ export interface ClientStage {
   readonly host: Host;
   readonly random: SimRandom;
   readonly bootstrap: string;
-  readonly trace: (line: string) => void;
+  readonly logger: (line: string) => void;
   /** Keeps the first thing that must not be. */
   readonly judge: (act: () => void) => void;
   /** Whether a record is where readers may see it. */

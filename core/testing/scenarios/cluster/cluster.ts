@@ -133,7 +133,7 @@ class ClusterStory {
           inSync: (id) =>
             [...this.#states.states].filter(([, { isr }]) => isr.includes(id))
               .map(([key]) => key),
-          trace: run.trace,
+          logger: run.logger,
         }),
     );
     this.#states = new ClusterStates((key, isr) => {
@@ -142,7 +142,7 @@ class ClusterStory {
       }
     });
     this.#judge = new ClusterJudge(this.#brokers, this.#states);
-    run.trace(`${brokerCount} brokers, ${JSON.stringify(config)}`);
+    run.logger(`${brokerCount} brokers, ${JSON.stringify(config)}`);
   }
 
   async tell(): Promise<void> {
@@ -151,7 +151,7 @@ class ClusterStory {
       if (this.#failure !== null) throw this.#failure.error;
     };
     await this.#loop.settle(this.#live(), { limitMs: LIMIT_MS, check });
-    this.#run.trace(
+    this.#run.logger(
       `${this.#states.electionCount} elections, ${this.#states.joinCount} joins, ${
         Math.round(this.#loop.nowMs)
       } ms, ${this.#loop.eventCount} events`,
@@ -173,8 +173,8 @@ class ClusterStory {
     return sleep(this.#coordinator.host.clock, durationMs);
   }
 
-  #trace(line: string): void {
-    this.#run.trace(`${Math.round(this.#loop.nowMs)} ${line}`);
+  #logger(line: string): void {
+    this.#run.logger(`${Math.round(this.#loop.nowMs)} ${line}`);
   }
 
   async #live(): Promise<void> {
@@ -212,7 +212,7 @@ class ClusterStory {
     }
     const chosen = clusterFaultKinds.filter(() => this.#random.chance(0.4));
     const kinds = this.#shape.faults ?? chosen;
-    this.#trace(`faults: ${kinds.join(", ") || "none"}`);
+    this.#logger(`faults: ${kinds.join(", ") || "none"}`);
     if (kinds.length > 0) await this.#suffer(kinds);
     operator.end();
     await this.#heal();
@@ -229,7 +229,7 @@ class ClusterStory {
     await reading;
     await this.#within(operating, "the operator waits");
     for (const writer of writers) checkRead(writer, reader);
-    this.#trace(
+    this.#logger(
       `${
         writers.map((each) => each.acknowledgedCount).join(" + ")
       } acknowledged, ${
@@ -265,7 +265,7 @@ class ClusterStory {
       host: this.#client.host,
       random: this.#random.fork(),
       bootstrap: this.#brokers.map(({ name }) => `${name}:${PORT}`).join(","),
-      trace: (line) => this.#trace(line),
+      logger: (line) => this.#logger(line),
       judge: (act) => this.#judging(act),
       isCommitted: (_topic, partition, offset) =>
         offset < this.#judge.committedEnd(topicId, partition),
@@ -283,7 +283,7 @@ class ClusterStory {
       clients: ["c1"],
       isFlushing: this.#isFlushing,
       untilWell: () => this.#untilWell(),
-      trace: (line) => this.#trace(line),
+      logger: (line) => this.#logger(line),
       later: (delayMs, run) => void this.#loop.schedule(delayMs, run),
     });
     const untilMs = this.#loop.nowMs + STORY_MS;
@@ -327,7 +327,7 @@ class ClusterStory {
 
   /** No faults any more: soon all is well again. */
   async #heal(): Promise<void> {
-    this.#trace("-- healed");
+    this.#logger("-- healed");
     this.#net.heal();
     for (const { sim } of this.#brokers) {
       sim.disk.clearFaults();
@@ -365,9 +365,9 @@ class ClusterStory {
   #describe(): void {
     for (const { name, running } of this.#brokers) {
       for (const each of running?.broker.partitions ?? []) {
-        const { log, leaderState: term, leadership } = each;
-        const followers = [...term?.followers.values() ?? []];
-        this.#trace(
+        const { log, leaderState, leadership } = each;
+        const followers = [...leaderState?.followers.values() ?? []];
+        this.#logger(
           `${name}: ${each.topic}-${each.partition} ${
             JSON.stringify({ ...leadership, followers })
           } ${log?.logStartOffset} ${log?.highWatermark} ${log?.logEndOffset}`,

@@ -58,14 +58,14 @@ export class ClusterCoordinator {
   /** As `kq cluster recover`. */
   async beginRecovery(
     clusterId: string,
-    trace: (line: string) => void,
+    logger: (line: string) => void,
   ): Promise<void> {
     const host = this.#host;
     const { config } = loadBrokerConfig({
       overrides: [`zookeeper.connect=${COORDINATOR}`],
     });
-    const znodes = await brokerZnodes(host, config, trace);
-    await beginRecovery({ host, znodes, trace }, clusterId);
+    const znodes = await brokerZnodes(host, config, logger);
+    await beginRecovery({ host, znodes, logger }, clusterId);
     await znodes.close();
   }
 }

@@ -36,7 +36,7 @@ export interface ClusterFaultsOptions {
   readonly isFlushing: boolean;
   /** Waits a while for all partitions to be led and in sync; says whether they are. */
   readonly untilWell: () => Promise<boolean>;
-  readonly trace: (line: string) => void;
+  readonly logger: (line: string) => void;
   /** Runs something after a while. */
   readonly later: (delayMs: number, run: () => void) => void;
 }
@@ -51,12 +51,12 @@ export class ClusterFaults {
 
   /** One fault, now; a power cut may have to wait for a good moment. */
   async strike(): Promise<void> {
-    const { random, kinds, brokers, trace, isFlushing } = this.#options;
+    const { random, kinds, brokers, logger, isFlushing } = this.#options;
     const kind = random.pick(kinds);
     const up = brokers.filter(({ isDown }) => !isDown);
     if (up.length === 0) return;
     const target = random.pick(up);
-    trace(`-- ${kind} ${target.name}`);
+    logger(`-- ${kind} ${target.name}`);
     switch (kind) {
       case "kill":
         return target.crash("kill");
@@ -107,7 +107,7 @@ export class ClusterFaults {
       case "reset":
         return net.resetConnections(name);
       case "held for dead":
-        return this.#refuse(name);
+        return this.#refuseConnections(name);
       case "stall":
         return sim.stall(random.between(50, 5000));
       case "disk hang":
@@ -127,10 +127,12 @@ export class ClusterFaults {
   }
 
   /** Others are refused by a broker that lives, and may not hear what comes of it. */
-  #refuse(name: string): void {
+  #refuseConnections(name: string): void {
     const { random, net, brokers, coordinator, later } = this.#options;
     for (const { name: other } of brokers) {
-      if (other !== name && random.chance(0.8)) net.refuse(other, name);
+      if (other !== name && random.chance(0.8)) {
+        net.refuseConnections(other, name);
+      }
     }
     if (random.chance(0.5)) net.partition(name, coordinator);
     later(random.between(100, 5000), () => net.heal());

@@ -121,23 +121,23 @@ export class ClusterStates {
       `${said}: in sync are others than its replicas ${replicas}`,
     );
     if (before === undefined) return;
-    const isSameTerm = next.leaderEpoch === before.leaderEpoch;
+    const isSameEpoch = next.leaderEpoch === before.leaderEpoch;
     check(
       next.leaderEpoch >= before.leaderEpoch,
       `${said}: the leader epoch falls`,
     );
     check(
-      !isSameTerm || next.leader === before.leader,
+      !isSameEpoch || next.leader === before.leader,
       `${said}: two leaders in one epoch`,
     );
     const joined = next.isr.filter((id) => !before.isr.includes(id));
     check(
-      isSameTerm ||
+      isSameEpoch ||
         next.recoveryEpoch === next.leaderEpoch && !next.isRecovering ||
         joined.every((id) => before.elr?.some((each) => each.id === id)),
       `${said}: ${joined} join without their leader`,
     );
     this.joinCount += joined.length;
-    if (!isSameTerm && next.leader !== before.leader) this.electionCount++;
+    if (!isSameEpoch && next.leader !== before.leader) this.electionCount++;
   }
 }

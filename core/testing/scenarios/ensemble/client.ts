@@ -9,7 +9,7 @@
 import { type Host, sleep } from "../../../platform/host/host.ts";
 import { OpCode } from "../../../platform/wire/zookeeper/records.ts";
 import type { Writer } from "../../../platform/wire/writer.ts";
-import { writeText } from "../../../ensemble/server/answer_bytes.ts";
+import { writeText } from "../../../ensemble/server/reply_bytes.ts";
 import type { SimRandom } from "../../sim/random.ts";
 import { check } from "../scenario.ts";
 import { type EnsembleHistory, hex, type WatchedPart } from "./history.ts";
@@ -18,10 +18,10 @@ import { opCodeOf, writeChange, writeMulti, writeWatches } from "./requests.ts";
 import type { EnsembleChange, EnsembleRequest } from "./rules.ts";
 import { JudgedWatches } from "./watches.ts";
 import {
-  type Answer,
   ConnectionLost,
   EnsembleWire,
   newTicket,
+  type Reply,
   type SessionTicket,
 } from "./wire.ts";
 
@@ -36,7 +36,7 @@ export interface EnsembleClientOptions {
   readonly judge: (run: () => void) => void;
   /** It is told that its session has ended. */
   readonly expired: (sessionId: bigint) => void;
-  readonly trace: (line: string) => void;
+  readonly logger: (line: string) => void;
   /** What it does with a session, for as long as it is connected. */
   readonly work: (client: EnsembleClient) => Promise<void>;
 }
@@ -91,7 +91,7 @@ export class EnsembleClient {
       } catch (error) {
         const isLost = error instanceof ConnectionLost ||
           (error instanceof Error && error.name === "HostError");
-        this.#trace(`goes on elsewhere: ${String(error)}`);
+        this.#logger(`goes on elsewhere: ${String(error)}`);
         if (!isLost) {
           this.#options.judge(() => {
             throw error;
@@ -111,36 +111,36 @@ export class EnsembleClient {
 
   /** Asks for a change. @returns 0, or the code that it was refused with. */
   async change(what: EnsembleChange): Promise<number> {
-    const { answer, xid } = await this.#order(
+    const { reply, xid } = await this.#order(
       what,
       opCodeOf(what),
       (writer) => writeChange(writer, what),
     );
-    const proposal = this.#committed(xid, answer);
-    this.judge(() => checkChange(answer, proposal));
-    return answer.errorCode;
+    const proposal = this.#committed(xid, reply);
+    this.judge(() => checkChange(reply, proposal));
+    return reply.errorCode;
   }
 
   /** Asks for several, which happen together or not at all. */
   async multi(changes: readonly EnsembleChange[]): Promise<void> {
     const what = { kind: "multi", changes } as const;
-    const { answer, xid } = await this.#order(
+    const { reply, xid } = await this.#order(
       what,
       OpCode.multi,
       (writer) => writeMulti(writer, changes),
     );
-    this.#committed(xid, answer);
+    this.#committed(xid, reply);
   }
 
   /** Ends the session; the next one is another. */
   async closeSession(): Promise<void> {
     this.#isClosing = true;
-    const { answer, xid } = await this.#order(
+    const { reply, xid } = await this.#order(
       { kind: "close" },
       OpCode.closeSession,
       () => {},
     );
-    this.#committed(xid, answer);
+    this.#committed(xid, reply);
     this.#forget("closed");
   }
 
@@ -153,13 +153,13 @@ export class EnsembleClient {
     path: string,
     watch: boolean,
   ): Promise<{ text: string; version: number } | null> {
-    const answer = await this.#read(OpCode.getData, path, watch, "data");
-    return checkGet(this.#options, path, answer);
+    const reply = await this.#read(OpCode.getData, path, watch, "data");
+    return checkGet(this.#options, path, reply);
   }
 
   async children(path: string, watch: boolean): Promise<void> {
-    const answer = await this.#read(OpCode.getChildren2, path, watch, "child");
-    checkChildren(this.#options, path, answer);
+    const reply = await this.#read(OpCode.getChildren2, path, watch, "child");
+    checkChildren(this.#options, path, reply);
   }
 
   // What comes from the wire.
@@ -196,7 +196,7 @@ export class EnsembleClient {
     this.#ticket = ticket;
     this.#wire = wire;
     if (!isNew) this.resumedCount++;
-    this.#trace(`${hex(ticket.sessionId)} at ${wire.server}`);
+    this.#logger(`${hex(ticket.sessionId)} at ${wire.server}`);
     await this.#setWatches(wire);
     while (wire.isOpen && !this.#isOver) await work(this);
   }
@@ -220,8 +220,8 @@ export class EnsembleClient {
     path: string,
     watch: boolean,
     part: WatchedPart,
-  ): Promise<Answer> {
-    const answer = await this.#ask(opCode, (writer) => {
+  ): Promise<Reply> {
+    const reply = await this.#ask(opCode, (writer) => {
       writeText(writer, path);
       writer.bool(watch);
     }, (first) => {
@@ -229,51 +229,51 @@ export class EnsembleClient {
       this.#watches.arm(part, path, first.zxid);
     });
     this.readCount++;
-    return answer;
+    return reply;
   }
 
   async #order(
     what: EnsembleRequest["what"],
     opCode: number,
     body: (writer: Writer) => void,
-  ): Promise<{ answer: Answer; xid: number }> {
+  ): Promise<{ reply: Reply; xid: number }> {
     const { history } = this.#options;
     const before = history.tail;
     const cxid = this.#xid + 1;
     history.asked({ sessionId: this.sessionId, cxid, what });
-    const answer = await this.#ask(opCode, body);
+    const reply = await this.#ask(opCode, body);
     this.judge(() =>
       check(
-        answer.zxid > before,
-        `${this.name} asked after ${hex(before)}, and got ${hex(answer.zxid)}`,
+        reply.zxid > before,
+        `${this.name} asked after ${hex(before)}, and got ${hex(reply.zxid)}`,
       )
     );
     this.changeCount++;
-    return { answer, xid: cxid };
+    return { reply, xid: cxid };
   }
 
-  #committed(xid: number, answer: Answer) {
+  #committed(xid: number, reply: Reply) {
     const { history } = this.#options;
-    return history.answer(this.sessionId, xid, answer.zxid);
+    return history.respond(this.sessionId, xid, reply.zxid);
   }
 
   #ask(
     opCode: number,
     body: (writer: Writer) => void,
-    atOnce: (answer: Answer) => void = () => {},
-  ): Promise<Answer> {
+    atOnce: (reply: Reply) => void = () => {},
+  ): Promise<Reply> {
     const wire = this.#wire;
     if (wire === null) throw new ConnectionLost();
     return wire.ask(++this.#xid, opCode, body, atOnce);
   }
 
-  #trace(line: string): void {
-    const { host, trace } = this.#options;
-    trace(`${Math.round(host.clock.monotonicMs())} ${this.name}: ${line}`);
+  #logger(line: string): void {
+    const { host, logger } = this.#options;
+    logger(`${Math.round(host.clock.monotonicMs())} ${this.name}: ${line}`);
   }
 
   #forget(why: string): void {
-    this.#trace(`${hex(this.sessionId)} is ${why}`);
+    this.#logger(`${hex(this.sessionId)} is ${why}`);
     if (why === "expired") {
       this.lostCount++;
       if (!this.#isClosing) this.#options.expired(this.sessionId);

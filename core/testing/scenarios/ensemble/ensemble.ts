@@ -66,7 +66,7 @@ class EnsembleStory {
       loop: this.#loop,
       net: this.#net,
       history: this.#history,
-      trace: run.trace,
+      logger: run.logger,
       judge: (act) => this.#judge(act),
       expiring: (sessionId) => this.#expiring(sessionId),
       expired: (sessionId) => this.#expired(sessionId),
@@ -85,7 +85,7 @@ class EnsembleStory {
       );
     }
     const kinds = faultKinds.filter(() => this.#random.chance(0.4));
-    this.#run.trace(`faults: ${kinds.join(", ") || "none"}`);
+    this.#run.logger(`faults: ${kinds.join(", ") || "none"}`);
     if (kinds.length > 0) await this.#suffer(kinds);
     await this.#heal();
     await this.#beCalm();
@@ -114,7 +114,7 @@ class EnsembleStory {
     const isAlive = server.sim.lifeTeller;
     server.start().catch((error) => {
       if (!isAlive()) return;
-      this.#run.trace(`${server.name} does not start: ${String(error)}`);
+      this.#run.logger(`${server.name} does not start: ${String(error)}`);
       const isFault = this.#isFaulty && error instanceof Error &&
         /input\/output error/.test(error.message);
       if (!isFault) {
@@ -134,8 +134,8 @@ class EnsembleStory {
       servers: this.#servers,
       clients: this.#clients.map(({ name }) => name),
       kinds,
-      trace: (line) =>
-        this.#run.trace(`${Math.round(this.#loop.nowMs)} ${line}`),
+      logger: (line) =>
+        this.#run.logger(`${Math.round(this.#loop.nowMs)} ${line}`),
       later: (delayMs, run) => void this.#loop.schedule(delayMs, run),
     });
     await this.#wait(random.between(300, 1500));
@@ -161,7 +161,7 @@ class EnsembleStory {
 
   /** No faults any more: within some seconds all is well again. */
   async #heal(): Promise<void> {
-    this.#run.trace(`${Math.round(this.#loop.nowMs)} -- healed`);
+    this.#run.logger(`${Math.round(this.#loop.nowMs)} -- healed`);
     this.#isFaulty = false;
     this.#net.heal();
     for (const { sim } of this.#servers) sim.disk.clearFaults();
@@ -195,7 +195,7 @@ class EnsembleStory {
     await this.#wait(CALM_MS);
     const leader = this.#servers.find(({ isLeading }) => isLeading);
     if (leader !== undefined && this.#random.chance(0.5)) {
-      this.#run.trace(
+      this.#run.logger(
         `${Math.round(this.#loop.nowMs)} -- stall ${leader.name}`,
       );
       leader.sim.stall(this.#random.between(400, 3 * TICK_MS));
@@ -264,7 +264,7 @@ class EnsembleStory {
     const counts = this.#clients.map((each) =>
       `${each.changeCount}/${each.readCount}/${each.eventCount}/${each.resumedCount}/${each.lostCount}`
     );
-    this.#run.trace(
+    this.#run.logger(
       `${this.#history.committedCount} committed in ${this.#history.epochCount} epochs; ${
         counts.join(" ")
       }; ${Math.round(this.#loop.nowMs)} ms, ${this.#loop.eventCount} events`,

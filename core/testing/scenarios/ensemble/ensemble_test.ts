@@ -170,22 +170,22 @@ function forgetfulEpochs(epochs: Epochs): Epochs {
 
 /** Timers that are late believe that they are not, and let nobody else go first. */
 function impatientClock(clock: Clock): Clock {
-  let believedMs: number | null = null;
+  let assumedMs: number | null = null;
   return {
     wallMs: () => clock.wallMs(),
-    monotonicMs: () => believedMs ?? clock.monotonicMs(),
+    monotonicMs: () => assumedMs ?? clock.monotonicMs(),
     afterOthers: (run) => {
-      believedMs = null;
+      assumedMs = null;
       run();
     },
     after: (delayMs, run) => {
       const dueMs = clock.monotonicMs() + delayMs;
       return clock.after(delayMs, () => {
-        believedMs = dueMs;
+        assumedMs = dueMs;
         try {
           run();
         } finally {
-          believedMs = null;
+          assumedMs = null;
         }
       });
     },

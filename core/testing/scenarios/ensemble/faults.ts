@@ -28,7 +28,7 @@ export interface FaultsOptions {
   /** Nodes of clients. */
   readonly clients: readonly string[];
   readonly kinds: readonly FaultKind[];
-  readonly trace: (line: string) => void;
+  readonly logger: (line: string) => void;
   /** Runs something after a while. */
   readonly later: (delayMs: number, run: () => void) => void;
 }
@@ -44,7 +44,7 @@ export class EnsembleFaults {
 
   /** One fault, now. */
   strike(): void {
-    const { random, kinds, servers, trace } = this.#options;
+    const { random, kinds, servers, logger } = this.#options;
     const kind = random.pick(kinds);
     const up = servers.filter(({ sim }) => !sim.isCrashed);
     if (up.length === 0) return;
@@ -54,7 +54,7 @@ export class EnsembleFaults {
       ? leader
       : random.pick(up);
     this.count++;
-    trace(`-- ${kind} ${target.name}`);
+    logger(`-- ${kind} ${target.name}`);
     this.#befall(kind, target, up);
   }
 

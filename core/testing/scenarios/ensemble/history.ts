@@ -47,7 +47,7 @@ export class EnsembleHistory {
   readonly #committed = new Set<bigint>();
   readonly #digests = new Map<bigint, bigint>([[0n, this.reference.digest]]);
   readonly #requests = new Map<string, EnsembleRequest>();
-  readonly #answered = new Set<string>();
+  readonly #responded = new Set<string>();
   readonly #states = new Map<string, ZnodeState[]>();
   readonly #changes = {
     data: new Map<string, bigint[]>(),
@@ -150,7 +150,7 @@ export class EnsembleHistory {
   }
 
   /** The committed answer to a client's request, by its zxid. */
-  answer(sessionId: bigint, cxid: number, zxid: bigint): Proposal {
+  respond(sessionId: bigint, cxid: number, zxid: bigint): Proposal {
     const entry = this.#entries.get(zxid);
     const { context } = entry?.proposal ?? {};
     check(
@@ -207,8 +207,8 @@ export class EnsembleHistory {
     const key = keyOf(context.sessionId, context.cxid);
     const request = this.#requests.get(key) ?? null;
     if (request !== null) {
-      check(!this.#answered.has(key), `Request ${key} is carried out twice`);
-      this.#answered.add(key);
+      check(!this.#responded.has(key), `Request ${key} is carried out twice`);
+      this.#responded.add(key);
     }
     checkDecision(this.reference, { context, txn }, request);
   }

@@ -11,7 +11,7 @@ export interface JudgedLogOptions {
   readonly id: number;
   readonly history: EnsembleHistory;
   readonly judge: (run: () => void) => void;
-  readonly trace: (line: string) => void;
+  readonly logger: (line: string) => void;
   /** A session is to end that nobody has closed. */
   readonly expiring: (sessionId: bigint) => void;
 }
@@ -45,10 +45,10 @@ export class JudgedLog {
 
   /** A life begins with what was found. */
   opened(lastZxid: bigint): void {
-    const { history, judge, trace } = this.#options;
+    const { history, judge, logger } = this.#options;
     judge(() => {
       const found = history.entryOf(lastZxid);
-      trace(`opens at ${hex(lastZxid)}`);
+      logger(`opens at ${hex(lastZxid)}`);
       const isPrefix = history.ancestor(this.#tail, found) === found;
       check(
         isPrefix || this.#replacing === found,
@@ -89,7 +89,7 @@ export class JudgedLog {
 
   /** Hears of all that the store is told. */
   watchStore(store: ZnodeStore, isAlive: () => boolean): void {
-    const { judge, history, trace } = this.#options;
+    const { judge, history, logger } = this.#options;
     const { log, apply, truncateTo, replaceTree } = store;
     store.log = (proposal, durable, fail) => {
       if (isAlive()) judge(() => this.#logs(proposal));
@@ -106,14 +106,14 @@ export class JudgedLog {
       judge(() => this.#isToGoBack(zxid));
       await truncateTo.call(store, zxid);
       if (!isAlive()) return;
-      trace(`goes back to ${hex(zxid)}`);
+      logger(`goes back to ${hex(zxid)}`);
       this.#moveTo(history.entryOf(zxid));
     };
     store.replaceTree = async (tree) => {
       judge(() => this.#replacing = history.entryOf(tree.lastZxid));
       await replaceTree.call(store, tree);
       if (!isAlive()) return;
-      trace(`takes over the tree of ${hex(tree.lastZxid)}`);
+      logger(`takes over the tree of ${hex(tree.lastZxid)}`);
       this.#moveTo(this.#replacing!);
     };
   }

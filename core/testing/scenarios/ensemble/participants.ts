@@ -20,7 +20,7 @@ export interface EnsembleStage {
   readonly loop: SimLoop;
   readonly net: SimNet;
   readonly history: EnsembleHistory;
-  readonly trace: (line: string) => void;
+  readonly logger: (line: string) => void;
   readonly judge: (act: () => void) => void;
   /** A leader ends a session. */
   readonly expiring: (sessionId: bigint) => void;

@@ -11,7 +11,7 @@ import {
 } from "../../../platform/wire/zookeeper/records.ts";
 import { check } from "../scenario.ts";
 import { type EnsembleHistory, hex } from "./history.ts";
-import type { Answer } from "./wire.ts";
+import type { Reply } from "./wire.ts";
 
 interface Asker {
   readonly name: string;
@@ -21,7 +21,7 @@ interface Asker {
 
 /** The answer to a change is what was committed. */
 export function checkChange(
-  { errorCode, reader }: Answer,
+  { errorCode, reader }: Reply,
   { txn }: Proposal,
 ): void {
   const code = txn.kind === "error" ? txn.err : 0;
@@ -35,22 +35,22 @@ export function checkChange(
 export function checkGet(
   { name, history, judge }: Asker,
   path: string,
-  answer: Answer,
+  reply: Reply,
 ): { text: string; version: number } | null {
-  const state = history.stateAt(path, answer.zxid);
-  if (answer.errorCode === zkErrors.NO_NODE.code) {
+  const state = history.stateAt(path, reply.zxid);
+  if (reply.errorCode === zkErrors.NO_NODE.code) {
     const isMissing = (state?.text ?? null) === null;
     judge(() => check(isMissing, `${name} does not find ${path}`));
     return null;
   }
-  const { data, stat } = juteCodec(getDataResponse).decode(answer.reader);
+  const { data, stat } = juteCodec(getDataResponse).decode(reply.reader);
   const text = decodeUtf8Lossy(data ?? new Uint8Array(0));
   const { version } = stat;
   judge(() =>
     check(
       state?.text === text && state.version === version,
       `${name} reads ${path} as ${text}, version ${version}, at ${
-        hex(answer.zxid)
+        hex(reply.zxid)
       }, where it is ${state?.text}, version ${state?.version}`,
     )
   );
@@ -61,19 +61,19 @@ export function checkGet(
 export function checkChildren(
   { name, history, judge }: Asker,
   path: string,
-  answer: Answer,
+  reply: Reply,
 ): void {
-  if (answer.errorCode !== 0) return;
+  if (reply.errorCode !== 0) return;
   const { children, stat } = juteCodec(getChildren2Response).decode(
-    answer.reader,
+    reply.reader,
   );
-  const state = history.stateAt(path, answer.zxid);
+  const state = history.stateAt(path, reply.zxid);
   if (state === null) return;
   judge(() =>
     check(
       state.pzxid === stat.pzxid && state.childCount === children?.length,
       `${name} sees ${children?.length} children of ${path} at ${
-        hex(answer.zxid)
+        hex(reply.zxid)
       }, where it has ${state.childCount}`,
     )
   );

@@ -63,8 +63,8 @@ export function checkDecision(
   if (txn.kind === "createSession") return;
   check(request !== null, `${where}: no client has asked for it`);
   if (!tree.sessions.has(sessionId)) {
-    const isRefused = isError(txn, zkErrors.SESSION_EXPIRED.code);
-    return check(isRefused, `${where}: its session is over`);
+    const isRejected = isError(txn, zkErrors.SESSION_EXPIRED.code);
+    return check(isRejected, `${where}: its session is over`);
   }
   const { what } = request;
   if (what.kind === "close") return check(false, `${where} answers a close`);
@@ -72,11 +72,11 @@ export function checkDecision(
     return checkChange(tree, { sessionId, where, txn }, what);
   }
   check(txn.kind === "multi", `${where} answers a multi`);
-  const codes = what.changes.map((each) => refusalOf(tree, each));
-  const isRefused = codes.some((code) => code !== 0);
+  const codes = what.changes.map((each) => rejectionOf(tree, each));
+  const isRejected = codes.some((code) => code !== 0);
   const hasErrors = txn.txns.some((each) => each.kind === "error");
-  check(isRefused === hasErrors, `${where}: ${codes.join(" ")} is expected`);
-  if (isRefused) return;
+  check(isRejected === hasErrors, `${where}: ${codes.join(" ")} is expected`);
+  if (isRejected) return;
   what.changes.forEach((each, index) =>
     checkChange(tree, { sessionId, where, txn: txn.txns[index] }, each)
   );
@@ -91,7 +91,7 @@ function checkChange(
   },
   change: EnsembleChange,
 ): void {
-  const code = refusalOf(tree, change);
+  const code = rejectionOf(tree, change);
   if (code !== 0) {
     const found = txn.kind === "error" ? txn.err : 0;
     return check(found === code, `${where}: ${found}, expected ${code}`);
@@ -122,7 +122,7 @@ function checkChange(
 }
 
 /** The code that a change is refused with; 0 if it is not. */
-function refusalOf(tree: ZnodeTree, change: EnsembleChange): number {
+function rejectionOf(tree: ZnodeTree, change: EnsembleChange): number {
   const node = tree.get(change.path);
   switch (change.kind) {
     case "set":

@@ -5,7 +5,7 @@ import { ClientService } from "../../../ensemble/server/client_service.ts";
 import { Epochs } from "../../../ensemble/quorum/epochs.ts";
 import { Peer } from "../../../ensemble/quorum/peer.ts";
 import type { QuorumConfig } from "../../../ensemble/quorum/quorum_config.ts";
-import type { QuorumTiming } from "../../../ensemble/quorum/term.ts";
+import type { QuorumTiming } from "../../../ensemble/quorum/role.ts";
 import type { Replica } from "../../../ensemble/server/replica.ts";
 import { ZnodeStore } from "../../../ensemble/storage/znode_store.ts";
 import type { Host } from "../../../platform/host/host.ts";
@@ -38,7 +38,7 @@ export interface EnsembleServerOptions {
   readonly lastCounter: bigint;
   readonly history: EnsembleHistory;
   readonly plant: Plant;
-  readonly trace: (line: string) => void;
+  readonly logger: (line: string) => void;
   /** The leader ends a session that nobody has closed. */
   readonly expiring: (sessionId: bigint) => void;
   /** Keeps the first thing that must not be, wherever it is found. */
@@ -70,7 +70,7 @@ export class EnsembleServer {
       id,
       history,
       judge,
-      trace: (line) => this.#trace(line),
+      logger: (line) => this.#logger(line),
       expiring: (sessionId) => {
         if (this.isLeading) expiring(sessionId);
       },
@@ -136,7 +136,7 @@ export class EnsembleServer {
       listensOnAll: false,
       containerCheckMs: 60_000,
       lastCounter: this.#options.lastCounter,
-      trace: (line) => this.#hear(line),
+      logger: (line) => this.#hear(line),
       clients,
       onFailure: (error) => this.#fail(error, isAlive),
     });
@@ -146,7 +146,7 @@ export class EnsembleServer {
 
   /** Ends the life. */
   crash(cause: "kill" | "power"): void {
-    this.#trace(cause);
+    this.#logger(cause);
     this.#running = null;
     this.sim.crash(this.#hasFailed ? "power" : cause);
     this.sim.disk.clearFaults();
@@ -156,21 +156,21 @@ export class EnsembleServer {
   async stop(): Promise<void> {
     const running = this.#running;
     this.#isStopped = true;
-    this.#trace("stops");
+    this.#logger("stops");
     running?.clients.close();
     await running?.peer.stop();
     await running?.store.close();
     if (this.#running === running) this.#running = null;
   }
 
-  #trace(line: string): void {
-    const { trace, sim } = this.#options;
-    trace(`${Math.round(sim.loop.nowMs)} ${sim.name}: ${line}`);
+  #logger(line: string): void {
+    const { logger, sim } = this.#options;
+    logger(`${Math.round(sim.loop.nowMs)} ${sim.name}: ${line}`);
   }
 
   /** What ends a connection must not be a mistake of the server's own. */
   #hear(line: string): void {
-    this.#trace(line);
+    this.#logger(line);
     const isMistake =
       /undefined|not a function|null|gap between|Two (reads|writes)/
         .test(line);
@@ -180,7 +180,7 @@ export class EnsembleServer {
   #fail(error: unknown, isAlive: () => boolean): void {
     if (!isAlive()) return;
     this.#hasFailed = true;
-    this.#trace(`fails: ${String(error)}`);
+    this.#logger(`fails: ${String(error)}`);
     const isDisk = error instanceof Error && error.name === "HostError";
     if (!isDisk) {
       this.#options.judge(() => {
@@ -201,8 +201,8 @@ export class EnsembleServer {
         inFlightMax: 1000,
       },
       superDigest: null,
-      answerWord: () => null,
-      trace: () => {},
+      runFourLetterWord: () => null,
+      logger: () => {},
       onFatal: (error) => this.#fail(error, isAlive),
     });
   }

@@ -33,7 +33,7 @@ export function newTicket(timeoutMs: number): SessionTicket {
   return { sessionId: 0n, password, timeoutMs, lastZxid: 0n };
 }
 
-export interface Answer {
+export interface Reply {
   readonly zxid: bigint;
   readonly errorCode: number;
   readonly reader: Reader;
@@ -54,9 +54,9 @@ export class ConnectionLost extends Error {
 
 interface Waiting {
   readonly xid: number;
-  readonly resolve: (answer: Answer) => void;
+  readonly resolve: (reply: Reply) => void;
   readonly reject: (error: ConnectionLost) => void;
-  readonly atOnce: (answer: Answer) => void;
+  readonly atOnce: (reply: Reply) => void;
 }
 
 /** A client's connection to one server of a simulated ensemble. */
@@ -149,10 +149,10 @@ export class EnsembleWire {
     xid: number,
     opCode: number,
     body: (writer: Writer) => void,
-    atOnce: (answer: Answer) => void = () => {},
-  ): Promise<Answer> {
+    atOnce: (reply: Reply) => void = () => {},
+  ): Promise<Reply> {
     if (!this.#isOpen) return Promise.reject(new ConnectionLost());
-    const { promise, resolve, reject } = Promise.withResolvers<Answer>();
+    const { promise, resolve, reject } = Promise.withResolvers<Reply>();
     this.#waiting.push({ xid, resolve, reject, atOnce });
     this.#send(xid, opCode, body);
     return promise;
@@ -205,8 +205,8 @@ export class EnsembleWire {
     }
   }
 
-  #take(xid: number, answer: Answer): void {
-    const { reader, zxid } = answer;
+  #take(xid: number, reply: Reply): void {
+    const { reader, zxid } = reply;
     if (xid === EVENT_XID) {
       const type = reader.int32();
       reader.int32();
@@ -219,8 +219,8 @@ export class EnsembleWire {
       first?.xid === xid,
       `Request ${xid} is answered, and ${first?.xid} should be next`,
     );
-    first.atOnce(answer);
-    first.resolve(answer);
+    first.atOnce(reply);
+    first.resolve(reply);
   }
 
   async #frame(): Promise<Reader> {

@@ -113,7 +113,7 @@ class ShareStory {
         config,
         isFlushing: true,
         inSync: () => [],
-        trace: run.trace,
+        logger: run.logger,
       })
     );
   }
@@ -192,7 +192,7 @@ class ShareStory {
       host: this.#client.host,
       random: this.#random.fork(),
       bootstrap: this.#brokers.map(({ name }) => `${name}:${PORT}`).join(","),
-      trace: this.#run.trace,
+      logger: this.#run.logger,
       judge: (act) => act(),
       isCommitted: () => true,
     }, {
@@ -226,8 +226,8 @@ class ShareStory {
       clients: ["c1"],
       isFlushing: true,
       untilWell: () => Promise.resolve(true),
-      trace: (line) =>
-        this.#run.trace(`${Math.round(this.#loop.nowMs)} ${line}`),
+      logger: (line) =>
+        this.#run.logger(`${Math.round(this.#loop.nowMs)} ${line}`),
       later: (delayMs, run) => void this.#loop.schedule(delayMs, run),
     });
     const meanMs = random.pick([500, 1500]);
@@ -303,7 +303,7 @@ class ShareStory {
         );
       }
     }
-    this.#run.trace(
+    this.#run.logger(
       `${writer.acknowledgedCount} records, ${this.#ledger.deliveryCount} deliveries, ${letters.length} dead letters`,
     );
   }

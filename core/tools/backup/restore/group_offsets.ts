@@ -25,7 +25,7 @@ export async function checkGroups(
     if (!wanted.has(group)) continue;
     const isShare = type.toLowerCase() === "share";
     if (isShare !== wanted.get(group)) {
-      throw refusal(
+      throw rejection(
         group,
         `is a ${
           isShare ? "share" : "consumer"
@@ -75,10 +75,10 @@ export async function restoreGroupOffsets(
 }
 
 function activeGroup(group: string): ExitError {
-  return refusal(group, "has members: stop them");
+  return rejection(group, "has members: stop them");
 }
 
-function refusal(group: string, problem: string): ExitError {
+function rejection(group: string, problem: string): ExitError {
   return new ExitError(
     ExitCode.REFUSED,
     `cannot restore the offsets of group ${JSON.stringify(group)}, which ` +

@@ -92,7 +92,7 @@ class FormatParser {
 
   parse(): FormatPart[] {
     const parts = this.#parts(false);
-    if (this.#position < this.#format.length) this.#refuse("a stray }");
+    if (this.#position < this.#format.length) this.#reject("a stray }");
     return parts;
   }
 
@@ -131,7 +131,7 @@ class FormatParser {
       ? IN_HEADERS.includes(letter)
       : letter === "h" || letter in BYTES_FIELDS || letter in NUMBER_FIELDS;
     if (letter === "" || !known) {
-      this.#refuse(`%${letter} is not a known placeholder`);
+      this.#reject(`%${letter} is not a known placeholder`);
     }
     this.#position += 2;
     if (letter === "h") return this.#headers();
@@ -146,11 +146,11 @@ class FormatParser {
 
   #headers(): FormatPart {
     if (this.#format[this.#position] !== "{") {
-      this.#refuse("%h needs a format for each header, as in %h{%k=%v }");
+      this.#reject("%h needs a format for each header, as in %h{%k=%v }");
     }
     this.#position++;
     const parts = this.#parts(true);
-    if (this.#format[this.#position] !== "}") this.#refuse("%h{ is not closed");
+    if (this.#format[this.#position] !== "}") this.#reject("%h{ is not closed");
     this.#position++;
     return { kind: "headers", parts };
   }
@@ -161,7 +161,7 @@ class FormatParser {
     const match = /^\{(\w+(?:\[[^\]]*\])?)\}/.exec(
       this.#format.slice(this.#position),
     );
-    if (match === null) return this.#refuse("an unclosed modifier");
+    if (match === null) return this.#reject("an unclosed modifier");
     this.#position += match[0].length;
     return match[1];
   }
@@ -169,7 +169,7 @@ class FormatParser {
   #bytesForm(modifier: string | null): BytesForm {
     if (modifier === null) return "raw";
     if (/^(hex|base64|json)$/.test(modifier)) return modifier as BytesForm;
-    return this.#refuse(
+    return this.#reject(
       `{${modifier}} is no modifier of bytes (hex, base64, json)`,
     );
   }
@@ -189,7 +189,7 @@ class FormatParser {
         littleEndian: binary[1] === "little",
       };
     }
-    return this.#refuse(
+    return this.#reject(
       `{${modifier}} is no modifier of numbers (hex, big64, big32, big16, ` +
         "big8, little64, little32, little16, little8, byte" +
         (field === "timestamp" ? ", strftime[…])" : ")"),
@@ -208,13 +208,13 @@ class FormatParser {
         : parseInt(escape[2], 16);
       return Uint8Array.of(code);
     }
-    if (rest[0] === "\\") this.#refuse("an unknown escape");
+    if (rest[0] === "\\") this.#reject("an unknown escape");
     const character = String.fromCodePoint(rest.codePointAt(0)!);
     this.#position += character.length;
     return new TextEncoder().encode(character);
   }
 
-  #refuse(reason: string): never {
+  #reject(reason: string): never {
     throw new UsageError(
       `format ${JSON.stringify(this.#format)}, character ${
         this.#position + 1

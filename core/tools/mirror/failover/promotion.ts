@@ -178,10 +178,10 @@ export class Promotion {
       !isSynced || !places.has(groupKey(each))
     );
     const asked = await this.#askSource(() => this.#placesBySource()) ?? [];
-    const told = new Map([...noted, ...asked].map((
+    const reported = new Map([...noted, ...asked].map((
       each,
     ) => [groupKey(each), each]));
-    for (const [key, place] of told) {
+    for (const [key, place] of reported) {
       const offset = places.get(key)?.offset ?? -1;
       if (!isMeant(place)) continue;
       places.set(key, { ...place, offset: Math.max(offset, place.offset) });

@@ -6,7 +6,7 @@
 
 import type { Admin } from "../../../client/admin.ts";
 import { isUnsupported } from "../../../client/client_error.ts";
-import { type LeaderAnswer, leaderOf } from "../../../client/leader_calls.ts";
+import { leaderOf, type LeaderResult } from "../../../client/leader_calls.ts";
 import { partitionKey, type TopicPartition } from "../../../client/metadata.ts";
 import {
   type ProducerEpoch,
@@ -27,7 +27,7 @@ const REQUESTS_AT_ONCE = 64;
 const SEQUENCE_COUNT = 2 ** 31;
 
 /** Answers after which a batch is certainly not in the log. */
-const REFUSALS: ReadonlySet<number> = new Set([
+const REJECTIONS: ReadonlySet<number> = new Set([
   ErrorCode.MESSAGE_TOO_LARGE,
   ErrorCode.RECORD_LIST_TOO_LARGE,
   ErrorCode.INVALID_RECORD,
@@ -48,7 +48,7 @@ export class Delivery implements TopicPartition {
   /** Of the first so many batches. */
   readonly offsets: number[] = [];
   /** Why the rest is not written. */
-  refusal: KafkaError | null = null;
+  rejection: KafkaError | null = null;
 
   constructor(to: TopicPartition, readonly batches: readonly Uint8Array[]) {
     this.topic = to.topic;
@@ -111,7 +111,7 @@ export class BatchWriter {
       !(error instanceof KafkaError) ||
       error.code !== ErrorCode.TOPIC_AUTHORIZATION_FAILED
     ) return check(outcome);
-    if (deliveries.length === 1) deliveries[0].refusal = error;
+    if (deliveries.length === 1) deliveries[0].rejection = error;
     else for (const delivery of deliveries) await this.include([delivery]);
   }
 
@@ -148,19 +148,19 @@ export class BatchWriter {
       let requests;
       (requests = this.#nextRequests(deliveries)).length > 0;
     ) {
-      const answers = await Promise.all(
+      const results = await Promise.all(
         requests.map((parcels) => sendParcels(connection, parcels, options)),
       );
-      for (const [index, own] of answers.entries()) {
+      for (const [index, own] of results.entries()) {
         if (own.length !== requests[index].length) {
           throw new Outdated(
             `the response of broker ${nodeId} is missing a partition`,
           );
         }
-        for (const answer of own) {
+        for (const result of own) {
           this.#take(
-            byKey.get(partitionKey(answer))!,
-            answer,
+            byKey.get(partitionKey(result))!,
+            result,
           );
         }
       }
@@ -171,7 +171,7 @@ export class BatchWriter {
   #nextRequests(deliveries: readonly Delivery[]): OutgoingBatch[][] {
     const requests: OutgoingBatch[][] = [];
     for (const delivery of deliveries) {
-      if (delivery.refusal !== null) continue;
+      if (delivery.rejection !== null) continue;
       const known = this.#sequences.get(partitionKey(delivery));
       const count = known === undefined || this.#producer === null
         ? 1
@@ -192,10 +192,10 @@ export class BatchWriter {
 
   #take(
     delivery: Delivery,
-    { errorCode, errorMessage, value }: LeaderAnswer<number>,
+    { errorCode, errorMessage, value }: LeaderResult<number>,
   ): void {
     if (errorCode === ErrorCode.NONE) {
-      if (delivery.refusal !== null) throw delivery.refusal;
+      if (delivery.rejection !== null) throw delivery.rejection;
       this.#sequences.set(
         partitionKey(delivery),
         sequenceAfter(delivery.batches[delivery.offsets.length]),
@@ -204,10 +204,10 @@ export class BatchWriter {
       return;
     }
     const error = KafkaError.ofCode(errorCode, errorMessage);
-    const followsRefused = delivery.refusal !== null &&
+    const followsRejected = delivery.rejection !== null &&
       errorCode === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER;
-    if (!REFUSALS.has(errorCode) && !followsRefused) throw error;
-    delivery.refusal ??= error;
+    if (!REJECTIONS.has(errorCode) && !followsRejected) throw error;
+    delivery.rejection ??= error;
   }
 }
 

@@ -122,9 +122,9 @@ export class TranslatingSink implements Sink<MappedTrack> {
     await this.#commit(loads.map(({ piece }) => piece.track));
     for (const sync of syncs) onSync?.(sync);
     for (const load of loads) {
-      const { refusal } = load.delivery;
-      if (refusal !== null) {
-        troubles.set(load.piece.track.topic, refused(load, refusal));
+      const { rejection } = load.delivery;
+      if (rejection !== null) {
+        troubles.set(load.piece.track.topic, rejected(load, rejection));
       }
     }
     return troubles;
@@ -166,7 +166,7 @@ export class TranslatingSink implements Sink<MappedTrack> {
       batchesOf(records, link.host.clock.wallMs()),
     );
     await this.#writer.send([notes]);
-    if (notes.refusal !== null) throw notes.refusal;
+    if (notes.rejection !== null) throw notes.rejection;
     await this.#writer.commit();
     for (const track of tracks) track.position = track.map.position;
   }
@@ -207,11 +207,11 @@ function noteWritten({ piece, packs, delivery }: Load): OffsetSync[] {
       downstream: offset - 1,
     };
   });
-  if (delivery.refusal === null) map.moveTo(piece.next, piece.seam);
+  if (delivery.rejection === null) map.moveTo(piece.next, piece.seam);
   return syncs;
 }
 
-function refused({ packs, delivery }: Load, error: KafkaError): Error {
+function rejected({ packs, delivery }: Load, error: KafkaError): Error {
   if (error.errorName === "NOT_ENOUGH_REPLICAS") return error;
   const { batch, runs: [[offset]] } = packs[delivery.offsets.length];
   const why = error.errorName === "MESSAGE_TOO_LARGE"

@@ -25,7 +25,7 @@ import { refresh } from "../../../client/topic_lookups.ts";
 const WAIT_MS = 500;
 const RETRY_MS = 200;
 /** Answers grow while they are fetched and written within `SLOW_MS`, so that a thin line times nothing out. */
-const ANSWER_BYTES = { min: 32 * KIB, max: 2 * MIB };
+const RESPONSE_BYTES = { min: 32 * KIB, max: 2 * MIB };
 const SLOW_MS = 2000;
 
 interface Leader {
@@ -43,7 +43,7 @@ export interface Reading<T extends Track> {
   readonly leaders: Map<number, Error | null>;
 }
 
-interface Answer<T extends Track> {
+interface Result<T extends Track> {
   readonly leader: Leader;
   readonly cursors: readonly Cursor<T>[];
   readonly outcomes: Map<T, Piece<T> | Error>;
@@ -58,7 +58,7 @@ export class SourceReader<T extends Track> {
   /** Who had records last comes last. */
   readonly #cursors = new Map<T, Cursor<T>>();
   readonly #leaders = new Map<number, Leader>();
-  #answers: Answer<T>[] = [];
+  #results: Result<T>[] = [];
   #learning: Promise<void> | null = null;
 
   constructor(source: Admin, pace: RateLimit, isCommittedOnly: boolean) {
@@ -87,14 +87,14 @@ export class SourceReader<T extends Track> {
 
   /** What has come, at most one piece of a partition; waits a while where nothing has. */
   async poll(): Promise<Reading<T>> {
-    if (this.#answers.length === 0) await this.#alarm.sleep(2 * WAIT_MS);
+    if (this.#results.length === 0) await this.#alarm.sleep(2 * WAIT_MS);
     const reading: Reading<T> = {
       pieces: [],
       troubles: new Map(),
       leaders: new Map(),
     };
     for (
-      const { leader, cursors, outcomes, failure } of this.#answers.splice(0)
+      const { leader, cursors, outcomes, failure } of this.#results.splice(0)
     ) {
       leader.isBusy = false;
       reading.leaders.set(leader.id, failure ?? null);
@@ -159,8 +159,8 @@ export class SourceReader<T extends Track> {
     return this.#learning ??= learn();
   }
 
-  async #ask(answer: Answer<T>): Promise<void> {
-    const { leader, cursors, outcomes } = answer;
+  async #ask(reply: Result<T>): Promise<void> {
+    const { leader, cursors, outcomes } = reply;
     leader.isBusy = true;
     for (const cursor of cursors) cursor.isBusy = true;
     let hasFailed = false;
@@ -189,11 +189,11 @@ export class SourceReader<T extends Track> {
       );
     } catch (error) {
       leader.session.failed();
-      answer.failure = asError(error);
-      for (const cursor of cursors) fail(cursor, answer.failure);
+      reply.failure = asError(error);
+      for (const cursor of cursors) fail(cursor, reply.failure);
     }
     if (hasFailed) await this.#learnLeaders();
-    this.#answers.push(answer);
+    this.#results.push(reply);
     this.wake();
   }
 
@@ -227,7 +227,7 @@ export class SourceReader<T extends Track> {
     if (response.errorCode !== ErrorCode.NONE) {
       throw KafkaError.ofCode(response.errorCode);
     }
-    leader.session.answered(response.sessionId, null);
+    leader.session.onResponse(response.sessionId, null);
     if (response.responses.length === 0) return [];
     const byTopic = Map.groupBy(
       cursors,
@@ -256,9 +256,9 @@ export class SourceReader<T extends Track> {
     const wanted = leader.maxBytes *
       (nowMs - leader.askedMs < SLOW_MS ? 2 : 0.25);
     leader.askedMs = nowMs;
-    const most = Math.min(ANSWER_BYTES.max, this.#pace.bytesPerSecond / 8);
+    const most = Math.min(RESPONSE_BYTES.max, this.#pace.bytesPerSecond / 8);
     return leader.maxBytes = Math.ceil(
-      Math.min(Math.max(wanted, ANSWER_BYTES.min), most),
+      Math.min(Math.max(wanted, RESPONSE_BYTES.min), most),
     );
   }
 }

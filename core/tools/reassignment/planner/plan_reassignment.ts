@@ -57,7 +57,7 @@ export function planReassignment(
       layout.partitions[a].source.sizeBytes || a - b
   );
   for (const index of bySize) {
-    takeAway(layout, index, { mayStay, isSpread: goal.even === "all" });
+    removeReplicas(layout, index, { mayStay, isSpread: goal.even === "all" });
   }
   for (const index of bySize) fill(layout, index);
   if (goal.even === "all" || goal.even.length > 0) {
@@ -102,7 +102,7 @@ function numbersOf({ brokers }: Layout, ids: readonly number[]): number[] {
 }
 
 /** Takes replicas from where they may not be, from crowded places, and those that are too many. */
-function takeAway(
+function removeReplicas(
   layout: Layout,
   index: number,
   { mayStay, isSpread }: {

@@ -354,7 +354,7 @@ Deno.test("disks are not overfilled, and what is away or out of sync is not what
 });
 
 Deno.test("what cannot be planned is refused by the partition's name", () => {
-  const refused = (brokers: PlannedBroker[], factor: number, text: RegExp) =>
+  const rejected = (brokers: PlannedBroker[], factor: number, text: RegExp) =>
     throws(
       () =>
         planReassignment([partition(7, [1])], brokers, {
@@ -364,12 +364,12 @@ Deno.test("what cannot be planned is refused by the partition's name", () => {
         }),
       (error) => error instanceof PlanError && text.test(error.message),
     );
-  refused(
+  rejected(
     [broker(1), broker(2)],
     3,
     /^t-7 is to have 3 replicas, and there are only 2 brokers for them$/,
   );
-  refused(
+  rejected(
     [broker(1), { ...broker(2), roomBytes: 99 }],
     2,
     /^no broker has enough free space for t-7, 100 bytes$/,

@@ -47,7 +47,7 @@ async function listening(options: Partial<PoolOptions> = {}) {
     allowsPlain: false,
     handshakeMs: 300_000,
     admit: () => () => {},
-    refused: (_, reason) => lines.push(reason),
+    rejected: (_, reason) => lines.push(reason),
   }, pool);
   return {
     lines,

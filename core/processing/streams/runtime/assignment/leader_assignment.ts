@@ -11,7 +11,7 @@ import {
 import type { MemberShare, StreamsMember } from "./member_shares.ts";
 
 /** The group's leader has no work for its members, and says why. */
-export class RefusedWork extends Error {
+export class AssignmentRejectedError extends Error {
   override readonly name = "RefusedWork";
   /** True if an instance has asked all others to stop. */
   readonly isShutdown: boolean;
@@ -49,7 +49,7 @@ function versionsOf(
   };
 }
 
-export function toldTo(
+export function assignmentFor(
   members: readonly StreamsMember[],
   shares: ReadonlyMap<string, MemberShare>,
   { probingMs, ...hosts }:
@@ -78,11 +78,11 @@ export function toldTo(
 }
 
 /** Tells all members why there is no work for them. */
-export function refusal(
+export function rejection(
   members: readonly StreamsMember[],
   errorCode: number,
 ): AssignmentPlan {
-  const told = encodeTaskAssignment({
+  const assignment = encodeTaskAssignment({
     ...versionsOf(members),
     active: [],
     standby: new Map(),
@@ -94,6 +94,6 @@ export function refusal(
   const ids = members.map(({ member }) => member.memberId);
   return {
     partitions: new Map(ids.map((id) => [id, []])),
-    userData: new Map(ids.map((id) => [id, told])),
+    userData: new Map(ids.map((id) => [id, assignment])),
   };
 }

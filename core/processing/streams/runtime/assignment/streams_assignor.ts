@@ -25,7 +25,11 @@ import {
   type TaskAssignment,
 } from "./group_messages.ts";
 import { ensureTopics, policyProblems } from "../internal_topics.ts";
-import { refusal, RefusedWork, toldTo } from "./leader_assignment.ts";
+import {
+  assignmentFor,
+  AssignmentRejectedError,
+  rejection,
+} from "./leader_assignment.ts";
 import {
   comparePlaces,
   shareOut,
@@ -110,7 +114,7 @@ export class StreamsAssignor implements GroupAssignor {
     }));
     const { shutdown } = AssignmentError;
     if (members.some(({ info }) => info.errorCode === shutdown)) {
-      return refusal(members, shutdown);
+      return rejection(members, shutdown);
     }
     this.#problem = null;
     try {
@@ -119,7 +123,7 @@ export class StreamsAssignor implements GroupAssignor {
       this.#problem = error as Error;
       const isMissing = error instanceof TopicsError &&
         error.missing.length > 0;
-      return refusal(
+      return rejection(
         members,
         isMissing ? AssignmentError.missingTopics : AssignmentError.failed,
       );
@@ -128,29 +132,29 @@ export class StreamsAssignor implements GroupAssignor {
 
   onAssignment({ partitions, userData }: GivenAssignment): void {
     if (userData === null) return;
-    const told = decodeTaskAssignment(userData);
-    if (told.errorCode !== AssignmentError.none) {
+    const assignment = decodeTaskAssignment(userData);
+    if (assignment.errorCode !== AssignmentError.none) {
       return this.#parts.onProblem(
-        this.#problem ?? new RefusedWork(told.errorCode),
+        this.#problem ?? new AssignmentRejectedError(assignment.errorCode),
       );
     }
     // All speak the lowest version that is there, and the highest that all know.
-    const version = Math.min(told.commonVersion, GROUP_VERSION_MAX);
+    const version = Math.min(assignment.commonVersion, GROUP_VERSION_MAX);
     const isOtherVersion = version !== this.#version;
     this.#version = version;
     const places = [...partitions].sort(comparePlaces);
     const active = new Map<TaskName, Place[]>();
     places.forEach((place, index) => {
-      const task = told.active[index];
+      const task = assignment.active[index];
       const list = active.get(task);
       if (list === undefined) active.set(task, [place]);
       else list.push(place);
     });
     this.#parts.onWork({
       active,
-      standby: told.standby,
-      hosts: told.hosts,
-      nextRebalanceMs: isOtherVersion ? 0 : told.nextRebalanceMs,
+      standby: assignment.standby,
+      hosts: assignment.hosts,
+      nextRebalanceMs: isOtherVersion ? 0 : assignment.nextRebalanceMs,
     });
   }
 
@@ -197,7 +201,7 @@ export class StreamsAssignor implements GroupAssignor {
       partitions: new Map(
         [...shares].map(([id, { partitions }]) => [id, [...partitions]]),
       ),
-      userData: toldTo(members, shares, {
+      userData: assignmentFor(members, shares, {
         ...hostsOf(parties, placement, work),
         probingMs,
       }),

@@ -44,10 +44,10 @@ import {
   epochStart,
   Handover,
   initLimitMs,
+  RoleEnd,
+  type RoleOptions,
   syncLimitMs,
-  TermEnd,
-  type TermOptions,
-} from "./term.ts";
+} from "./role.ts";
 
 const NO_ZXID = -1n;
 
@@ -58,10 +58,10 @@ interface Proposed {
 }
 
 /** Follows or observes one leader for one epoch. */
-export class LearnerTerm implements Replica {
+export class LearnerRole implements Replica {
   readonly role: "follower" | "observer";
   readonly serverId: number;
-  readonly #options: TermOptions;
+  readonly #options: RoleOptions;
   readonly #leader: Member;
   readonly #patienceMs: number;
   readonly #own = new OwnRequests();
@@ -86,7 +86,7 @@ export class LearnerTerm implements Replica {
   #cancelWatch: () => void = () => {};
 
   /** @param patienceMs How long the leader may take to listen. */
-  constructor(options: TermOptions, leader: Member, patienceMs: number) {
+  constructor(options: RoleOptions, leader: Member, patienceMs: number) {
     this.#options = options;
     this.#leader = leader;
     this.#patienceMs = patienceMs;
@@ -108,7 +108,7 @@ export class LearnerTerm implements Replica {
   /**
    * Follows until that is over.
    *
-   * @throws {TermEnd} If the leader, or this server, cannot go on.
+   * @throws {RoleEnd} If the leader, or this server, cannot go on.
    * @throws {HostError} If the leader is out of reach, or the own disk has failed.
    * @throws {DecodeError} If the leader sends what makes no sense.
    */
@@ -127,7 +127,7 @@ export class LearnerTerm implements Replica {
         }),
       );
       this.#stream = stream;
-      if (this.#isEnded) throw new TermEnd("the server is stopping");
+      if (this.#isEnded) throw new RoleEnd("the server is stopping");
       const epoch = await this.#register(stream);
       await this.#getInStep(stream, epoch);
       this.#serve(epoch);
@@ -142,7 +142,7 @@ export class LearnerTerm implements Replica {
   }
 
   /** Ends the term. */
-  stop(reason: unknown = new TermEnd("the server is stopping")): void {
+  stop(reason: unknown = new RoleEnd("the server is stopping")): void {
     this.#failure ??= reason;
     this.#isEnded = true;
     this.#stream?.close();
@@ -206,7 +206,7 @@ export class LearnerTerm implements Replica {
     }
     const epoch = info.zxid >> 32n;
     if (epoch < epochs.accepted) {
-      throw new TermEnd(
+      throw new RoleEnd(
         `server ${this.#leader.id} leads in epoch ${epoch}, but epoch ${epochs.accepted} is promised to another`,
       );
     }
@@ -263,9 +263,9 @@ export class LearnerTerm implements Replica {
   }
 
   #tellStep({ type, zxid }: QuorumPacket): void {
-    const { trace, store } = this.#options;
+    const { logger, store } = this.#options;
     const name = Object.entries(PacketType).find(([, each]) => each === type);
-    trace(
+    logger(
       `Synchronizing with server ${this.#leader.id}: ` +
         `${name?.[0].toUpperCase()} at 0x${zxid.toString(16)}, having ` +
         `0x${store.lastLoggedZxid.toString(16)}`,
@@ -315,7 +315,7 @@ export class LearnerTerm implements Replica {
         return this.#activate(proposal.context.zxid, value);
       }
       case PacketType.ping:
-        return this.#answerPing(packet);
+        return this.#replyToPing(packet);
       case PacketType.sync:
         return this.#synced();
       case PacketType.revalidate: {
@@ -336,7 +336,7 @@ export class LearnerTerm implements Replica {
       (zxid >> 32n) > (this.#proposedZxid >> 32n);
     const isNext = isFirst || zxid === this.#proposedZxid + 1n;
     if (!isNext) {
-      throw new TermEnd(
+      throw new RoleEnd(
         `the leader proposes 0x${zxid.toString(16)} after 0x${
           this.#proposedZxid.toString(16)
         }`,
@@ -364,7 +364,7 @@ export class LearnerTerm implements Replica {
   #commit(zxid: bigint): void {
     const next = this.#proposed.at(this.#committedCount);
     if (next?.proposal.context.zxid !== zxid) {
-      throw new TermEnd(
+      throw new RoleEnd(
         `the leader commits 0x${
           zxid.toString(16)
         }, which is not the next that it proposed`,
@@ -405,7 +405,7 @@ export class LearnerTerm implements Replica {
     const stays = after?.type === "participant" &&
       before?.host === after.quorum.host && before.port === after.quorum.port;
     if (stays && !this.#hasOtherRole()) return;
-    throw new TermEnd("the ensemble's membership has changed");
+    throw new RoleEnd("the ensemble's membership has changed");
   }
 
   #hasOtherRole(): boolean {
@@ -450,7 +450,7 @@ export class LearnerTerm implements Replica {
     else this.#afterApplied.push({ zxid, run });
   }
 
-  #answerPing({ zxid }: QuorumPacket): void {
+  #replyToPing({ zxid }: QuorumPacket): void {
     this.#stream?.send(PacketType.ping, zxid, encodeSessions(this.#touched));
     this.#touched.clear();
   }
@@ -478,7 +478,7 @@ export class LearnerTerm implements Replica {
       const silentMs = clock.monotonicMs() - this.#heardMs;
       if (silentMs >= limitMs) {
         return this.stop(
-          new TermEnd(
+          new RoleEnd(
             `server ${this.#leader.id}, the leader, has been silent for ${
               Math.round(silentMs)
             } ms`,

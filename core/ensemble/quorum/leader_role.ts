@@ -59,18 +59,18 @@ import {
   Handover,
   initLimitMs,
   repeatEvery,
+  RoleEnd,
+  type RoleOptions,
   syncLimitMs,
-  TermEnd,
-  type TermOptions,
-} from "./term.ts";
+} from "./role.ts";
 import { admitServer } from "./quorum_login.ts";
-import { WARN } from "../../platform/base/trace.ts";
+import { WARN } from "../../platform/base/logger.ts";
 
 /** Leads the ensemble for one epoch. */
-export class LeaderTerm implements Replica {
+export class LeaderRole implements Replica {
   readonly role = "leader";
   readonly serverId: number;
-  readonly #options: TermOptions;
+  readonly #options: RoleOptions;
   readonly #links = new Map<number, LearnerLink>();
   /** The latest link of each server that has synchronized in this term, open or not. */
   readonly #learners = new Map<number, LearnerLink>();
@@ -93,7 +93,7 @@ export class LeaderTerm implements Replica {
   #stops: (() => void)[] = [];
   #isEnded = false;
 
-  constructor(options: TermOptions) {
+  constructor(options: RoleOptions) {
     this.#options = options;
     this.serverId = options.selfId;
     const { configs, epochs, store } = options;
@@ -131,7 +131,7 @@ export class LeaderTerm implements Replica {
   /**
    * Leads until that is over.
    *
-   * @throws {TermEnd} If it cannot go on as leader.
+   * @throws {RoleEnd} If it cannot go on as leader.
    * @throws {HostError} If the own disk or port has failed.
    */
   async run(): Promise<never> {
@@ -140,7 +140,7 @@ export class LeaderTerm implements Replica {
       await this.#listen();
       this.#stops.push(host.clock.after(initLimitMs(timing), () => {
         if (this.#founding.isEstablished) return;
-        this.stop(new TermEnd("too few followers connected in time"));
+        this.stop(new RoleEnd("too few followers connected in time"));
       }));
       const founding = this.#founding;
       founding.promise(selfId, epochs.accepted);
@@ -166,18 +166,18 @@ export class LeaderTerm implements Replica {
       this.#listener?.close();
       for (const link of this.#links.values()) link.close();
       host.clock.after(0, () => {
-        this.#founding.refuse(null);
-        this.#started.refuse(null);
+        this.#founding.reject(null);
+        this.#started.reject(null);
       });
     }
   }
 
   /** Ends the term. */
-  stop(reason: unknown = new TermEnd("the server is stopping")): void {
+  stop(reason: unknown = new RoleEnd("the server is stopping")): void {
     this.#isEnded = true;
-    this.#founding.refuse(reason);
-    this.#started.refuse(reason);
-    this.#ended.refuse(reason);
+    this.#founding.reject(reason);
+    this.#started.reject(reason);
+    this.#ended.reject(reason);
   }
 
   /** Applies what is durable here, committed or not: it is this server's history. */
@@ -210,7 +210,7 @@ export class LeaderTerm implements Replica {
   }
 
   async #listen(): Promise<void> {
-    const { host, configs, listensOnAll, trace } = this.#options;
+    const { host, configs, listensOnAll, logger } = this.#options;
     const own = configs.self.quorum;
     this.#address = own;
     const address = { host: listensOnAll ? "" : own.host, port: own.port };
@@ -218,14 +218,14 @@ export class LeaderTerm implements Replica {
       admitServer(io, this.#options).then(
         (admitted) => this.#isEnded ? io.close() : this.#attend(admitted),
         ({ message }) =>
-          trace(`Refused ${io.peer} on the quorum port: ${message}`, WARN),
+          logger(`Refused ${io.peer} on the quorum port: ${message}`, WARN),
       ).catch((error) => this.stop(error));
     });
   }
 
   /** Serves one learner for as long as it stays. */
   async #attend(io: Connection): Promise<void> {
-    const { trace, host, timing, configs } = this.#options;
+    const { logger, host, timing, configs } = this.#options;
     const stream = new PacketStream(io);
     const cancel = host.clock.after(initLimitMs(timing), () => stream.close());
     let link: LearnerLink | null = null;
@@ -235,7 +235,7 @@ export class LeaderTerm implements Replica {
       const { serverId } = learner;
       const problem = problemOf(learner, info.type, configs, this.serverId);
       if (problem !== null) {
-        trace(`Refused ${stream.peer} on the quorum port: ${problem}`, WARN);
+        logger(`Refused ${stream.peer} on the quorum port: ${problem}`, WARN);
         return;
       }
       const isFollower = info.type === PacketType.followerInfo;
@@ -254,7 +254,7 @@ export class LeaderTerm implements Replica {
     } catch (error) {
       if (this.#isEnded) return;
       const reason = error instanceof Error ? error.message : String(error);
-      trace(
+      logger(
         link === null
           ? `Dropped ${stream.peer} on the quorum port: ${reason}`
           : `Server ${link.id} disconnected: ${reason}`,
@@ -274,9 +274,9 @@ export class LeaderTerm implements Replica {
   async #hear(link: LearnerLink): Promise<QuorumPacket> {
     const packet = await link.receive();
     // What was read ahead comes too late, once the term is over.
-    if (this.#isEnded) throw new TermEnd("this server is no longer the leader");
+    if (this.#isEnded) throw new RoleEnd("this server is no longer the leader");
     if (this.#links.get(link.id) !== link) {
-      throw new TermEnd("it has reconnected");
+      throw new RoleEnd("it has reconnected");
     }
     link.heardMs = this.#options.host.clock.monotonicMs();
     return packet;
@@ -347,8 +347,8 @@ export class LeaderTerm implements Replica {
 
   /** Commits no more. Its followers leave by themselves once they have heard of it. */
   #giveUpTo(leader: number): void {
-    const { trace, timing } = this.#options;
-    trace(`Handing leadership over to server ${leader}`);
+    const { logger, timing } = this.#options;
+    logger(`Handing leadership over to server ${leader}`);
     this.#successor = leader;
     this.#stops.push(
       this.#options.host.clock.after(timing.tickMs, () => this.#handOver()),
@@ -388,7 +388,7 @@ export class LeaderTerm implements Replica {
       epoch: {
         lastCounter: this.#options.lastCounter,
         exhausted: () =>
-          this.stop(new TermEnd("the epoch's zxids are exhausted")),
+          this.stop(new RoleEnd("the epoch's zxids are exhausted")),
       },
     });
     this.#stops.push(goneByThemselves({
@@ -555,7 +555,7 @@ export class LeaderTerm implements Replica {
     }
     this.#ping();
     if (!configs.isQuorum(heard) && this.#successor === null) {
-      this.stop(new TermEnd("too few servers follow"));
+      this.stop(new RoleEnd("too few servers follow"));
     }
   }
 }

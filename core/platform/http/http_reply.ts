@@ -6,7 +6,7 @@ import { concatBytes, encodeUtf8 } from "../base/bytes.ts";
 
 export type HttpPiece = string | Uint8Array;
 
-export interface HttpAnswer {
+export interface HttpReply {
   readonly status: number;
   readonly type: string;
   /** Further lines of the head. Nothing is cached unless they name `Cache-Control`. */
@@ -19,18 +19,18 @@ export interface HttpAnswer {
 }
 
 /** Thrown if a request is rejected. The message becomes the response. */
-export class HttpRefusal extends Error {
-  override readonly name = "HttpRefusal";
+export class HttpStatusError extends Error {
+  override readonly name = "HttpStatusError";
   constructor(
     readonly status: number,
     message: string,
-    readonly headers: HttpAnswer["headers"] = {},
+    readonly headers: HttpReply["headers"] = {},
   ) {
     super(message);
   }
 
-  get answer(): HttpAnswer {
-    return { ...plainAnswer(this.status, this.message), headers: this.headers };
+  get reply(): HttpReply {
+    return { ...plainReply(this.status, this.message), headers: this.headers };
   }
 }
 
@@ -54,16 +54,16 @@ const REASONS: { readonly [status: number]: string } = {
 const LINE_END = Uint8Array.of(13, 10);
 
 /** A response of one line. */
-export function plainAnswer(status: number, text: string): HttpAnswer {
+export function plainReply(status: number, text: string): HttpReply {
   return { status, type: "text/plain;charset=utf-8", body: `${text}\n` };
 }
 
-export function jsonAnswer(status: number, value: unknown): HttpAnswer {
+export function jsonReply(status: number, value: unknown): HttpReply {
   return { status, type: "application/json", body: JSON.stringify(value) };
 }
 
 /** How a client wants its response. */
-export interface AnswerForm {
+export interface ResponseFormat {
   /** False for HEAD. */
   readonly hasBody: boolean;
   /** False for HTTP/1.0, where the connection's end is that of the body. */
@@ -71,18 +71,18 @@ export interface AnswerForm {
 }
 
 /** What is sent of a response, write by write. */
-export async function* answerBytes(
-  answer: HttpAnswer,
-  { hasBody, knowsChunks }: AnswerForm,
+export async function* replyBytes(
+  reply: HttpReply,
+  { hasBody, knowsChunks }: ResponseFormat,
 ): AsyncGenerator<Uint8Array> {
-  const { body } = answer;
+  const { body } = reply;
   if (typeof body === "string" || body instanceof Uint8Array) {
     const bytes = bytesOf(body);
-    yield headOf(answer, { "Content-Length": `${bytes.length}` });
+    yield headOf(reply, { "Content-Length": `${bytes.length}` });
     if (hasBody && bytes.length > 0) yield bytes;
     return;
   }
-  yield headOf(answer, knowsChunks ? { "Transfer-Encoding": "chunked" } : {});
+  yield headOf(reply, knowsChunks ? { "Transfer-Encoding": "chunked" } : {});
   if (!hasBody) return;
   for await (const piece of body) {
     if (piece.length === 0) continue;
@@ -92,8 +92,8 @@ export async function* answerBytes(
 }
 
 function headOf(
-  { status, type, headers }: HttpAnswer,
-  size: HttpAnswer["headers"],
+  { status, type, headers }: HttpReply,
+  size: HttpReply["headers"],
 ): Uint8Array {
   const lines = Object.entries({
     "Content-Type": type,

@@ -14,7 +14,7 @@ export interface LineFacts {
 }
 
 /** Diagnostics, one line each; `commands/` decides where they go. */
-export type Trace = (line: string, facts?: LineFacts) => void;
+export type Logger = (line: string, facts?: LineFacts) => void;
 
 /** An operator has to act. */
 export const ERROR: LineFacts = { level: "error" };

@@ -8,7 +8,7 @@ import { OpCode } from "../../platform/wire/zookeeper/records.ts";
 import { ZnodeStore } from "../storage/znode_store.ts";
 import { Configurations } from "./configurations.ts";
 import { Epochs } from "./epochs.ts";
-import { LeaderTerm } from "./leader_term.ts";
+import { LeaderRole } from "./leader_role.ts";
 import {
   encodeInt,
   encodeLearnerInfo,
@@ -42,7 +42,7 @@ async function follow(
 }
 
 interface Leading {
-  readonly term: LeaderTerm;
+  readonly role: LeaderRole;
   /** The connection of server 1, which follows. */
   readonly first: PacketStream;
   readonly connect: (index: number) => Promise<PacketStream>;
@@ -70,7 +70,7 @@ async function withLeader(
     const { host } = sims[2];
     const store = await ZnodeStore.open(host, "/data", { historyCount: 10 });
     const serving = Promise.withResolvers<void>();
-    const term = new LeaderTerm({
+    const role = new LeaderRole({
       host,
       selfId: 3,
       configs: new Configurations({ selfId: 3, active: CONFIG }),
@@ -82,9 +82,9 @@ async function withLeader(
       listensOnAll: false,
       containerCheckMs: 60_000,
       serving: () => serving.resolve(),
-      trace: () => {},
+      logger: () => {},
     });
-    const ended = term.run().catch(() => {});
+    const ended = role.run().catch(() => {});
     await sleep(host.clock, 10);
     const connect = async (index: number) =>
       new PacketStream(
@@ -97,17 +97,17 @@ async function withLeader(
     await follow(first, 1);
     first.send(PacketType.ack, EPOCH_ONE);
     await serving.promise;
-    await test({ term, first, connect, wait: (ms) => sleep(host.clock, ms) });
-    term.stop();
+    await test({ role, first, connect, wait: (ms) => sleep(host.clock, ms) });
+    role.stop();
     await ended;
     await store.close();
   });
 }
 
 Deno.test("a new follower gets outstanding proposals after NEWLEADER", () =>
-  withLeader(async ({ term, connect }) => {
+  withLeader(async ({ role, connect }) => {
     // Only the leader has it, so it is not committed.
-    term.submit(NEW_SESSION, () => {});
+    role.submit(NEW_SESSION, () => {});
     const second = await connect(1);
     deepEqual(await follow(second, 2), [
       PacketType.leaderInfo,
@@ -119,7 +119,7 @@ Deno.test("a new follower gets outstanding proposals after NEWLEADER", () =>
   }));
 
 Deno.test("a sync waits for a quorum's response to a ping that was sent after it", () =>
-  withLeader(async ({ term, first, wait }) => {
+  withLeader(async ({ role, first, wait }) => {
     const done: string[] = [];
     const respond = async () => {
       while ((await first.receive()).type !== PacketType.ping);
@@ -128,7 +128,7 @@ Deno.test("a sync waits for a quorum's response to a ping that was sent after it
     };
     // The periodic ping is in flight when the sync arrives.
     await wait(1100);
-    term.sync({ ...NEW_SESSION, opCode: OpCode.sync }, () => done.push("sync"));
+    role.sync({ ...NEW_SESSION, opCode: OpCode.sync }, () => done.push("sync"));
     await respond();
     deepEqual(done, []);
     await respond();
@@ -136,10 +136,10 @@ Deno.test("a sync waits for a quorum's response to a ping that was sent after it
   }));
 
 Deno.test("a sync completes before a later write, whose quorum confirms the leader", () =>
-  withLeader(async ({ term, first, wait }) => {
+  withLeader(async ({ role, first, wait }) => {
     const done: string[] = [];
-    term.sync({ ...NEW_SESSION, opCode: OpCode.sync }, () => done.push("sync"));
-    term.submit(NEW_SESSION, () => done.push("write"));
+    role.sync({ ...NEW_SESSION, opCode: OpCode.sync }, () => done.push("sync"));
+    role.submit(NEW_SESSION, () => done.push("write"));
     await wait(50);
     deepEqual(done, []);
     first.send(PacketType.ack, EPOCH_ONE + 1n);

@@ -14,7 +14,7 @@ CREATE SOURCE STREAM fixed (id INT KEY, n INT) WITH (kafka_topic='f', value_form
 CREATE STREAM made AS SELECT * FROM s;
 `;
 
-const REFUSALS: {
+const REJECTIONS: {
   readonly [cause: string]: readonly (readonly [string, RegExp])[];
 } = {
   "names that are not there": [
@@ -177,7 +177,7 @@ const REFUSALS: {
   ],
 };
 
-for (const [cause, cases] of Object.entries(REFUSALS)) {
+for (const [cause, cases] of Object.entries(REJECTIONS)) {
   Deno.test(`refused: ${cause}`, () => {
     for (const [statement, message] of cases) {
       const session = new SqlSession().run(MADE);

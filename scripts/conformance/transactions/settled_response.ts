@@ -22,11 +22,13 @@ export function nameOf(code: number): ErrorName {
 /** Asks until the answer is one that stays. */
 export async function settled<T>(
   send: () => Promise<T>,
-  codeOf: (answer: T) => number,
+  codeOf: (response: T) => number,
 ): Promise<T> {
   for (let tries = 0;; tries++) {
-    const answer = await send();
-    if (!NOT_YET.has(nameOf(codeOf(answer))) || tries === TRIES) return answer;
+    const response = await send();
+    if (!NOT_YET.has(nameOf(codeOf(response))) || tries === TRIES) {
+      return response;
+    }
     await new Promise((done) => setTimeout(done, 20));
   }
 }

@@ -7,7 +7,7 @@ import type { ZnodeStore } from "../storage/znode_store.ts";
 import type { Epochs } from "./epochs.ts";
 import type { Configurations } from "./configurations.ts";
 import type { QuorumLoginOptions } from "./quorum_login.ts";
-import { type Trace } from "../../platform/base/trace.ts";
+import { type Logger } from "../../platform/base/logger.ts";
 
 /** How long servers wait for each other. */
 export interface QuorumTiming {
@@ -19,7 +19,7 @@ export interface QuorumTiming {
 }
 
 /** What a term is given. */
-export interface TermOptions extends QuorumLoginOptions {
+export interface RoleOptions extends QuorumLoginOptions {
   readonly selfId: number;
   readonly configs: Configurations;
   /** Whether this server has no say in the leader's epoch: it may have lost a history. */
@@ -42,16 +42,16 @@ export interface TermOptions extends QuorumLoginOptions {
   readonly isAloneEnough?: boolean;
   /** The replica serves clients from now on, until the term ends. */
   readonly serving: (replica: Replica, epoch: bigint) => void;
-  readonly trace: Trace;
+  readonly logger: Logger;
 }
 
 /** Ends a term: what is wrong with it, for the one who looks after the server. */
-export class TermEnd extends Error {
-  override readonly name = "TermEnd";
+export class RoleEnd extends Error {
+  override readonly name = "RoleEnd";
 }
 
 /** Ends a term because another server leads now, by agreement: no election is needed. */
-export class Handover extends TermEnd {
+export class Handover extends RoleEnd {
   constructor(readonly leaderId: number, reason: string) {
     super(reason);
   }
