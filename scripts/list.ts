@@ -5,7 +5,7 @@
 // `usage:`. What it is for is the header's first sentence.
 
 /** A script that is there to be run. */
-export interface Command {
+interface Command {
   /** From the project's root. */
   readonly path: string;
   /** What it is for. */

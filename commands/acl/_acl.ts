@@ -58,7 +58,7 @@ export const WHO_ARGUMENT = {
   doc: "A user name, or '*' for all users",
 } as const;
 
-export interface Resource {
+interface Resource {
   readonly type: ResourceType;
   readonly name: string;
 }

@@ -17,7 +17,7 @@ export const dryRunFlag = {
   },
 } as const;
 
-export interface PlanFlags {
+interface PlanFlags {
   readonly rate: number | null;
   readonly concurrency: number | undefined;
   readonly detach: boolean;

@@ -39,7 +39,7 @@ const OWN_KEYS: readonly string[] = [
   ...["listeners", "advertised.listeners"],
 ];
 
-export function brokerFile(directory: string, id: number): string {
+function brokerFile(directory: string, id: number): string {
   return `${directory}/broker-${id}/server.properties`;
 }
 

@@ -33,7 +33,7 @@ const FORMER_MS = 30_000;
 const WORD_AFTER_MS = 1000;
 const LOOK_EVERY_MS = 20;
 
-export interface WantedCluster extends LocalCluster {
+interface WantedCluster extends LocalCluster {
   /** As many as there are, or as the number of brokers suggests, if omitted. */
   readonly coordinatorCount: number | undefined;
   /** Of the first broker's console; the others have the next ones. */

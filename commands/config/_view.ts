@@ -94,7 +94,7 @@ export async function configView(
 }
 
 /** A key as it would be if only the sources from `source` on spoke. */
-export function below(
+function below(
   { synonyms, isSensitive }: KeyState,
   source: number,
 ): KeyState {

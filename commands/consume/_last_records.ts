@@ -16,7 +16,7 @@ import {
   requireComplete,
 } from "../../core/tools/admin/incomplete_read.ts";
 
-export interface LastRecordsRequest {
+interface LastRecordsRequest {
   readonly admin: Admin;
   readonly partitions: readonly TopicPartition[];
   readonly count: number;

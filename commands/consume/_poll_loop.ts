@@ -24,7 +24,7 @@ import type { TopicPartition } from "../../core/client/metadata.ts";
 import { sleep } from "../../core/platform/host/host.ts";
 import { exitCodeOfRead } from "./_partial_result.ts";
 
-export interface ReadingLoop {
+interface ReadingLoop {
   readonly consumer: Consumer;
   readonly readings: readonly Reading[];
   /** The partitions that were skipped because they had no leader. */

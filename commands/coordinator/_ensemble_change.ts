@@ -47,7 +47,7 @@ export const changeFlags = {
   ...outputFlags,
 } as const satisfies FlagRows;
 
-export interface ChangeFlags extends ServersFlags {
+interface ChangeFlags extends ServersFlags {
   readonly static: boolean;
   readonly execute: boolean;
   readonly auth: string | undefined;

@@ -10,10 +10,10 @@ import { run } from "../../core/tools/cli/run.ts";
 import { HostError } from "../../core/platform/host/host.ts";
 import { readWhole, writeFileUnsynced } from "../../core/log/replace_file.ts";
 
-export type ServerKind = "broker" | "coordinator";
+type ServerKind = "broker" | "coordinator";
 
 /** A running server that a script has started. */
-export interface StartedServer {
+interface StartedServer {
   readonly pid: number;
   /** What the start script recorded, such as its configuration file. */
   readonly labels: Readonly<Record<string, string>>;

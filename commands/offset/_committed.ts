@@ -16,7 +16,7 @@ import {
   groupPositions,
 } from "../../core/tools/admin/group_positions.ts";
 
-export type GroupCommitted =
+type GroupCommitted =
   & Omit<GroupPosition, "offset" | "wideOffset">
   & { readonly group: string; readonly offset: Int64 };
 

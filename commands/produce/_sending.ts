@@ -16,7 +16,7 @@ import type { Committing } from "./_transactions.ts";
 import type { RecordSource } from "./_record_source.ts";
 import { SentRecords } from "./_sent_records.ts";
 
-export interface SendingOptions {
+interface SendingOptions {
   readonly topic: string;
   readonly partition: number | undefined;
   readonly key: Uint8Array | undefined;

@@ -32,7 +32,7 @@ import { incompleteRead } from "../../core/tools/admin/incomplete_read.ts";
 
 const COUNT_HEADER = "kq.redrive.count";
 
-export interface RedriveOptions {
+interface RedriveOptions {
   readonly consumer: Consumer;
   readonly originals: Originals;
   /** `null` in a dry run. */

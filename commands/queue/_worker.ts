@@ -24,7 +24,7 @@ const CANNOT_RUN_CODES = [126, 127];
 /** Linux limits one variable to 128 KiB. */
 const VARIABLE_MAX_CHARS = 32_000;
 
-export interface WorkerOptions {
+interface WorkerOptions {
   readonly concurrency: number;
   readonly rejectCodes: readonly number[];
   readonly jobTimeoutMs: number | null;

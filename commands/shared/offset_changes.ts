@@ -50,7 +50,7 @@ export const changeFlags = {
   },
 } as const;
 
-export interface ChangeFlags {
+interface ChangeFlags {
   readonly execute: boolean;
   readonly "dry-run": boolean;
   readonly live: boolean;

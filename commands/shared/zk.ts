@@ -48,7 +48,7 @@ export const zkFlags = {
   ...zkTlsFlags,
 } as const satisfies FlagRows;
 
-export interface ZkFlags extends ZkTlsFlags {
+interface ZkFlags extends ZkTlsFlags {
   readonly zookeeper: string | undefined;
   readonly auth: string | undefined;
   readonly timeout: number | undefined;

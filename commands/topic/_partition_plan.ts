@@ -14,7 +14,7 @@ export interface PartitionRates {
 }
 
 /** What is known of the cluster that is to hold the topic. */
-export interface PlannedCluster {
+interface PlannedCluster {
   readonly brokerCount: number;
   /** Replicas that there are now on the broker that has most. */
   readonly replicasPerBroker: number;

@@ -18,7 +18,7 @@ import {
 import { requireComplete } from "../../core/tools/admin/incomplete_read.ts";
 
 /** How much is measured at most, each way. */
-export interface MeasureLimits {
+interface MeasureLimits {
   readonly timeMs: number;
   readonly sizeBytes: number;
   readonly recordBytes: number;

@@ -5,7 +5,7 @@ import type { Admin } from "../../core/client/admin.ts";
 import { REPLICAS_PER_BROKER_MAX } from "./_partition_plan.ts";
 
 /** How replicas lie on a cluster now. */
-export interface ReplicaCounts {
+interface ReplicaCounts {
   readonly brokerCount: number;
   /** Mean of all brokers, rounded up. */
   readonly perBroker: number;

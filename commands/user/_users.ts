@@ -68,13 +68,13 @@ export const passwordFlags = {
   },
 } as const satisfies FlagRows;
 
-export interface UserFlags extends ConnectionFlags, ZkTlsFlags {
+interface UserFlags extends ConnectionFlags, ZkTlsFlags {
   readonly zookeeper: string | undefined;
   readonly data: string | undefined;
 }
 
 /** What can be done with them, wherever they are. */
-export interface Users {
+interface Users {
   list(): Promise<ScramUser[]>;
   setPasswords(passwords: readonly UserPassword[]): Promise<ItemResult[]>;
   delete(users: readonly ScramUser[]): Promise<ItemResult[]>;
@@ -165,7 +165,7 @@ export function credentialsOf(
 
 const MADE_BYTES = 24;
 
-export interface NewPassword {
+interface NewPassword {
   readonly password: Secret;
   /** What is printed of it: one that was given is known already. */
   readonly shown: { readonly password?: string };

@@ -75,7 +75,7 @@ export function restartSteps(
 }
 
 /** The members of an ensemble as its servers say. @throws {PlanRejectedError} */
-export function membersOf(status: EnsembleStatus): QuorumConfig {
+function membersOf(status: EnsembleStatus): QuorumConfig {
   requireQuorum(status);
   let newest: QuorumConfig | null = null;
   for (const { members } of status.servers) {
@@ -105,7 +105,7 @@ function requireQuorum({ hasQuorum }: EnsembleStatus): void {
 }
 
 /** A change of members, one server at a time. */
-export interface MemberPlan {
+interface MemberPlan {
   readonly before: QuorumConfig;
   readonly after: QuorumConfig;
   readonly steps: readonly PlanStep[];

@@ -15,7 +15,7 @@ import { GROUP_BYTES_MAX } from "./storage/recovery.ts";
 import { encodeEntry, TxnLogFile } from "./storage/txn_log.ts";
 
 /** A transaction as bytes. */
-export interface Payload {
+interface Payload {
   readonly zxid: bigint;
   /** With its header; must not change any more. */
   readonly bytes: Uint8Array;

@@ -14,7 +14,7 @@ import type { Txn, TxnContext } from "./tree/txn.ts";
 import { decodeWrite } from "./tree/write_request.ts";
 import type { ZnodeTree } from "./tree/znode_tree.ts";
 
-export interface RequestOrderOptions {
+interface RequestOrderOptions {
   readonly clock: Clock;
   readonly tree: ZnodeTree;
   readonly tickMs: number;

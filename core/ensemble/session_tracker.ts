@@ -14,7 +14,7 @@ interface TrackedSession {
   deadlineMs: number;
 }
 
-export interface SessionTrackerOptions {
+interface SessionTrackerOptions {
   readonly clock: Clock;
   /** How often it looks; sessions end up to so much later. */
   readonly tickMs: number;

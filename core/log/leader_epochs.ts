@@ -17,7 +17,7 @@ import { CorruptFileError } from "./corrupt_file_error.ts";
 /** No epoch is known. */
 export const NO_EPOCH = -1;
 /** No offset is known. */
-export const NO_OFFSET = -1;
+const NO_OFFSET = -1;
 
 export interface LeaderEpoch {
   readonly epoch: number;

@@ -16,7 +16,7 @@ import type { Segment } from "./segment/segment.ts";
 import type { SegmentList } from "./segment/segment_list.ts";
 
 /** The log, as far as it must be known here. */
-export interface Flushable {
+interface Flushable {
   readonly segments: SegmentList;
   /** Segments that left the log, and that a crash may bring back as they are on the disk. */
   leaving(): readonly Segment[];
@@ -32,7 +32,7 @@ export interface Flushable {
   syncMetadata(): Promise<boolean>;
 }
 
-export interface FlusherOptions {
+interface FlusherOptions {
   readonly disk: Disk;
   readonly clock: Clock;
   readonly place: Place;

@@ -14,7 +14,7 @@ import { prefetchRead } from "./segment/segment_prefetch.ts";
 import type { AbortedTransaction } from "./index/transaction_index.ts";
 
 /** A read whose offset is known to be in the log. */
-export interface LogReadRequest extends ReadOptions {
+interface LogReadRequest extends ReadOptions {
   readonly offset: number;
   readonly logEndOffset: number;
   readonly directory: LogDirectoryState;

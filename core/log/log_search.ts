@@ -123,7 +123,7 @@ export function findMaxTimestamp(
 }
 
 /** The records of a batch of any format. */
-export function recordsOf(
+function recordsOf(
   scan: BatchScan,
   batch: BatchSummary,
 ): readonly Record[] {

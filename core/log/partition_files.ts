@@ -11,7 +11,7 @@ const FOLDER = /^([A-Za-z0-9._-]{1,249})-(0|[1-9]\d{0,9})$/;
 const NAME_MAX = 255;
 
 export const DELETE_SUFFIX = "-delete";
-export const FUTURE_SUFFIX = "-future";
+const FUTURE_SUFFIX = "-future";
 const STRAY_SUFFIX = "-stray";
 
 /** A partition, by its topic's name. */

@@ -14,7 +14,7 @@ import { CorruptFileError } from "./corrupt_file_error.ts";
 export const PARTITION_METADATA = "partition.metadata";
 
 /** The id that stands for none, as text. */
-export const NO_TOPIC_ID = "AAAAAAAAAAAAAAAAAAAAAA";
+const NO_TOPIC_ID = "AAAAAAAAAAAAAAAAAAAAAA";
 
 /** @param topicId Base64url, 22 characters. */
 export function formatPartitionMetadata(topicId: string): Uint8Array {

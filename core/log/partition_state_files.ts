@@ -23,7 +23,7 @@ export const LEADER_EPOCH_CHECKPOINT = "leader-epoch-checkpoint";
 const NO_REVISION = -1;
 
 /** What the two files hold when a log is opened. */
-export interface PartitionState {
+interface PartitionState {
   readonly epochs: LeaderEpochs;
   /** What the file of the epochs holds; `null` if there is no valid file. */
   readonly savedEpochs: readonly LeaderEpoch[] | null;

@@ -12,7 +12,7 @@ import { recallBatches } from "./producers/recall_batches.ts";
 import type { SegmentList } from "./segment/segment_list.ts";
 
 /** What an append is judged by. */
-export interface JudgingLog {
+interface JudgingLog {
   /** For messages. */
   readonly name: string;
   readonly config: TopicConfig;

@@ -24,8 +24,8 @@ export interface AccessRequest {
   readonly body: object;
 }
 
-export const TOPICS = ["orders", "secret", "new-topic", "missing"] as const;
-export const EXISTING_TOPICS = ["orders", "secret"] as const;
+const TOPICS = ["orders", "secret", "new-topic", "missing"] as const;
+const EXISTING_TOPICS = ["orders", "secret"] as const;
 const GROUPS = ["app", "other"];
 const IDS = ["pay", "steal"];
 const NO_PRODUCER = { producerId: 4000, producerEpoch: 0 };
@@ -489,7 +489,7 @@ const NAMING = [
  * What an answer says of each thing that it names: errors, and operations that are
  * allowed. In order, so that answers of several brokers can be compared.
  */
-export function linesOf(response: unknown): string[] {
+function linesOf(response: unknown): string[] {
   const lines: string[] = [];
   collect(response, "", lines);
   return lines.filter((line) => !NEWER_SETTING.test(line)).sort();
@@ -525,7 +525,7 @@ function collect(value: unknown, path: string, lines: string[]): void {
 }
 
 /** The messages of a request's API. */
-export function messagesOf({ api }: AccessRequest) {
+function messagesOf({ api }: AccessRequest) {
   const { request, response } = apis.get(apiKeys[api])!;
   return [request, response] as const;
 }

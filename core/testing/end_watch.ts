@@ -8,7 +8,7 @@ import { type Host, HostError, sleep } from "../platform/host/host.ts";
 import { KafkaError } from "../platform/wire/kafka/errors.ts";
 import type { HistoryWriter } from "./history/history.ts";
 
-export interface EndWatchOptions {
+interface EndWatchOptions {
   readonly host: Host;
   readonly config: { readonly [key: string]: string };
   readonly partitions: readonly TopicPartition[];

@@ -9,7 +9,7 @@ import type { Case, NetHost, RegisterCase } from "./register_case.ts";
 import type { Host } from "../platform/host/host.ts";
 
 /** Gives a case a host and an empty directory, and takes both back after it. */
-export type WithHost<H = Host> = (run: Case<H>) => Promise<void>;
+type WithHost<H = Host> = (run: Case<H>) => Promise<void>;
 
 /** Registers all cases as tests. */
 export function hostSuite(name: string, withHost: WithHost): void {

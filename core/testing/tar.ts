@@ -10,7 +10,7 @@ import { decodeUtf8 } from "../platform/base/bytes.ts";
 
 const BLOCK_BYTES = 512;
 
-export interface TarFile {
+interface TarFile {
   /** Path inside the archive. */
   readonly path: string;
   readonly bytes: Uint8Array;

@@ -13,7 +13,7 @@ import { KafkaError } from "../platform/wire/kafka/errors.ts";
 import type { HistoryWriter } from "./history/history.ts";
 import type { SimRandom } from "./sim/random.ts";
 
-export interface TransactionWriterOptions {
+interface TransactionWriterOptions {
   readonly host: Host;
   /** Its name in the history. */
   readonly name: string;

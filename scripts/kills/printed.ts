@@ -13,7 +13,7 @@ export interface Checkpoint {
   readonly sizes: ReadonlyMap<string, number>;
 }
 
-export interface Verdict {
+interface Verdict {
   /** Records that nobody printed. */
   readonly lostCount: number;
   /** Records printed more than once, each time after the first. */

@@ -15,7 +15,7 @@ const COMMENT = /\/\*[^]*?\*\//g;
  * @param root The project's folder, which absolute imports begin with.
  * @returns Its text, and the declarations that it imports.
  */
-export function portable(
+function portable(
   path: string,
   text: string,
   root: string,

@@ -116,7 +116,7 @@ interface AdoptionOptions {
 }
 
 /** A node's part in the first start of a cluster, with or without Kafka's data. */
-export class Adoption implements NodeAdoption {
+class Adoption implements NodeAdoption {
   readonly #options: AdoptionOptions;
   #data: KafkaData | null;
   #hasServed: boolean;

@@ -54,7 +54,7 @@ import {
 } from "../../platform/security/sasl/scram_credential.ts";
 
 /** Where client metrics subscriptions are kept for an export. */
-export const CLIENT_METRICS = "/config/client-metrics";
+const CLIENT_METRICS = "/config/client-metrics";
 
 /** The fields of `ClientEntity`, by Kafka's entity type. */
 export const ENTITY_FIELDS: ReadonlyMap<string, keyof ClientEntity> = new Map([

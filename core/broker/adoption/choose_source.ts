@@ -18,7 +18,7 @@ export interface VoterReport {
   readonly clusterId: string | null;
 }
 
-export type SourceChoice =
+type SourceChoice =
   | { readonly kind: "adopt"; readonly source: VoterReport }
   /** No voter of a majority has a metadata log. */
   | { readonly kind: "new" }

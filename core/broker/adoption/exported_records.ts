@@ -51,7 +51,7 @@ const CLIENT_FEATURES: Readonly<Record<string, string>> = {
   "share.version": "share groups",
 };
 
-export interface ExportInput {
+interface ExportInput {
   /** Each partition's `isr` holds only the ISR, without eligible leader replicas. */
   readonly metadata: MetadataSnapshot;
   /** With a `metadata.version`. */

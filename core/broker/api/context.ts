@@ -71,7 +71,7 @@ export interface RequestContext {
  * A right without which the whole request is rejected; of the cluster where no name is
  * given.
  */
-export type Requirement<Q extends MessageSchema> =
+type Requirement<Q extends MessageSchema> =
   | readonly [operation: Operation, resourceType: "Cluster"]
   | readonly [
     operation: Operation,
@@ -84,7 +84,7 @@ export type Requirement<Q extends MessageSchema> =
  *
  * A response of `null` sends nothing (Produce with acks=0).
  */
-export interface ApiHandler<Q extends MessageSchema, R extends MessageSchema> {
+interface ApiHandler<Q extends MessageSchema, R extends MessageSchema> {
   /** The versions served and advertised, both inclusive; Kafka 3.9's if omitted. */
   readonly versions?: readonly [first: number, last: number];
   /**

@@ -29,7 +29,7 @@ export interface Access {
   readonly settings: AccessSettings;
 }
 
-export interface AuthorizerOptions {
+interface AuthorizerOptions {
   /** `null` if authorization is off. */
   readonly access: Access | null;
   readonly logger: Logger;

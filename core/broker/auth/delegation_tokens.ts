@@ -30,7 +30,7 @@ import type { ScramAccount } from "../../platform/security/sasl/scram_server.ts"
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { isZkError } from "../../platform/wire/zookeeper/errors.ts";
 
-export interface DelegationTokensOptions {
+interface DelegationTokensOptions {
   readonly host: Host;
   readonly znodes: ZnodeClient;
   readonly config: () => BrokerConfig;

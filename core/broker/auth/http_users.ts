@@ -47,7 +47,7 @@ export interface HttpUser {
   readonly secret: Secret;
 }
 
-export interface HttpUsersOptions {
+interface HttpUsersOptions {
   readonly host: ClientHost;
   /** In the order in which they are tried. */
   readonly ways: readonly LoginWay[];

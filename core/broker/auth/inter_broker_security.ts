@@ -18,7 +18,7 @@ import { CLIENT_MECHANISMS } from "../../platform/security/sasl/own_login.ts";
 import { checksHosts } from "../../platform/security/tls/client_tls.ts";
 import type { TlsServer } from "../../platform/host/tls/tls.ts";
 
-export interface LinkSecurityOptions {
+interface LinkSecurityOptions {
   readonly host: Host;
   readonly config: BrokerConfig;
   /** All keys as they were given. */

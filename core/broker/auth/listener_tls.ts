@@ -27,7 +27,7 @@ import {
 import { listenerBetweenBrokers } from "./inter_broker_security.ts";
 import { INFO, type Logger } from "../../platform/base/logger.ts";
 
-export interface ListenerTlsOptions {
+interface ListenerTlsOptions {
   readonly host: Host;
   readonly config: () => BrokerConfig;
   /** All keys as they are given now. */

@@ -35,7 +35,7 @@ export interface LoginRules {
 }
 
 /** The authentication events that the connection receives. */
-export interface LoginEvents {
+interface LoginEvents {
   /** The client has authenticated. */
   readonly onDone: () => void;
   /** The client must be disconnected after its response is sent. */
@@ -43,7 +43,7 @@ export interface LoginEvents {
 }
 
 /** What is done with a frame. */
-export type Verdict = "serve" | "refuse" | "token";
+type Verdict = "serve" | "refuse" | "token";
 
 type Phase =
   | { readonly name: "start" | "handshake" }

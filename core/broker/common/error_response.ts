@@ -12,7 +12,7 @@ export interface Failure {
 }
 
 /** Where failures are counted and traced. */
-export interface FailureNotes {
+interface FailureNotes {
   readonly logger: Logger;
 }
 

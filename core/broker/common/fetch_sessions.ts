@@ -84,7 +84,7 @@ interface Session {
   usedMs: number;
 }
 
-export interface FetchSessionsOptions {
+interface FetchSessionsOptions {
   readonly slotCount: number;
   readonly onEvicted?: () => void;
   readonly randomBytes: (count: number) => Uint8Array;

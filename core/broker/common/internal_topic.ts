@@ -22,7 +22,7 @@ export interface TopicMaker {
 }
 
 /** What a topic is made with, as of now. */
-export interface InternalTopicPlan {
+interface InternalTopicPlan {
   readonly name: string;
   readonly partitionCount: number;
   readonly replicationFactorMax: number;

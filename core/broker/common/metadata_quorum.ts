@@ -32,7 +32,7 @@ export interface ControllerQuorum {
 }
 
 /** The embedded coordinator: a quorum whose only voter is the broker. */
-export interface EmbeddedQuorum {
+interface EmbeddedQuorum {
   readonly kind: "embedded";
   /** The number of changes to the metadata. */
   endOffset(): number;
@@ -48,7 +48,7 @@ export interface ReplicaState {
   readonly caughtUpMs: number;
 }
 
-export interface QuorumState {
+interface QuorumState {
   readonly leaderId: number;
   readonly leaderEpoch: number;
   readonly highWatermark: number;

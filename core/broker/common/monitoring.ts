@@ -27,7 +27,7 @@ interface Watched {
 }
 
 /** The monitored parts that handlers do not see. */
-export interface MonitoredParts {
+interface MonitoredParts {
   /** `null` under simulation. */
   readonly program: Program | null;
   readonly connections: () => Iterable<ServerConnection>;

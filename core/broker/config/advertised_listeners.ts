@@ -14,7 +14,7 @@ import {
 } from "./bound_listeners.ts";
 import type { Logger } from "../../platform/base/logger.ts";
 
-export interface AdvertisingOptions {
+interface AdvertisingOptions {
   readonly cluster: ClusterMembership;
   /** As they were bound, and as they were advertised at startup. */
   readonly bound: readonly BoundListener[];

@@ -68,7 +68,7 @@ const INTERRUPTED_MS = 3000;
 /** Parts of saved offsets that are written to the coordinator at the same time. */
 const PARTS_IN_FLIGHT_MAX = 4;
 
-export interface DeletedTopicsOptions {
+interface DeletedTopicsOptions {
   readonly host: Host;
   readonly znodes: ZnodeClient;
   readonly cluster: ClusterMembership;

@@ -33,7 +33,7 @@ const POLL_MS = 20;
 const RETRY_MS = 1000;
 const ROWS_PER_STEP = 200;
 
-export interface OffsetRestorerOptions {
+interface OffsetRestorerOptions {
   readonly host: Host;
   readonly znodes: ZnodeClient;
   readonly cluster: ClusterMembership;

@@ -12,7 +12,7 @@ import { encodeJson } from "../../replication/metadata/znode_layout.ts";
 
 const PART_BYTES = 64 * KIB;
 
-export type OffsetRow = readonly [
+type OffsetRow = readonly [
   group: string,
   partition: number,
   offset: string,

@@ -148,7 +148,7 @@ export class BrokerConnection implements ClientConnection {
   }
 }
 
-export interface DispatchOptions {
+interface DispatchOptions {
   readonly broker: Broker;
   readonly apis: readonly ServedApi[];
   readonly logins: Pick<SaslListeners, "begin">;

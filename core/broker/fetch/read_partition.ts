@@ -63,7 +63,7 @@ export interface Conversion {
   readonly isAtEnd: boolean;
 }
 
-export interface PartitionReadOptions {
+interface PartitionReadOptions {
   /** Without it, only local records are read. */
   readonly tiered?: Pick<RemoteLogs, "read" | "newReplicaStart">;
   readonly apiVersion: number;

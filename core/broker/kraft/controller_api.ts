@@ -47,7 +47,7 @@ export interface ControllerClient {
   readonly authorizer: Authorizer;
 }
 
-export interface ControllerCall {
+interface ControllerCall {
   readonly controller: ControllerState;
   readonly version: number;
   /** `null` for a request that the broker in this process has authorized and forwards. */

@@ -36,7 +36,7 @@ export const OPEN_QUORUM_CHANNEL = exchange(
 const FRAME_MAX_BYTES = 1024 * 1024;
 const CLIENT_ID = "kq-node";
 
-export interface ConnectionOptions {
+interface ConnectionOptions {
   readonly host: ClientHost;
   readonly security: LinkSecurity;
   /** For each step: connecting, and each request. */

@@ -46,7 +46,7 @@ const REJECTIONS: readonly ErrorName[] = [
 ];
 
 /** An open channel, and what its controller reported. */
-export interface OpenChannel {
+interface OpenChannel {
   readonly io: Connection;
   readonly controller: OpenQuorumChannelResponse;
 }

@@ -20,12 +20,12 @@ import { WaitLog } from "./wait_log.ts";
 const RETRY_MS = 250;
 
 /** What one bootstrap server reported. */
-export interface DiscoveryReport
+interface DiscoveryReport
   extends Pick<OpenQuorumChannelResponse, "voters" | "candidateIds"> {
   readonly server: Voter;
 }
 
-export interface DiscoveryStep {
+interface DiscoveryStep {
   /** The result, once there is one. */
   readonly voters: readonly Voter[] | null;
   /** The ids with which this controller would form a new quorum. */
@@ -38,7 +38,7 @@ export interface DiscoveryStep {
  * @param reports One for each bootstrap server; `null` if it did not respond.
  * @param mayFormQuorum False if the storage was formatted to join an existing quorum.
  */
-export function decideVoters(
+function decideVoters(
   selfId: number,
   reports: readonly (DiscoveryReport | null)[],
   mayFormQuorum: boolean,

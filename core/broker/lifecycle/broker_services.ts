@@ -48,7 +48,7 @@ import { Admission } from "../append/admission.ts";
 import { BrokerProducer } from "../append/broker_producer.ts";
 import type { RemoteLogs } from "../common/remote_logs.ts";
 
-export interface ServingOptions extends
+interface ServingOptions extends
   Pick<
     BrokerParts,
     "host" | "cluster" | "logDirs" | "metrics" | "listenerTls" | "logger"

@@ -29,7 +29,7 @@ const LOOK_MS = 5;
 /** How long a controller may take; without a coordinator it can decide nothing. */
 const LEAVE_MAX_MS = 5000;
 
-export interface ControlledShutdownOptions {
+interface ControlledShutdownOptions {
   readonly clock: Clock;
   readonly cluster: ClusterMembership;
   readonly partitions: Partitions;

@@ -16,7 +16,7 @@ import {
 } from "../../coordinators/transactions/transaction_coordinator.ts";
 import type { ProducerIds } from "../transactions/producer_ids.ts";
 
-export interface CoordinatorOptions {
+interface CoordinatorOptions {
   readonly host: Host;
   readonly cluster: ClusterMembership;
   readonly config: () => BrokerConfig;

@@ -34,7 +34,7 @@ import type { Partitions } from "../../replication/replicas/partitions.ts";
 import { LogTurns } from "./log_turns.ts";
 import type { DeletedTopics } from "../deleted_topics/deleted_topics.ts";
 
-export interface MetadataPublisherOptions {
+interface MetadataPublisherOptions {
   readonly clock: Clock;
   readonly cluster: ClusterMembership;
   readonly logDirs: LogDirs;

@@ -29,7 +29,7 @@ const SURE_MS = 30;
 const REDIAL_MS = 1000;
 const DIAL_MS = 5000;
 
-export interface PeerWatchOptions {
+interface PeerWatchOptions {
   readonly host: Host;
   readonly cluster: ClusterMembership;
   /** Where a broker listens for others; `null` if it does not. */

@@ -9,7 +9,7 @@ import type { ClusterImage } from "../../replication/metadata/cluster_image.ts";
 import type { DataLosses } from "../../platform/metrics/data_loss.ts";
 import { endedRegistration } from "./last_registration.ts";
 
-export interface StorageCheck {
+interface StorageCheck {
   readonly host: Host;
   readonly logDirs: LogDirs;
   readonly brokerId: number;

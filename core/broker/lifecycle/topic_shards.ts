@@ -16,13 +16,13 @@ import {
 } from "../../replication/replicas/leader/await_replication.ts";
 
 /** The part of a coordinator that is notified of the partitions it leads. */
-export interface ShardLeader {
+interface ShardLeader {
   lead(log: ShardLog): Promise<void>;
   resign(partition: number): void;
   close(): void;
 }
 
-export interface TopicShardsOptions {
+interface TopicShardsOptions {
   readonly topic: string;
   readonly coordinator: ShardLeader;
   readonly cluster: ClusterMembership;

@@ -46,7 +46,7 @@ export interface Joined {
   readonly wasRecovered: boolean;
 }
 
-export interface MetadataKeeperOptions {
+interface MetadataKeeperOptions {
   readonly host: Host;
   readonly znodes: ZnodeClient;
   readonly cluster: ClusterMembership;

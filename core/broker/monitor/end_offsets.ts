@@ -21,7 +21,7 @@ const LATEST = -1;
 const NOT_A_REPLICA = -1;
 
 /** Partitions by topic. */
-export type WantedEnds = ReadonlyMap<string, { keys(): Iterable<number> }>;
+type WantedEnds = ReadonlyMap<string, { keys(): Iterable<number> }>;
 
 /** Fetches and caches the end offsets of partitions that other brokers lead. */
 export class EndOffsets {

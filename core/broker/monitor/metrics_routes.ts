@@ -33,7 +33,7 @@ import { exporterSeries } from "./exporter_series.ts";
 import { kminionSeries } from "./kminion_series.ts";
 
 /** What is monitored once the broker serves requests. */
-export interface Monitored {
+interface Monitored {
   readonly broker: Broker;
   readonly peers: PeerBrokers;
 }

@@ -8,7 +8,7 @@ import type { ClientEntity } from "../../replication/metadata/entity_admin.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 
 /** One part of who a quota is for. */
-export interface EntityPart {
+interface EntityPart {
   readonly entityType: string;
   /** Null for all that have no own. */
   readonly entityName: string | null;

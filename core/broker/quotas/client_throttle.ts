@@ -27,7 +27,7 @@ const MUTATIONS: ReadonlySet<number> = new Set([
 ]);
 
 /** What a request has cost. */
-export interface RequestCost {
+interface RequestCost {
   /** Of its frame. */
   readonly requestBytes: number;
   /** Of the records in its response. */

@@ -26,7 +26,7 @@ import type { BrokerProducer } from "../append/broker_producer.ts";
 const OPT_IN = "errors.deadletterqueue.group.enable";
 const BATCH_BYTES = 512 * 1024;
 
-export interface DeadLetterQueueOptions {
+interface DeadLetterQueueOptions {
   readonly clock: Clock;
   readonly cluster: ClusterMembership;
   readonly config: () => BrokerConfig;

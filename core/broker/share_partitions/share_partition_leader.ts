@@ -41,7 +41,7 @@ export interface LeaderOptions extends LoadOptions {
   readonly metrics: ShareMetrics;
 }
 
-export interface ByteLimits {
+interface ByteLimits {
   readonly maxBytes: number;
   readonly minOneBatch: boolean;
 }

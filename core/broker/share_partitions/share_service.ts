@@ -38,7 +38,7 @@ import {
 import { StatePersister } from "./state_persister.ts";
 import type { BrokerProducer } from "../append/broker_producer.ts";
 
-export interface ShareServiceOptions {
+interface ShareServiceOptions {
   readonly host: Host;
   readonly cluster: ClusterMembership;
   readonly config: () => BrokerConfig;

@@ -82,7 +82,7 @@ const RETRIED: ReadonlySet<number> = new Set([
   ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
 ]);
 
-export interface StatePersisterOptions {
+interface StatePersisterOptions {
   readonly clock: Clock;
   readonly cluster: ClusterMembership;
   readonly peers: Pick<PeerBrokers, "ask">;

@@ -5,7 +5,7 @@ import type { SharePartition } from "../../coordinators/share/share_partition.ts
 import type { SharePartitionKey } from "../../coordinators/share/state_batch.ts";
 import type { StatePersister } from "./state_persister.ts";
 
-export interface StateWriterOptions {
+interface StateWriterOptions {
   readonly key: SharePartitionKey;
   readonly state: SharePartition;
   readonly stateEpoch: number;

@@ -11,7 +11,7 @@ import type {
 import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import type { RemoteMarkers } from "./remote_markers.ts";
 
-export interface ClusterMarkersOptions {
+interface ClusterMarkersOptions {
   readonly cluster: ClusterMembership;
   /** For partitions that this broker leads, and those without a leader. */
   readonly local: MarkerWriter;

@@ -49,7 +49,7 @@ const RETRY_MAX_MS = 2000;
 /** How many segments are searched for a producer's previous marker. */
 const SEARCHED_SEGMENTS = 2;
 
-export interface LogReconcilerOptions extends Coordinators {
+interface LogReconcilerOptions extends Coordinators {
   readonly logDirs: LogDirs;
   readonly markers: LocalMarkers;
   readonly peers: Pick<PeerBrokers, "ask">;

@@ -8,7 +8,7 @@
 import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 
 /** First versions whose clients know PRODUCER_FENCED. */
-export const FENCED_SINCE = {
+const FENCED_SINCE = {
   addOffsetsToTxn: 2,
   addPartitionsToTxn: 2,
   endTxn: 2,

@@ -11,13 +11,13 @@ import { assert } from "../../platform/base/assert.ts";
 import { Serial } from "../../platform/base/serial.ts";
 
 /** Consecutive producer ids that belong to this broker alone. */
-export interface ProducerIdBlock {
+interface ProducerIdBlock {
   readonly firstId: number;
   readonly count: number;
 }
 
 /** Where the ids of the whole cluster are kept. */
-export interface ProducerIdSource {
+interface ProducerIdSource {
   allocateProducerIds(): Promise<ProducerIdBlock>;
 }
 

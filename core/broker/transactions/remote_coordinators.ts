@@ -24,7 +24,7 @@ const ADD_PARTITIONS = exchange(
   addPartitionsToTxnResponse,
 );
 
-export interface AskedTransaction {
+interface AskedTransaction {
   readonly transactionalId: string;
   readonly producerId: number;
   readonly producerEpoch: number;
@@ -34,14 +34,14 @@ export interface AskedTransaction {
 }
 
 /** Why each partition is rejected, in order; `null` if it is not. */
-export type Rejections = readonly (KafkaError | null)[];
+type Rejections = readonly (KafkaError | null)[];
 
 interface Question {
   readonly transaction: AskedTransaction;
   readonly done: (rejections: Rejections) => void;
 }
 
-export interface RemoteCoordinatorsOptions {
+interface RemoteCoordinatorsOptions {
   readonly clock: Clock;
   readonly cluster: ClusterMembership;
   readonly peers: Pick<PeerBrokers, "ask">;

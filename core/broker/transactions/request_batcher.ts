@@ -3,7 +3,7 @@
 
 import type { Clock } from "../../platform/host/host.ts";
 
-export interface PerTurnOptions<T> {
+interface PerTurnOptions<T> {
   readonly clock: Clock;
   /** What may be in a request only once, since its response goes by it. */
   readonly keyOf: (item: T) => string | number;

@@ -18,7 +18,7 @@ import {
   reachAllReplicas,
 } from "../../replication/replicas/leader/await_replication.ts";
 
-export interface LocalMarkersOptions {
+interface LocalMarkersOptions {
   readonly host: Host;
   readonly partitions: Partitions;
   readonly purgatory: Purgatory;

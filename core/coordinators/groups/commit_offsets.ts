@@ -56,7 +56,7 @@ export function commitOffsets(
 }
 
 /** A commit as part of a producer's transaction. */
-export interface TransactionalCommitRequest
+interface TransactionalCommitRequest
   extends Omit<CommitRequest, "retentionMs"> {
   readonly transaction: InTransaction;
 }

@@ -153,7 +153,7 @@ const kinds = {
 type Kinds = typeof kinds;
 
 /** What a record is about. */
-export type RecordKind = keyof Kinds;
+type RecordKind = keyof Kinds;
 
 /** A record of one kind; a value of `null` ends what the key names. */
 export interface RecordOf<K extends RecordKind> {
@@ -166,7 +166,7 @@ export interface RecordOf<K extends RecordKind> {
 export type CoordinatorRecord = { [K in RecordKind]: RecordOf<K> }[RecordKind];
 
 /** A record as it lies in the log. */
-export interface EncodedRecord {
+interface EncodedRecord {
   readonly key: Uint8Array;
   readonly value: Uint8Array | null;
 }

@@ -65,7 +65,7 @@ export function deleteGroup(
 }
 
 /** What ends a group and all its offsets. */
-export function groupTombstones(
+function groupTombstones(
   state: ShardState,
   group: Group,
 ): CoordinatorRecord[] {

@@ -19,7 +19,7 @@ export type SaveOffsets = (
   deleted: readonly DeletedOffsets[],
 ) => Promise<void>;
 
-export interface OffsetCleanerOptions {
+interface OffsetCleanerOptions {
   readonly clock: Clock;
   readonly deletions: TopicDeletions;
   readonly saveOffsets?: SaveOffsets;

@@ -19,7 +19,7 @@ import type {
 } from "../../platform/wire/kafka/messages/group_records.ts";
 import type { Infer } from "../../platform/wire/kafka/schema.ts";
 
-export const OFFSET_KEY_VERSION = 1;
+const OFFSET_KEY_VERSION = 1;
 export const OFFSET_VALUE_VERSION = 3;
 
 /** Longest string that an int16 counts. */

@@ -9,7 +9,7 @@ import type { RecordOf } from "./coordinator_record.ts";
 type OffsetRecord = RecordOf<"offsetCommit">;
 
 /** An offset on its way. */
-export interface PendingOffset {
+interface PendingOffset {
   readonly key: OffsetRecord["key"];
   readonly value: NonNullable<OffsetRecord["value"]>;
 }

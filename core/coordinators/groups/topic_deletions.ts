@@ -26,7 +26,7 @@ export interface ChangedTopics {
   readonly leaderless?: ReadonlyMap<number, number>;
 }
 
-export interface TopicDeletionsOptions {
+interface TopicDeletionsOptions {
   /** Whether there is a topic of a name now. */
   readonly hasTopic: (name: string) => boolean;
   /** Called when a shard has offsets to mark or to clean. */

@@ -3,7 +3,7 @@
 const INT32_MIN = -0x8000_0000;
 
 /** Java's `String.hashCode`. */
-export function javaHash(text: string): number {
+function javaHash(text: string): number {
   let hash = 0;
   for (let i = 0; i < text.length; i++) {
     hash = (Math.imul(hash, 31) + text.charCodeAt(i)) | 0;

@@ -20,7 +20,7 @@ import { LoadQueue } from "./load_queue.ts";
 import type { InTransaction, ShardContent } from "./shard_content.ts";
 import type { ShardLog } from "./shard_log.ts";
 
-export interface LoadOptions {
+interface LoadOptions {
   readonly clock: Clock;
   /** Where to begin. */
   readonly fromOffset: number;
@@ -32,7 +32,7 @@ export interface LoadOptions {
   readonly report: (line: string) => void;
 }
 
-export interface LoadResult {
+interface LoadResult {
   readonly recordCount: number;
   /** Where the log ended when the last of it was read. */
   readonly endOffset: number;

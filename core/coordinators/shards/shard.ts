@@ -24,7 +24,7 @@ import type {
 import type { ShardLog } from "./shard_log.ts";
 import { ShardTimers } from "./shard_timers.ts";
 
-export interface ShardOptions<S, R> {
+interface ShardOptions<S, R> {
   readonly host: Host;
   readonly log: ShardLog;
   readonly content: ShardContent<S, R>;

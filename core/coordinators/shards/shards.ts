@@ -18,7 +18,7 @@ import type { ShardLog } from "./shard_log.ts";
 const RELOAD_MIN_MS = 100;
 const RELOAD_MAX_MS = 10_000;
 
-export interface ShardsOptions<S, R> {
+interface ShardsOptions<S, R> {
   readonly host: Host;
   readonly content: ShardContent<S, R>;
   /** How many partitions the topic has; those it would get where it is missing. */

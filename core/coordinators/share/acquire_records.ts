@@ -15,7 +15,7 @@ const IDLE_STEPS_MAX = 2000;
 /** A delivery time is read again at least this often, to follow the clock and the setting. */
 const RECHECK_MS = 60_000;
 
-export interface AcquireOptions {
+interface AcquireOptions {
   readonly log: ReadableLog;
   readonly rules: DeliveryRules;
   readonly maxBytes: number;

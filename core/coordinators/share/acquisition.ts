@@ -14,7 +14,7 @@ export interface AcquiredRecords {
   readonly deliveryCount: number;
 }
 
-export interface AcquisitionRequest {
+interface AcquisitionRequest {
   readonly memberId: string;
   readonly nowMs: number;
   readonly maxRecords: number;

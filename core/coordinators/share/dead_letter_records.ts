@@ -17,7 +17,7 @@ const HEADER_PREFIX = "__dlq.errors.";
 const REJECTED = "Offset rejected by client.";
 const EXHAUSTED = "Offset delivery count exceeded the threshold.";
 
-export interface DeadLetterOptions {
+interface DeadLetterOptions {
   readonly groupId: string;
   readonly topic: string;
   readonly partition: number;
@@ -31,7 +31,7 @@ export interface DeadLetterOptions {
   readonly wallMs: number;
 }
 
-export interface DeadLetters {
+interface DeadLetters {
   readonly records: readonly RecordInput[];
   /** The ranges that they stand for: a prefix of those given. */
   readonly ranges: readonly InFlightRange[];

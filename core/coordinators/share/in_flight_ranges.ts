@@ -5,7 +5,7 @@ import { assert } from "../../platform/base/assert.ts";
 import { indexOfOffset, offsetCount } from "./state_batch.ts";
 
 /** `delayed` is available from its deadline on; `complete` is acknowledged or archived. */
-export type RecordState =
+type RecordState =
   | "available"
   | "delayed"
   | "acquired"

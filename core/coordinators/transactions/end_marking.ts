@@ -29,7 +29,7 @@ const RETRY_MAX_MS = 1_000;
 /** How long a response waits for the markers. */
 const RESPONSE_WAIT_MS = 250;
 
-export interface EndMarkingOptions {
+interface EndMarkingOptions {
   readonly clock: Clock;
   readonly markers: MarkerWriter;
   /**

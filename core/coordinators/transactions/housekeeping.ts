@@ -13,7 +13,7 @@ import { NEEDS_PRODUCER_ID, timeOut } from "./transition.ts";
 /** Transactional ids that are checked in one step, and expired with one batch. */
 const IDS_PER_STEP = 100;
 
-export interface HousekeepingOptions {
+interface HousekeepingOptions {
   readonly clock: Clock;
   readonly config: () => BrokerConfig;
   readonly shards: () => Iterable<TransactionShard>;

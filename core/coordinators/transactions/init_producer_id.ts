@@ -30,7 +30,7 @@ import {
 } from "./transition.ts";
 
 /** The open transaction has to end; then the request is decided again. */
-export interface AbortFirst {
+interface AbortFirst {
   readonly abortFirst: TransactionState;
 }
 

@@ -26,7 +26,7 @@ export const NO_MARKER = -1;
 export const UNKNOWN_MARKER = -2;
 
 /** A transaction that is open in a partition. */
-export interface OpenTransaction {
+interface OpenTransaction {
   readonly topic: string;
   readonly partition: number;
   readonly producerId: number;
@@ -34,7 +34,7 @@ export interface OpenTransaction {
   readonly previousMarkerMs: number;
 }
 
-export interface History {
+interface History {
   /** The producer's states in log order, without gaps. */
   readonly states: readonly TransactionState[];
   /** False if compaction or retention may have removed earlier states. */

@@ -58,7 +58,7 @@ import {
 export const TRANSACTIONS_TOPIC = "__transaction_state";
 
 /** What the coordinator asks of its broker. */
-export interface TransactionCoordinatorOptions {
+interface TransactionCoordinatorOptions {
   readonly host: Host;
   /** The configuration now in force. */
   readonly config: () => BrokerConfig;

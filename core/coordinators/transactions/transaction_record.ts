@@ -33,7 +33,7 @@ export interface TransactionRecord {
 }
 
 /** A record as it lies in the log. */
-export interface EncodedRecord {
+interface EncodedRecord {
   readonly key: Uint8Array;
   readonly value: Uint8Array | null;
 }

@@ -26,7 +26,7 @@ export const NEEDS_PRODUCER_ID = "needsProducerId";
 export type NeedsProducerId = typeof NEEDS_PRODUCER_ID;
 
 /** The steps of an ongoing transaction to its end. */
-export interface End {
+interface End {
   readonly isCommit: boolean;
   /** From `EPOCH_PER_TRANSACTION` on the producer goes on with another epoch. */
   readonly clientVersion: number;

@@ -19,7 +19,7 @@ export interface Outstanding {
   readonly after: (() => void)[];
 }
 
-export interface BroadcastOptions {
+interface BroadcastOptions {
   /**
    * Called for each change, in order, once it is committed.
    *

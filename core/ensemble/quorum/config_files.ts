@@ -24,7 +24,7 @@ import type { ConfigKeeper } from "./configurations.ts";
 import { QuorumConfig, QuorumConfigError } from "./quorum_config.ts";
 import { type Logger, WARN } from "../../platform/base/logger.ts";
 
-export interface ConfigFilesOptions {
+interface ConfigFilesOptions {
   readonly disk: Disk;
   /** The `zoo.cfg`, or where it would be, as an absolute path. */
   readonly path: string;

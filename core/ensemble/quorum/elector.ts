@@ -21,7 +21,7 @@ import {
   type Vote,
 } from "./vote.ts";
 
-export interface ElectorOptions {
+interface ElectorOptions {
   readonly clock: Clock;
   readonly selfId: number;
   readonly configs: Configurations;

@@ -16,7 +16,7 @@ import { Gate } from "./gate.ts";
 import type { QuorumConfig } from "./quorum_config.ts";
 import { epochStart, RoleEnd } from "./role.ts";
 
-export interface FoundingOptions {
+interface FoundingOptions {
   readonly configs: Configurations;
   readonly epochs: Epochs;
   /** The end of this server's history. */

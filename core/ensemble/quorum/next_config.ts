@@ -17,7 +17,7 @@ import {
   QuorumConfigError,
 } from "./quorum_config.ts";
 
-export interface NextConfigOptions {
+interface NextConfigOptions {
   /** What the request starts from. */
   readonly current: QuorumConfig;
   /** The zxid that the change will have. */
@@ -91,7 +91,7 @@ export function designatedLeader(
  * @throws {ZkError} BAD_VERSION where another one than the current is to be changed;
  * BAD_ARGUMENTS where the servers make no sense.
  */
-export function nextConfig(
+function nextConfig(
   request: ReconfigWrite,
   { current, version, voterCountMin }: NextConfigOptions,
 ): QuorumConfig {

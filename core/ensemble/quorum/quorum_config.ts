@@ -11,7 +11,7 @@
 import { decodeUtf8Lossy } from "../../platform/base/bytes.ts";
 import type { Address } from "../../platform/host/host.ts";
 
-export type MemberType = "participant" | "observer";
+type MemberType = "participant" | "observer";
 
 /** One server of the ensemble. */
 export interface Member {

@@ -5,7 +5,7 @@
 // The proof is a quorum's response to a ping, or its acknowledgement of a proposal, that
 // was sent after the request arrived. Both are part of ZooKeeper's protocol.
 
-export interface SyncBarrierOptions {
+interface SyncBarrierOptions {
   /** Sends a ping to the followers. */
   readonly ping: () => void;
   /** Whether a quorum has responded to the ping of this round, or to a later one. */

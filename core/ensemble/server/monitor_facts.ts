@@ -16,7 +16,7 @@ import {
 } from "./server_view.ts";
 
 /** A number, or a text; fractions are Java's. */
-export type Fact = readonly [string, number | string];
+type Fact = readonly [string, number | string];
 
 /** Names and values, in ZooKeeper's order. */
 export function monitorFacts(view: ServerView): Fact[] {

@@ -14,7 +14,7 @@ import { SessionTracker } from "../session_tracker.ts";
 import type { ZnodeTree } from "../tree/znode_tree.ts";
 import type { ClientRequest, Outcome, Replica } from "./replica.ts";
 
-export interface ReadOnlyOptions {
+interface ReadOnlyOptions {
   readonly clock: Clock;
   readonly tree: ZnodeTree;
   readonly serverId: number;

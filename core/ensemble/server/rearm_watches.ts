@@ -8,7 +8,7 @@ import { EventType } from "./event_type.ts";
 import type { ReadContext } from "./read_context.ts";
 
 /** Paths by what the client wants to hear of them. */
-export interface BroughtWatches {
+interface BroughtWatches {
   readonly relativeZxid: bigint;
   readonly dataWatches: readonly string[];
   readonly existWatches: readonly string[];

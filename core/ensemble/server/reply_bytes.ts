@@ -33,7 +33,7 @@ export function writeStatOf(writer: Writer, node: Readonly<Znode>): void {
 }
 
 /** Writes a `Stat` as a transaction left it. */
-export function writeStat(writer: Writer, stat: ZnodeStat): void {
+function writeStat(writer: Writer, stat: ZnodeStat): void {
   writer.reserve(STAT_BYTES);
   writer.bigInt64(stat.czxid);
   writer.bigInt64(stat.mzxid);

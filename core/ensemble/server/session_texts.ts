@@ -195,7 +195,7 @@ const MONTHS = [
 ];
 
 /** A time as Java prints dates: `Mon Nov 23 00:51:27 UTC 2026`. */
-export function javaDate(timeMs: number): string {
+function javaDate(timeMs: number): string {
   const date = new Date(timeMs);
   const two = (value: number) => String(value).padStart(2, "0");
   return `${DAYS[date.getUTCDay()]} ${MONTHS[date.getUTCMonth()]} ${

@@ -22,7 +22,7 @@ import {
   type ReplicaEvents,
 } from "./replica.ts";
 
-export interface StandaloneOptions {
+interface StandaloneOptions {
   readonly clock: Clock;
   readonly store: ZnodeStore;
   readonly serverId: number;

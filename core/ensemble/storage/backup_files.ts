@@ -25,7 +25,7 @@ const EPOCHS = ["currentEpoch", "acceptedEpoch"];
 const TRIES_MAX = 5;
 
 /** What a copy holds, as `backup.json` says it. */
-export interface BackupFacts {
+interface BackupFacts {
   readonly format: 1;
   /** Milliseconds since 1970 UTC. */
   readonly takenMs: number;
@@ -176,7 +176,7 @@ function parseFacts(path: string, bytes: Uint8Array): BackupFacts {
   throw new HostError("io", `"${path}" is no description of a backup`);
 }
 
-export interface RestoreTarget {
+interface RestoreTarget {
   /** As ZooKeeper's `dataDir`. */
   readonly directory: string;
   /** As its `dataLogDir`, where that is another. */

@@ -51,7 +51,7 @@ export interface Recovered {
   readonly replayed: readonly LoggedTxn[];
 }
 
-export interface RecoveryOptions {
+interface RecoveryOptions {
   /** Where the logs are, if elsewhere. */
   readonly logDirectory?: string;
   /** Begins with the first log where there is no snapshot: ZooKeeper 3.4 writes one late. */

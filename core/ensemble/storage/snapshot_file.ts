@@ -71,7 +71,7 @@ const CHUNK_BYTES = 256 * KIB;
 const SNAPPY_HEADER_BYTES = 16;
 
 /** How a snapshot is written. */
-export interface SnapshotOptions {
+interface SnapshotOptions {
   readonly packing?: SnapshotPacking;
   /** As for `encodeSnapshot`. */
   readonly isExact?: boolean;

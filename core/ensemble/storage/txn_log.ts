@@ -32,7 +32,7 @@ const GROWTH_BYTES = 256 * KIB;
  * The largest payload accepted: ZooKeeper's request limit with room for a multi's
  * frame.
  */
-export const ENTRY_BYTES_MAX = 64 * MIB;
+const ENTRY_BYTES_MAX = 64 * MIB;
 
 /** The bytes of a transaction: what an entry frames, and what servers send each other. */
 export function encodePayload(logged: LoggedTxn): Uint8Array {

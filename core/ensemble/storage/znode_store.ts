@@ -50,7 +50,7 @@ const SNAPSHOTS_KEPT = 3;
 const HISTORY_BYTES_MAX = 16 * MIB;
 
 /** Notified of what becomes of what was logged. */
-export interface StoreEvents {
+interface StoreEvents {
   /** A group is durable, and the `durable` of each has run. */
   afterGroup(): void;
   /** Nothing can be written any more; each `fail` has run. */

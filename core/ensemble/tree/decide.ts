@@ -93,7 +93,7 @@ type CreateRequest = Extract<ChangeRequest, { kind: "create" }>;
 type CreationTxn = Extract<SingleTxn, { parentCVersion: number }>;
 
 /** Who asks, and the place that the transaction will have. */
-export interface DecideContext {
+interface DecideContext {
   readonly sessionId: bigint;
   readonly zxid: bigint;
   /** Whom a client has proven to be; the coordinator itself, which may do all, leaves it out. */

@@ -18,7 +18,7 @@ const LIMITS_NAME = "zookeeper_limits";
 const STATS_NAME = "zookeeper_stats";
 
 /** Numbers by name, as both znodes hold them. */
-export type QuotaNumbers = ReadonlyMap<string, number>;
+type QuotaNumbers = ReadonlyMap<string, number>;
 
 /** Where the limits of a path are. */
 export function limitsPath(path: string): string {
@@ -60,7 +60,7 @@ export function parseQuota(data: Uint8Array | null): QuotaNumbers {
 }
 
 /** One of the numbers; -1 if there is none. */
-export function quotaNumber(numbers: QuotaNumbers, name: string): number {
+function quotaNumber(numbers: QuotaNumbers, name: string): number {
   return numbers.get(name) ?? -1;
 }
 

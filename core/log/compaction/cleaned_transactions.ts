@@ -11,7 +11,7 @@ import type { ControlRecordType } from "../../platform/record/control_record.ts"
 import type { AbortedTransaction } from "../index/transaction_index.ts";
 
 /** What must be known of a batch of records. */
-export interface TransactionBatch {
+interface TransactionBatch {
   readonly lastOffset: number;
   readonly producerId: number;
   readonly isTransactional: boolean;

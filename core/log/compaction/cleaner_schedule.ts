@@ -11,13 +11,13 @@ import type { PartitionLog } from "../partition_log.ts";
 import type { DirtyRange } from "./dirty_range.ts";
 
 /** A log that is to be cleaned, and what of it. */
-export interface DueLog {
+interface DueLog {
   readonly log: PartitionLog;
   readonly range: DirtyRange;
 }
 
 /** What a look at all logs has found. */
-export interface Look {
+interface Look {
   /** The most urgent first. */
   readonly due: readonly DueLog[];
   /** The largest dirty part of any log, due or not. */
@@ -25,7 +25,7 @@ export interface Look {
 }
 
 /** How logs are looked at. */
-export interface LookOptions {
+interface LookOptions {
   readonly clock: Clock;
   /** False for those that are left alone for now. */
   readonly isWanted: (log: PartitionLog) => boolean;

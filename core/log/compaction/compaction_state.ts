@@ -3,7 +3,7 @@
 import type { CleanProgress, CleanResult } from "./clean_log.ts";
 
 /** A run, or several that together served one request. */
-export interface CompactionRun {
+interface CompactionRun {
   /** Milliseconds since 1970 UTC. */
   readonly endedMs: number;
   readonly elapsedMs: number;

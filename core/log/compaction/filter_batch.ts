@@ -51,7 +51,7 @@ import { controlTypeOf } from "./map_keys.ts";
 import type { OffsetMap } from "./offset_map.ts";
 
 /** What a filter decides by. */
-export interface BatchFilterOptions {
+interface BatchFilterOptions {
   readonly map: OffsetMap;
   /** Offsets that the map was made of: their checksums were verified just before. */
   readonly mappedFrom: number;
@@ -70,7 +70,7 @@ type WideHeader =
   & WideTimes;
 
 /** What a filter has read and kept. */
-export interface FilterCounts {
+interface FilterCounts {
   recordsRead: number;
   recordsKept: number;
   /** Records without a key: dropped. */

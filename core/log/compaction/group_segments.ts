@@ -9,7 +9,7 @@ import type { Segment } from "../segment/segment.ts";
 import { TIME_ENTRY_BYTES } from "../index/time_index.ts";
 
 /** What one segment may hold. */
-export interface GroupLimits {
+interface GroupLimits {
   readonly "segment.bytes": number;
   readonly "segment.index.bytes": number;
 }

@@ -11,7 +11,7 @@ import {
 import type { OffsetMap } from "./offset_map.ts";
 
 /** What a walk depends on. */
-export interface KeptWalk {
+interface KeptWalk {
   /** The records, inflated. */
   readonly content: Uint8Array;
   readonly recordCount: number;

@@ -30,7 +30,7 @@ import type { DirtyRange } from "./dirty_range.ts";
 import { Rests } from "./rests.ts";
 import { Throttle } from "./throttle.ts";
 
-export interface LogCleanerOptions {
+interface LogCleanerOptions {
   readonly host: Host;
   /** The broker's configuration as it is now. */
   readonly config: () => BrokerConfig;
@@ -43,7 +43,7 @@ export interface LogCleanerOptions {
 }
 
 /** Totals since the broker started. */
-export interface CleanerMetrics {
+interface CleanerMetrics {
   /** Runs that went to their end. */
   readonly runs: number;
   readonly uncleanablePartitions: number;

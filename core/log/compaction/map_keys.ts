@@ -31,7 +31,7 @@ import type { CleanedTransactions } from "./cleaned_transactions.ts";
 import type { OffsetMap } from "./offset_map.ts";
 
 /** What is read, and with what. */
-export interface KeyMapping {
+interface KeyMapping {
   /** The segments that hold the range, in order. */
   readonly segments: readonly Segment[];
   readonly firstOffset: number;

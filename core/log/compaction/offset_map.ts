@@ -16,7 +16,7 @@ import { HASH_KEY_BYTES, KeyHash } from "./key_hash.ts";
 export const MAP_ENTRY_BYTES = 24;
 
 /** How large a map may get. */
-export interface OffsetMapOptions {
+interface OffsetMapOptions {
   /** `log.cleaner.dedupe.buffer.size`, divided by `log.cleaner.threads`. */
   readonly memoryBytes: number;
   /** `log.cleaner.io.buffer.load.factor`: how much of the slots may be used. */

@@ -25,7 +25,7 @@ const CAUTIOUS_LOOKS = 60;
 /** Batches that were in flight behind a rejected one arrive within this time. */
 const IN_FLIGHT_MS = 5000;
 
-export interface DiskRoomOptions {
+interface DiskRoomOptions {
   readonly host: Host;
   readonly path: string;
   /** `log.dirs.min.free.bytes`: `null` if it is not set, 0 for no limit. */

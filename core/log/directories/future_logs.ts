@@ -21,7 +21,7 @@ export interface LeftFuture extends TopicPartition {
   readonly logStartOffset: number;
 }
 
-export interface FutureLogsOptions {
+interface FutureLogsOptions {
   readonly host: Host;
   /** The directory. */
   readonly path: string;

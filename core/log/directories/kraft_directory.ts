@@ -7,7 +7,7 @@ import { parsePartitionName } from "../partition_files.ts";
 import { readMetaProperties } from "./meta_properties.ts";
 
 /** The topic name of the KRaft metadata log. */
-export const METADATA_TOPIC = "__cluster_metadata";
+const METADATA_TOPIC = "__cluster_metadata";
 const METADATA_FOLDER = `${METADATA_TOPIC}-0`;
 
 /** In the metadata folder of a node that kq has taken over. */

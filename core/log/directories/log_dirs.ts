@@ -60,7 +60,7 @@ export interface LogDirsOptions {
 }
 
 /** What is said of a log that was set aside. */
-export function ofAnotherTopic(log: PartitionLog, path: string): string {
+function ofAnotherTopic(log: PartitionLog, path: string): string {
   return `The log of ${log.name} belongs to another topic of that name (id ` +
     `${log.topicId}), deleted earlier or from another cluster; it is kept in ` +
     `"${path}": remove it when its records are no longer needed`;

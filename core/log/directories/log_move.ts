@@ -21,7 +21,7 @@ import type { PartitionLog } from "../partition_log.ts";
 /** Bytes that are copied in one turn of the event loop. */
 const SLICE_BYTES = 1024 * 1024;
 
-export interface LogMoveOptions {
+interface LogMoveOptions {
   readonly host: Host;
   readonly source: PartitionLog;
   readonly from: LogDirectory;

@@ -19,7 +19,7 @@ import { LogMove } from "./log_move.ts";
 import { partitionName, type TopicPartition } from "../partition_files.ts";
 import type { PartitionLog } from "../partition_log.ts";
 
-export interface LogMovesOptions {
+interface LogMovesOptions {
   readonly host: Host;
   readonly directories: readonly LogDirectory[];
   /** The logs in use, by name; a log that has moved is put there. */

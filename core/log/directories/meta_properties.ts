@@ -21,7 +21,7 @@ import { readWhole } from "../replace_file.ts";
 export const META_PROPERTIES = "meta.properties";
 
 /** What a directory says of itself. */
-export interface MetaProperties {
+interface MetaProperties {
   /** `null` if the line is missing. */
   readonly brokerId: number | null;
   /** `null` if the line is missing. */

@@ -14,7 +14,7 @@ import { readWhole, writeFileUnsynced } from "../replace_file.ts";
 export const RETIRED_FILE = "kq-retired";
 
 /** The content of `kq-retired`. */
-export interface RetiredFacts extends TopicPartition {
+interface RetiredFacts extends TopicPartition {
   readonly version: 1;
   readonly topicId: string | null;
   /** Milliseconds since 1970 UTC. */

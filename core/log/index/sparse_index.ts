@@ -22,7 +22,7 @@ import {
 const PENDING_MAX = 64;
 
 /** Where an entry is, in memory: valid until the next call. */
-export interface EntryView {
+interface EntryView {
   readonly view: DataView;
   readonly at: number;
 }

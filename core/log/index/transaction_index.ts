@@ -15,7 +15,7 @@ import { CorruptFileError } from "../corrupt_file_error.ts";
 import type { PooledFile } from "../segment/file_pool.ts";
 
 /** Size of one entry, in bytes. */
-export const TRANSACTION_ENTRY_BYTES = 34;
+const TRANSACTION_ENTRY_BYTES = 34;
 const VERSION = 0;
 
 /** A transaction that a reader of committed records must skip. */
@@ -27,7 +27,7 @@ export interface AbortedTransaction {
 }
 
 /** Offsets that a fetch covers; `end` exclusive. */
-export interface OffsetRange {
+interface OffsetRange {
   readonly start: number;
   readonly end: number;
 }
@@ -153,7 +153,7 @@ export class TransactionIndex {
   }
 }
 
-export function encodeAbortedTransaction(
+function encodeAbortedTransaction(
   entry: AbortedTransaction,
 ): Uint8Array {
   const bytes = new Uint8Array(TRANSACTION_ENTRY_BYTES);

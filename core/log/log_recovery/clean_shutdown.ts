@@ -13,7 +13,7 @@ import { readWhole, replaceFile } from "../replace_file.ts";
 export const CLEAN_SHUTDOWN = ".kafka_cleanshutdown";
 
 /** What the marker says. */
-export interface CleanShutdown {
+interface CleanShutdown {
   /** Epoch of the broker that stopped; -1 if it had none. */
   readonly brokerEpoch: number;
 }

@@ -47,7 +47,7 @@ import { isSmall, SMALL_LOG_BYTES } from "./small_log.ts";
 import { sweepFolder } from "./sweep_folder.ts";
 
 /** What the log directory knows of a log. */
-export interface LoadOptions extends LogIdentity {
+interface LoadOptions extends LogIdentity {
   /** Whether the last stop was clean. */
   readonly isClean: boolean;
   /** Whether only the process ended, and the page cache has all that was written: see `boot_id.ts`. */

@@ -33,7 +33,7 @@ import type { Segment, SegmentConfig } from "../segment/segment.ts";
 export type RecoveryReading = "all" | "headers";
 
 /** What is made again in the pass. */
-export interface RecoveryState {
+interface RecoveryState {
   readonly epochs: LeaderEpochs;
   readonly producers: ProducerState;
   /** Called once `producers` includes a batch. */
@@ -50,7 +50,7 @@ export interface RecoveryState {
 }
 
 /** Where a segment lies among the others. */
-export interface SegmentBounds {
+interface SegmentBounds {
   /** The lowest offset that it may hold. */
   readonly startOffset: number;
   /** The next segment's base offset; `null` for the last one. */
@@ -58,7 +58,7 @@ export interface SegmentBounds {
 }
 
 /** How a segment was found. */
-export interface RecoveredSegment {
+interface RecoveredSegment {
   /** The offset after its last good batch. */
   readonly endOffset: number;
   /** True if a tail was truncated: segments after it do not follow. */

@@ -56,7 +56,7 @@ export function parseSnapshotName(name: string): LogPosition | null {
   return match && { endOffset: Number(match[1]), epoch: Number(match[2]) };
 }
 
-export interface SnapshotContent {
+interface SnapshotContent {
   readonly epoch: number;
   readonly timestampMs: number;
   /** `null` for a static quorum. */

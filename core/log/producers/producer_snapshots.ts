@@ -19,7 +19,7 @@ import { readWhole, writeFileUnsynced } from "../replace_file.ts";
 import { offsetName, SNAPSHOT_SUFFIX } from "../segment/segment.ts";
 
 /** A snapshot that could be read. */
-export interface LoadedSnapshot {
+interface LoadedSnapshot {
   /** State before the record of this offset. */
   readonly offset: number;
   readonly entries: readonly ProducerSnapshotEntry[];

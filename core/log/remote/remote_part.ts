@@ -42,7 +42,7 @@ interface OwningLog extends RetainedLog {
   truncateFullyTo(offset: number): void;
 }
 
-export interface RemotePartOptions {
+interface RemotePartOptions {
   readonly log: OwningLog;
   readonly storage: LogStorage;
   readonly environment: LogEnvironment;

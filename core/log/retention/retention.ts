@@ -17,7 +17,7 @@ import type { DeletedSegments } from "./expired_segments.ts";
 import type { PartitionLog } from "../partition_log.ts";
 
 /** The logs to check, and where to report. */
-export interface RetentionOptions {
+interface RetentionOptions {
   readonly clock: Clock;
   /** All logs, as they are when a check begins. */
   readonly logs: () => Iterable<PartitionLog>;
@@ -26,7 +26,7 @@ export interface RetentionOptions {
 }
 
 /** Which logs a check is of. */
-export type RetentionGroup = "plain" | "compacted";
+type RetentionGroup = "plain" | "compacted";
 
 /** The checks of one broker. */
 export class Retention {
@@ -102,7 +102,7 @@ export class Retention {
 }
 
 /** One line for the broker's log: what went, and why. */
-export function describeDeletion(
+function describeDeletion(
   log: PartitionLog,
   deleted: DeletedSegments,
   nowMs: number,

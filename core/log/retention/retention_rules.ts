@@ -31,7 +31,7 @@ export interface RetainedLog {
 }
 
 /** When a segment's file was last modified, milliseconds since 1970 UTC. */
-export type ModifiedMs = (segment: Segment) => number;
+type ModifiedMs = (segment: Segment) => number;
 
 /** What is to be judged, and when. */
 export interface RetentionTime {

@@ -11,7 +11,7 @@ import {
 } from "./batch_summary.ts";
 
 /** What a scan reads from. */
-export interface ReadableFile {
+interface ReadableFile {
   /** @returns Bytes read; less than asked only at the end of the file. */
   readAt(target: Uint8Array, position: number): number;
 }

@@ -21,7 +21,7 @@ import type { Segment } from "./segment.ts";
 import type { TimeSlices } from "../time_slices.ts";
 
 /** What a removal needs of its log. */
-export interface RemovalsOptions {
+interface RemovalsOptions {
   readonly clock: Clock;
   readonly directory: LogDirectoryState;
   /** Shared by all logs of a directory. */

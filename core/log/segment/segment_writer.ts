@@ -14,7 +14,7 @@ import { NO_TIMESTAMP } from "../index/time_index.ts";
 import type { QueuedCall } from "../writer/queued_call.ts";
 
 /** Whose segments are written. */
-export interface WriterOptions {
+interface WriterOptions {
   readonly place: Place;
   readonly segments: SegmentList;
   readonly config: TopicConfig;

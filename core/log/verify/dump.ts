@@ -63,7 +63,7 @@ import { decodeTransactionIndex } from "../index/transaction_index.ts";
 const MESSAGE_ATTRIBUTES_POSITION = 17;
 
 /** How much to say. */
-export interface DumpOptions {
+interface DumpOptions {
   /** Gives the records of each batch too. */
   readonly withRecords: boolean;
   /** Leaves out batches that end before this offset, and records below it. */

@@ -44,21 +44,21 @@ export interface RecordRow extends Record {
 }
 
 /** An entry of an `.index`. */
-export interface OffsetIndexRow {
+interface OffsetIndexRow {
   readonly kind: "offsetIndex";
   readonly offset: number;
   readonly position: number;
 }
 
 /** An entry of a `.timeindex`. */
-export interface TimeIndexRow {
+interface TimeIndexRow {
   readonly kind: "timeIndex";
   readonly timestampMs: Int64;
   readonly offset: number;
 }
 
 /** An entry of a `.txnindex`. */
-export interface TransactionIndexRow extends AbortedTransaction {
+interface TransactionIndexRow extends AbortedTransaction {
   readonly kind: "transactionIndex";
 }
 
@@ -68,14 +68,14 @@ export interface ProducerRow extends ProducerSnapshotEntry {
 }
 
 /** A line of a `leader-epoch-checkpoint`. */
-export interface LeaderEpochRow {
+interface LeaderEpochRow {
   readonly kind: "leaderEpoch";
   readonly epoch: number;
   readonly startOffset: number;
 }
 
 /** A line of a log directory's checkpoint. */
-export interface CheckpointRow {
+interface CheckpointRow {
   readonly kind: "checkpoint";
   readonly topic: string;
   readonly partition: number;
@@ -83,14 +83,14 @@ export interface CheckpointRow {
 }
 
 /** What `partition.metadata` says. */
-export interface PartitionMetadataRow {
+interface PartitionMetadataRow {
   readonly kind: "partitionMetadata";
   /** Base64url. */
   readonly topicId: string;
 }
 
 /** Bytes that make no sense; the file is not read further, or the batch not deeper. */
-export interface FaultRow {
+interface FaultRow {
   readonly kind: "fault";
   /** In bytes; `null` if the file as a whole is meant. */
   readonly position: number | null;

@@ -20,7 +20,7 @@ import { offsetName, Segment, SNAPSHOT_SUFFIX } from "../segment/segment.ts";
 import { CorruptFileError } from "../corrupt_file_error.ts";
 
 /** What is known of a partition, beside its folder. */
-export interface RebuildOptions {
+interface RebuildOptions {
   /** Offsets below this were synced, so nothing there is truncated. */
   readonly recoveryPoint: number;
   /** From the checkpoint; 0 if it has none. */
@@ -34,7 +34,7 @@ export interface RebuildOptions {
 }
 
 /** A `.log` that would end sooner, or be gone. */
-export interface Cut {
+interface Cut {
   readonly path: string;
   /** What would be left of it; `null` if nothing. */
   readonly sizeBytes: number | null;
@@ -42,7 +42,7 @@ export interface Cut {
 }
 
 /** What a start would make. */
-export interface Rebuilt {
+interface Rebuilt {
   /** A file's content by its name in the folder; `null` if there would be none. */
   readonly contentOf: (name: string) => Uint8Array | null;
   readonly cuts: readonly Cut[];

@@ -27,7 +27,7 @@ import { sweepFolder } from "../log_recovery/sweep_folder.ts";
 import type { Finding, Verified } from "./verify.ts";
 import { type VerifiedDirectory, verifyDirectory } from "./verify_directory.ts";
 
-export interface RepairOptions {
+interface RepairOptions {
   /** Folders of partitions; all if omitted, and then the directory's own files too. */
   readonly names?: readonly string[];
   readonly withRecords?: boolean;
@@ -38,7 +38,7 @@ export interface RepairOptions {
 }
 
 /** What a repair found, and what it left. */
-export interface Repaired {
+interface Repaired {
   readonly before: VerifiedDirectory;
   readonly after: VerifiedDirectory;
 }

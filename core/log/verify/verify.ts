@@ -59,7 +59,7 @@ export interface Finding {
   readonly rebuildBytes: number;
 }
 
-export interface VerifyOptions {
+interface VerifyOptions {
   /** Unpacks every batch too, to see that its records are what its header says. */
   readonly withRecords?: boolean;
   /** Offsets below were synced; what does not check from there on is a torn tail. Default 0. */

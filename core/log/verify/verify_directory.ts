@@ -29,7 +29,7 @@ import {
 } from "./verify.ts";
 
 /** The offsets that a directory's checkpoints keep, by partition; `null` for one that makes no sense. */
-export type Checkpoints = {
+type Checkpoints = {
   readonly [kind in CheckpointKind]: ReadonlyMap<string, number> | null;
 };
 
@@ -51,7 +51,7 @@ export interface VerifiedDirectory {
   readonly startBytes: number;
 }
 
-export interface VerifyDirectoryOptions {
+interface VerifyDirectoryOptions {
   /** Unpacks every batch too. */
   readonly withRecords?: boolean;
   /**

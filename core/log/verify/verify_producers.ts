@@ -46,7 +46,7 @@ export function seenBatch(batch: BatchSummary, bytes: Uint8Array): SeenBatch {
 }
 
 /** An aborted transaction of which records are in the log. */
-export interface SeenAbort {
+interface SeenAbort {
   /** Of what is left of it. */
   readonly firstOffset: number;
   /** The end of its producer's transaction before; it cannot begin earlier. */

@@ -51,7 +51,7 @@ const SLOW_LOG_INTERVAL_MS = 10_000;
 const RESOLVED = Promise.resolve();
 
 /** The log directory that uses a writer. */
-export interface WriterOwner {
+interface WriterOwner {
   /** `log.dir.stall.timeout.ms`. */
   stallTimeoutMs(): number;
   /** Whether the disk may fill up at any moment. */

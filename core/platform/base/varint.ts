@@ -10,9 +10,9 @@
 import { type Int64, toInt64 } from "./int64.ts";
 
 /** Most bytes that a 32-bit varint takes. */
-export const VARINT_BYTES_MAX = 5;
+const VARINT_BYTES_MAX = 5;
 /** Most bytes that a 64-bit varint takes. */
-export const VARLONG_BYTES_MAX = 10;
+const VARLONG_BYTES_MAX = 10;
 
 const TWO_27 = 2 ** 27;
 const TWO_55 = 2 ** 55;

@@ -4,7 +4,7 @@ import type { ConfigRows } from "./row.ts";
 import type { RowValues } from "./table.ts";
 
 /** Of brokers and of coordinators. */
-export const monitorRows = {
+const monitorRows = {
   "jmx.advertised.host": {
     type: "string",
     default: null,

@@ -103,7 +103,7 @@ export const PORTS = {
 
 export type PortName = keyof typeof PORTS;
 
-export interface PortUse {
+interface PortUse {
   readonly host: string;
   readonly port: number;
   /** `cleartext`: clients authenticate, but their passwords are not encrypted. */

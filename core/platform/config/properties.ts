@@ -32,7 +32,7 @@ export interface Properties {
 }
 
 /** What a file says, and what it says no more. */
-export interface ParsedProperties extends Properties {
+interface ParsedProperties extends Properties {
   /**
    * What was hardly meant, one line each: keys that stand again further down with
    * another value, and values in quotes, which belong to them.

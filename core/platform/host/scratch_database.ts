@@ -4,7 +4,7 @@
 export type Cell = null | number | bigint | string | Uint8Array;
 
 /** An aggregate function, also usable over a window frame. */
-export interface CellAggregate<State> {
+interface CellAggregate<State> {
   start(): State;
   step(state: State, ...cells: Cell[]): State;
   /** Removes the oldest row of the frame. */

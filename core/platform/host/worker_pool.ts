@@ -44,22 +44,22 @@ const BACKLOG_US = 1500;
 const KEPT_MEMORY_BYTES_MAX = 4 * MIB;
 
 export const THREAD_IDLE_MS = 60_000;
-export const RESTART_BACKOFF_MS = 10_000;
+const RESTART_BACKOFF_MS = 10_000;
 
 /** Bytes in memory, or bytes that are read when a thread has room for them. */
-export type JobSource = Uint8Array | {
+type JobSource = Uint8Array | {
   readonly sizeBytes: number;
   readInto(target: Uint8Array): void;
 };
 
-export interface JobOptions {
+interface JobOptions {
   /** An estimate of its CPU time. */
   readonly costUs: number;
   /** Owners take turns in the queue. */
   readonly owner: unknown;
 }
 
-export interface WorkerPoolOptions<Jobs extends JobTable> {
+interface WorkerPoolOptions<Jobs extends JobTable> {
   readonly clock: Clock;
   /** Without them, the pool accepts no work. */
   readonly threads: Threads | undefined;

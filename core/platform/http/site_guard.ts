@@ -6,7 +6,7 @@
 
 import { addressBits, isLoopback } from "../base/ip_network.ts";
 
-export interface GuardedRequest {
+interface GuardedRequest {
   readonly method: string;
   readonly path: string;
   /** Looks up a header by its lower-case name. */

@@ -4,7 +4,7 @@ import { Histogram } from "./histogram.ts";
 import { Meter, type Tick, tickFields } from "./meter.ts";
 
 /** Of one group's writes to its dead-letter topic. */
-export class DeadLetterMeters {
+class DeadLetterMeters {
   readonly records = new Meter();
   readonly produces = new Meter();
   readonly failedProduces = new Meter();

@@ -41,7 +41,7 @@ export const JAVA_TYPES = {
   memory: "javax.management.openmbean.CompositeData",
 } as const;
 
-export type ValueType = keyof typeof JAVA_TYPES;
+type ValueType = keyof typeof JAVA_TYPES;
 
 export interface Attribute<T = unknown> {
   readonly name: string;

@@ -85,7 +85,7 @@ export function kindOf(name: string): SeriesName["kind"] {
 }
 
 /** A text that is made only as it is read. */
-export type MetricsText = (pace: Pace) => AsyncGenerator<Uint8Array>;
+type MetricsText = (pace: Pace) => AsyncGenerator<Uint8Array>;
 
 export function metricsText(
   all: readonly Series[],

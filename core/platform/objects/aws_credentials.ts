@@ -19,7 +19,7 @@ import { ObjectStoreError } from "./object_store.ts";
 import { awsDomain, parseEndpoint, type S3Location } from "./s3_location.ts";
 import { xmlText } from "./xml.ts";
 
-export interface AwsCredentials {
+interface AwsCredentials {
   readonly accessKeyId: string;
   readonly secretAccessKey: string;
   readonly sessionToken?: string;

@@ -4,7 +4,7 @@ import type { Host } from "../host/host.ts";
 import { DirectoryStore } from "./directory_store.ts";
 import { type ObjectStore, ObjectStoreError } from "./object_store.ts";
 
-export interface StoreContext {
+interface StoreContext {
   readonly host: Host;
   /** Reads an environment variable, for credentials, region and endpoint. */
   env(name: string): string | undefined;

@@ -42,7 +42,7 @@ export function targetCompression(
 }
 
 /** A batch that has passed all checks. */
-export interface CheckedBatch {
+interface CheckedBatch {
   readonly header: BatchHeader;
   /** Its records, inflated. */
   readonly content: Uint8Array;

@@ -6,7 +6,7 @@ import { type Int64, maxInt64, minInt64 } from "../base/int64.ts";
 import { VarintCursor } from "../base/varint.ts";
 
 /** What a walk found; `problem` is `null` where all records are in order. */
-export interface RecordWalk {
+interface RecordWalk {
   /** What is wrong with the first bad record. */
   readonly problem: string | null;
   /** Index of the first bad record, else the number of records. */

@@ -4,7 +4,7 @@ import type { CompressionName } from "../compress/codecs.ts";
 import type { TimestampType } from "./record_batch.ts";
 
 /** Who sends the records: a client, or the broker itself (groups, transactions). */
-export type RecordOrigin = "client" | "coordinator";
+type RecordOrigin = "client" | "coordinator";
 
 /** What the topic and the request ask for. */
 export interface ValidateOptions {

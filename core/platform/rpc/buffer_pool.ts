@@ -8,10 +8,10 @@ import { assert, fail } from "../base/assert.ts";
 import { KIB, MIB } from "../base/units.ts";
 
 /** The smallest buffer that the pool lends. */
-export const POOLED_MIN_BYTES = 4 * KIB;
+const POOLED_MIN_BYTES = 4 * KIB;
 
 /** The largest buffer that the pool takes back. */
-export const POOLED_MAX_BYTES = 16 * MIB;
+const POOLED_MAX_BYTES = 16 * MIB;
 
 /** Lends buffers by size class and keeps at most `idleMaxBytes` for later. */
 export class BufferPool {

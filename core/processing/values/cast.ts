@@ -21,7 +21,7 @@ import {
 } from "./sql_type.ts";
 
 /** Gives `null` for a value that the other type cannot hold. */
-export type Cast = (value: Value) => Value;
+type Cast = (value: Value) => Value;
 
 const DAY_MS = 86_400_000;
 const WIDTH: { readonly [kind: string]: number } = {

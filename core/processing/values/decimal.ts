@@ -79,7 +79,7 @@ export function widerDecimal(a: DecimalType, b: DecimalType): DecimalType {
 type Operator = "+" | "-" | "*" | "/" | "%";
 
 /** The type that a calculation gives. */
-export function resultType(
+function resultType(
   operator: Operator,
   a: DecimalType,
   b: DecimalType,

@@ -23,7 +23,7 @@ type Part =
   | { readonly kind: "field"; readonly letter: string; readonly count: number }
   | { readonly kind: "optional"; readonly parts: readonly Part[] };
 
-export interface TimePattern {
+interface TimePattern {
   format(timestampMs: number, zone?: Zone): string;
   /**
    * The moment that a text names; parts that the pattern lacks are the first ones.
@@ -39,7 +39,7 @@ export interface TimePattern {
 const LETTERS = "GuyYDMLdQqwWEecFahKkHmsSAnNVzOXxZ";
 
 /** @throws {Error} If it is no pattern. */
-export function timePattern(pattern: string): TimePattern {
+function timePattern(pattern: string): TimePattern {
   const parts = split(pattern);
   const misfit = (text: string) =>
     new Error(

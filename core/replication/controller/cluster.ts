@@ -175,7 +175,7 @@ export interface PartitionReference {
   readonly index: number;
 }
 
-export interface ProducerIdBlock {
+interface ProducerIdBlock {
   readonly firstId: number;
   readonly count: number;
 }

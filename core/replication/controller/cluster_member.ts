@@ -56,7 +56,7 @@ const ADMIN_LIMIT_MS = 90_000;
 type ImageListener = (image: ClusterImage, before: ClusterImage) => void;
 
 /** Implements `ClusterMembership` on top of a coordinator session. */
-export class ClusterMember implements ClusterMembership {
+class ClusterMember implements ClusterMembership {
   readonly brokerId: number;
   readonly clusterId: string;
   readonly createTopic: ClusterMembership["createTopic"];

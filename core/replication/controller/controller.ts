@@ -81,7 +81,7 @@ const NEW_PARTITIONS_PER_WRITE = 50;
 /** What a write gets that was decided on an image behind the znodes. */
 const BEHIND: readonly string[] = ["NODE_EXISTS", "BAD_VERSION", "NO_NODE"];
 
-export interface ControllerOptions {
+interface ControllerOptions {
   readonly host: Host;
   readonly znodes: ZnodeClient;
   readonly brokerId: number;

@@ -13,7 +13,7 @@ import {
 } from "../metadata/znode_layout.ts";
 
 /** How many ids a broker takes at a time. */
-export const PRODUCER_ID_BLOCK_COUNT = 1000;
+const PRODUCER_ID_BLOCK_COUNT = 1000;
 
 /**
  * Takes the next block.

@@ -16,7 +16,7 @@ import type { BrokerImage, BrokerStart } from "./cluster_image.ts";
 import { encodeJson, LayoutError, parseObject } from "./znode_layout.ts";
 
 /** Stands for the epoch of the registration itself, which is unknown until it is written. */
-export const THIS_EPOCH = -1;
+const THIS_EPOCH = -1;
 
 /** Lower than every broker epoch. An ISR member with epoch 0 is never trusted. */
 const FIRST_EPOCH = 1;
@@ -36,12 +36,12 @@ export interface StorageReport {
 type StartEpochs = Pick<BrokerStart, "intactSince" | "diskSince">;
 
 /** The previous registration of a broker. */
-export interface PreviousStart extends StartEpochs {
+interface PreviousStart extends StartEpochs {
   readonly epoch: number;
 }
 
 /** Decides what the next registration reports. `previous` is `null` after an upgrade. */
-export function decideStart(
+function decideStart(
   { kind, lastEpoch }: StorageReport,
   previous: PreviousStart | null,
 ): StartEpochs {

@@ -153,7 +153,7 @@ export function endpointOf(
 }
 
 /** Topics that differ between two images: made, changed (another object) or gone. */
-export interface TopicsDelta {
+interface TopicsDelta {
   readonly created: readonly TopicImage[];
   readonly changed: readonly {
     readonly before: TopicImage;

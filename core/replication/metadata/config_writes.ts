@@ -19,7 +19,7 @@ import {
 } from "./znode_layout.ts";
 
 /** Overrides as they were read. */
-export interface KeptConfig {
+interface KeptConfig {
   readonly config: ConfigOverrides;
   /** Of their znode; `null` if there is none. */
   readonly version: number | null;

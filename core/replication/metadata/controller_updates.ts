@@ -34,7 +34,7 @@ export interface ControllerUpdate {
   readonly topics: readonly TopicUpdate[];
 }
 
-export interface ControllerUpdatesOptions {
+interface ControllerUpdatesOptions {
   readonly clock: Clock;
   readonly follower: Pick<
     MetadataFollower,

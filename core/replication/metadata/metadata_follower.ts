@@ -44,7 +44,7 @@ import {
   TOPICS,
 } from "./znode_layout.ts";
 
-export interface FollowerOptions {
+interface FollowerOptions {
   readonly clock: Clock;
   readonly znodes: ZnodeClient;
   readonly clusterId: string;

@@ -11,7 +11,7 @@ import {
 } from "./cluster_image.ts";
 
 /** Partitions of one topic, as the controller says that they are. */
-export interface PendingTopic {
+interface PendingTopic {
   readonly topicId: string;
   readonly partitions: readonly PartitionImage[];
 }

@@ -6,7 +6,7 @@
 // Source: Kafka documentation, "Topic Configs"; refusals worded as Kafka's.
 
 /** Longest name, so that `<topic>-<partition>.<uuid>-delete` fits a file name. */
-export const TOPIC_NAME_LENGTH_MAX = 249;
+const TOPIC_NAME_LENGTH_MAX = 249;
 
 const INTERNAL_TOPICS = new Set([
   "__consumer_offsets",
@@ -40,7 +40,7 @@ function detectProblem(name: string): string | null {
 }
 
 /** Whether a name has characters that make it collide with others. */
-export function mayCollide(name: string): boolean {
+function mayCollide(name: string): boolean {
   return name.includes(".") || name.includes("_");
 }
 

@@ -398,7 +398,7 @@ export function parseLogDirEvent(path: string, data: Uint8Array): number {
 }
 
 /** The last block of producer ids; both ends inclusive. */
-export interface ProducerIdsGiven {
+interface ProducerIdsGiven {
   readonly start: number;
   readonly end: number;
 }

@@ -78,7 +78,7 @@ export interface Appended {
   readonly durable: Promise<void> | null;
 }
 
-export interface PartitionIdentity {
+interface PartitionIdentity {
   readonly topic: string;
   readonly topicId: string;
   readonly partition: number;

@@ -26,7 +26,7 @@ import type {
   MessageSchema,
 } from "../../platform/wire/kafka/schema.ts";
 
-export interface PeerBrokersOptions {
+interface PeerBrokersOptions {
   readonly host: Host;
   readonly cluster: Pick<ClusterMembership, "brokerId" | "image" | "onChange">;
   readonly config: () => BrokerConfig;

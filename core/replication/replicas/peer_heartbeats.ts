@@ -25,7 +25,7 @@ const FALSE_ALARM_MEMORY_MS = 60_000;
 /** After its own pause, a broker may take this long to learn that it was replaced. */
 const CATCH_UP_MS = 1000;
 
-export interface PeerHeartbeatsOptions {
+interface PeerHeartbeatsOptions {
   readonly clock: Clock;
   readonly cluster: Pick<ClusterMembership, "brokerId" | "image">;
   /** Connections that carry nothing else. */

@@ -11,7 +11,7 @@ import type { Clock } from "../../platform/host/host.ts";
 export const TICK_MS = 10;
 
 /** Something that waits. */
-export interface Waiter {
+interface Waiter {
   /** Something happened; returns true where the wait is over. */
   wake(): boolean;
   /** The deadline has come; the wait is over. */

@@ -19,7 +19,7 @@ import { ReplicationThrottle } from "./throttle/replication_throttle.ts";
 import type { Logger } from "../../platform/base/logger.ts";
 import { PeerHeartbeats } from "./peer_heartbeats.ts";
 
-export interface ReplicaManagerOptions {
+interface ReplicaManagerOptions {
   readonly host: Host;
   readonly cluster: ClusterMembership;
   readonly partitions: Partitions;

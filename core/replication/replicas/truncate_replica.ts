@@ -9,7 +9,7 @@ import type { DataLosses } from "../../platform/metrics/data_loss.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { Partition } from "./partition.ts";
 
-export interface Truncation {
+interface Truncation {
   readonly offset: number;
   /** Completes the log message. */
   readonly reason: string;

@@ -24,7 +24,7 @@ const READ_BYTES = 64 * 1024;
 /** How long a broker is left with what was delivered last before its connection ends. */
 const LAST_WORDS_MS = 3000;
 
-export interface HoldingProxyOptions {
+interface HoldingProxyOptions {
   readonly listen: Address;
   readonly target: Address;
   /** How long a request is held, in milliseconds; 0 lets it pass. */
@@ -44,7 +44,7 @@ export interface DeliveredRequest {
 }
 
 /** What a proxy has done so far. */
-export interface HoldingCounts {
+interface HoldingCounts {
   /** Requests that were held. */
   heldCount: number;
   /** Of those, delivered after their client had gone. */

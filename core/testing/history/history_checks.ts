@@ -28,14 +28,14 @@ import {
 import { CheckerName, Report } from "./history_report.ts";
 
 /** What was found: how often, and the first few in words. */
-export interface HistoryVerdict {
+interface HistoryVerdict {
   readonly counts: ReadonlyMap<CheckerName, number>;
   readonly examples: readonly string[];
   readonly tally: HistoryTally;
 }
 
 /** How much a history shows: one without anything proves nothing. */
-export interface HistoryTally {
+interface HistoryTally {
   readonly committedCount: number;
   readonly abortedCount: number;
   /** Transactions whose end nobody was told. */

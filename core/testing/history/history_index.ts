@@ -4,7 +4,7 @@
 import type { End, Operation, Poll, Send } from "./history.ts";
 
 /** What became of a transaction, or of a send that stands for itself. */
-export type Fate = "committed" | "aborted" | "unknown";
+type Fate = "committed" | "aborted" | "unknown";
 
 interface TransactionFacts {
   readonly sends: Send[];

@@ -15,7 +15,7 @@ import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { HistoryWriter } from "./history.ts";
 import type { SimRandom } from "../sim/random.ts";
 
-export interface RecordedReaderOptions {
+interface RecordedReaderOptions {
   readonly host: Host;
   readonly config: { readonly [key: string]: string };
   readonly partitions: readonly TopicPartition[];

@@ -53,7 +53,7 @@ const ENDED: ReadonlySet<number> = new Set([
 /** The topic whose offsets are committed; nobody reads it. */
 export const INPUT_TOPIC = "input";
 
-export interface SimProducerOptions {
+interface SimProducerOptions {
   readonly host: Host;
   readonly address: Address;
   readonly random: SimRandom;

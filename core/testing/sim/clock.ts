@@ -6,7 +6,7 @@ import { SimCrash, type SimLife } from "./process.ts";
 import type { SimLoop } from "./loop.ts";
 
 /** 2025-01-01T00:00:00Z: where calendars start unless told otherwise. */
-export const WALL_START_MS = 1_735_689_600_000;
+const WALL_START_MS = 1_735_689_600_000;
 
 export interface SimClockOptions {
   /** Added to the wall clock, in milliseconds. */

@@ -11,7 +11,7 @@
 import { assert } from "../../platform/base/assert.ts";
 import type { SimRandom } from "./random.ts";
 
-export const SECTOR_BYTES = 512;
+const SECTOR_BYTES = 512;
 const PAGE_BYTES = 4096;
 
 interface Layer {

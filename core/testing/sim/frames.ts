@@ -41,7 +41,7 @@ export interface RequestFrame {
 }
 
 /** An API's key and its request's schema, as a row of a table of APIs has them. */
-export interface RequestApi {
+interface RequestApi {
   readonly key: number;
   readonly request: MessageSchema;
 }
@@ -219,7 +219,7 @@ function randomName(random: SimRandom, length: number): string {
 }
 
 /** A batch that holds, two of them, or one whose checksum alone is right. */
-export function randomBatch(random: SimRandom): Uint8Array {
+function randomBatch(random: SimRandom): Uint8Array {
   const records: RecordInput[] = Array.from(
     { length: 1 + random.below(4) },
     () => ({

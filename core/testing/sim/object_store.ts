@@ -16,9 +16,9 @@ import {
 } from "../../platform/objects/object_store.ts";
 import { SimRandom } from "./random.ts";
 
-export type SimStoreOperation = "put" | "get" | "stat" | "list" | "delete";
+type SimStoreOperation = "put" | "get" | "stat" | "list" | "delete";
 
-export interface SimStoreFaults {
+interface SimStoreFaults {
   /** `hanging`: a request fails after `hangMs`. `full`: only writes fail. */
   state: "up" | "down" | "hanging" | "denied" | "full";
   hangMs: number;

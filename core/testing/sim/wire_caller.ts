@@ -60,7 +60,7 @@ class NoResponse extends Error {
 }
 
 /** An answer, after as many questions as it took. */
-export interface TimedResponse<T> {
+interface TimedResponse<T> {
   readonly reply: T;
   readonly code: number;
   /** False if an earlier question may have been acted on. */

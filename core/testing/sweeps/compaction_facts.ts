@@ -8,7 +8,7 @@ import { dumpFile } from "../../log/verify/dump.ts";
 import type { BatchRow, RecordRow } from "../../log/verify/dump_rows.ts";
 
 /** Keys and values are base64. */
-export type RecordFact = readonly [
+type RecordFact = readonly [
   offset: number,
   timestampMs: number,
   key: string | null,
@@ -17,7 +17,7 @@ export type RecordFact = readonly [
 ];
 
 /** A batch: its header, and what is in it. */
-export interface BatchFact {
+interface BatchFact {
   /** What its header says, as text. */
   readonly header: string;
   readonly records: readonly RecordFact[];

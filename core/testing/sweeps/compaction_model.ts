@@ -31,13 +31,13 @@ import {
 import { bytesOf } from "../fixtures/log_fixture.ts";
 
 /** A record to be appended. */
-export interface ModelInput {
+interface ModelInput {
   readonly key: string | null;
   readonly value: string | null;
 }
 
 /** How a batch is made. */
-export interface ModelBatchOptions {
+interface ModelBatchOptions {
   readonly magic?: 0 | 1 | 2;
   readonly compression?: CompressionName;
   readonly producerId?: number;

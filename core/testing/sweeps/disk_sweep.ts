@@ -48,7 +48,7 @@ export interface LifeEnd {
  * synced, or some of it: sectors, names and whole files, by one seed or another.
  */
 export const ENDINGS = ["kill", "lost", "torn", "torn otherwise"] as const;
-export type Ending = typeof ENDINGS[number];
+type Ending = typeof ENDINGS[number];
 
 /** How a call fails, a write half-way; then the process is killed, or the power fails as well. */
 export const FAULTS = [
@@ -57,7 +57,7 @@ export const FAULTS = [
   { kind: "noSpace", ending: "kill" },
   { kind: "noSpace", ending: "power" },
 ] as const;
-export type Fault = typeof FAULTS[number];
+type Fault = typeof FAULTS[number];
 
 /** How many calls were tried, by workload and step. */
 export class PointCount {

@@ -24,7 +24,7 @@ import {
 const DIRECTORY = "/data/logs";
 
 /** How logs are lived: rolled again and again, or so small that a start reads them whole. */
-export const SWEEP_CONFIGS = {
+const SWEEP_CONFIGS = {
   rolled: sweepConfig(420),
   small: sweepConfig(1_000_000),
 } as const;
@@ -130,7 +130,7 @@ export class LogModel {
   }
 }
 
-export function openSweepLogs(host: Host, model: LogModel): Promise<LogDirs> {
+function openSweepLogs(host: Host, model: LogModel): Promise<LogDirs> {
   return openTestLogs(host, {
     directories: DIRECTORY,
     topicConfig: model.config,
@@ -138,7 +138,7 @@ export function openSweepLogs(host: Host, model: LogModel): Promise<LogDirs> {
 }
 
 /** Makes, fills, flushes, cuts and deletes, closes and opens again. */
-export async function liveLife(host: Host, model: LogModel): Promise<void> {
+async function liveLife(host: Host, model: LogModel): Promise<void> {
   let dirs = await openSweepLogs(host, model);
   const create = (topic: string, partition: number) =>
     dirs.createLog({
@@ -198,7 +198,7 @@ export async function liveLife(host: Host, model: LogModel): Promise<void> {
 }
 
 /** Starts after a crash, and holds what is found against the model; then goes on, stops cleanly, and looks again. */
-export async function checkNextLife(
+async function checkNextLife(
   host: Host,
   model: LogModel,
 ): Promise<void> {

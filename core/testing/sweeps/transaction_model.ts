@@ -11,7 +11,7 @@ import {
 import { allRecords, readCommitted } from "./compaction_model.ts";
 
 /** A batch in the log. */
-export interface ModelEntry {
+interface ModelEntry {
   readonly baseOffset: number;
   readonly lastOffset: number;
   /** None in a marker. */
@@ -25,7 +25,7 @@ export interface ModelEntry {
 }
 
 /** What a log must know of a producer. */
-export interface ModelProducer {
+interface ModelProducer {
   readonly producerEpoch: number;
   /** -1 if no batch of the epoch is known. */
   readonly lastSequence: number;

@@ -37,7 +37,7 @@ import {
 } from "./requests.ts";
 
 /** How a client begins, or resumes, its session. */
-export interface ConnectOptions {
+interface ConnectOptions {
   readonly timeoutMs?: number;
   /** The name of the client whose session it takes over. */
   readonly resumes?: string;

@@ -87,7 +87,7 @@ export type Step = { readonly [O in Operation]: readonly [O, Asked[O]] }[
   Operation
 ];
 
-export const OPEN_ACL = "world:anyone:31";
+const OPEN_ACL = "world:anyone:31";
 
 /** The number of an operation. */
 export function opCodeOf(
@@ -99,7 +99,7 @@ export function opCodeOf(
 }
 
 /** Reads `scheme:id:permissions`, separated by blanks; the id may have colons. */
-export function parseAcl(text: string): Acl[] {
+function parseAcl(text: string): Acl[] {
   return text.split(" ").filter((each) => each !== "").map((each) => {
     const [scheme, ...rest] = each.split(":");
     const perms = Number(rest.pop());

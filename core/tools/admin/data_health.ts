@@ -12,7 +12,7 @@ export const DATA_HEALTH_MBEANS: readonly string[] = [
   "kq:type=LogDirectory,*",
 ];
 
-export interface DataHealth {
+interface DataHealth {
   /** One line each: what keeps the cluster from working until it is repaired. */
   readonly problems: string[];
   /** One line each: lost records and logs set aside. Waiting does not repair these. */
@@ -34,7 +34,7 @@ export async function dataHealth(
 }
 
 /** What a broker has reported of `DATA_HEALTH_MBEANS`. */
-export type BrokerReport =
+type BrokerReport =
   & { readonly id: number }
   & Awaited<ReturnType<typeof mbeansOf>>;
 

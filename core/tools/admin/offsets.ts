@@ -8,7 +8,7 @@ import type { Admin } from "../../client/admin.ts";
 import { type IsolationLevel, OffsetAt } from "../../client/list_offsets.ts";
 import type { TopicPartition } from "../../client/metadata.ts";
 
-export interface ResolveOptions {
+interface ResolveOptions {
   readonly isolationLevel: IsolationLevel;
   /** Where the group stands; -1 if it has never been. */
   readonly stored?: (

@@ -16,7 +16,7 @@ export interface Reading extends OffsetRange {
   readonly position: number;
 }
 
-export interface ReadingRequest {
+interface ReadingRequest {
   readonly partitions: readonly TopicPartition[];
   readonly from: OffsetExpression;
   readonly to: OffsetExpression | null;

@@ -74,7 +74,7 @@ export function openTransactions(
 }
 
 /** A transaction, and the transactional id under which its coordinator will end it. */
-export interface OwnedTransaction {
+interface OwnedTransaction {
   readonly transaction: OpenTransaction;
   /** `null`: no coordinator knows of it, so it hangs. */
   readonly owner: TransactionDescription | null;

@@ -23,7 +23,7 @@ import {
   SECTIONS,
 } from "./definition.ts";
 
-export type Section = typeof SECTIONS[number];
+type Section = typeof SECTIONS[number];
 
 /** Sorted, so that two exports of one cluster are equal. Sections that the cluster lacks are left out. */
 export async function exportCluster(

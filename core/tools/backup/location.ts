@@ -13,7 +13,7 @@ import { Repository } from "./format/repository.ts";
 
 const RETRY_TIMEOUT_MS = 60_000;
 
-export interface LocationFlags {
+interface LocationFlags {
   readonly "key-file": string | undefined;
   readonly "retry-timeout"?: number | undefined;
 }

@@ -24,7 +24,7 @@ import { openTieredSnapshot } from "./tiered_snapshot.ts";
 
 const PARTITIONS_AT_ONCE = 4;
 
-export interface SnapshotChoice {
+interface SnapshotChoice {
   /** The newest backup if omitted. */
   readonly id?: string;
   readonly untilMs?: number;

@@ -37,7 +37,7 @@ export interface RetentionPolicy {
   readonly dailyCount: number;
 }
 
-export interface PruneResult {
+interface PruneResult {
   readonly deletedPacks: number;
   readonly deletedBytes: number;
 }

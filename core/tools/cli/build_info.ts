@@ -3,7 +3,7 @@
 
 import { VERSION } from "../../platform/base/version.ts";
 
-export interface BuildInfo {
+interface BuildInfo {
   readonly version: string;
   /** `source`, or as the build names it: `deno compile`, `self-extracting file`. */
   readonly kind: string;

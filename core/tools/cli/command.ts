@@ -26,7 +26,7 @@ export interface CommandContext {
 }
 
 /** A command's rows and its function. */
-export interface Command<T extends FlagRows = FlagRows> {
+interface Command<T extends FlagRows = FlagRows> {
   /** More than the table's summary, for the command's own help. */
   readonly details?: string;
   readonly args: readonly ArgumentRow[];

@@ -21,7 +21,7 @@ const withJvmVariables = (
 ) => ["JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", ...variables, "_JAVA_OPTIONS"];
 
 /** The `-Dkey=value` flags in environment variables, in the order in which they apply. */
-export function systemProperties(
+function systemProperties(
   context: Pick<CommandContext, "process">,
   variables: readonly string[],
 ): Setting[] {

@@ -19,7 +19,7 @@ export interface Finding {
 }
 
 /** Something to know that is no problem. */
-export interface Note {
+interface Note {
   readonly note: string;
 }
 

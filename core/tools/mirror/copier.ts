@@ -14,7 +14,7 @@ import { refresh } from "../../client/topic_lookups.ts";
 
 const VERIFY_MS = 5000;
 
-export interface CopierEvents {
+interface CopierEvents {
   /** The topic is not copied any more. */
   readonly onTrouble: (topic: string, error: Error) => void;
   /** A broker of the source has responded (`null`), or has not. */

@@ -10,7 +10,7 @@ import {
   type Properties,
 } from "../../platform/config/properties.ts";
 
-export interface Surroundings {
+interface Surroundings {
   readonly readFile: (path: string) => Uint8Array;
   readonly env: (name: string) => string | undefined;
 }

@@ -25,7 +25,7 @@ const SEEN_MS = 2000;
 const FINISH_MS = 2000;
 const TOPICS_AT_ONCE = 50;
 
-export interface ShareParts {
+interface ShareParts {
   readonly link: Link;
   readonly pace: RateLimit;
   readonly voice: FlowLog;

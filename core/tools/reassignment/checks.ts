@@ -150,7 +150,7 @@ export function targetOf(
   return replicas.filter((id) => !removingReplicas.includes(id));
 }
 
-export function isOnItsWay(
+function isOnItsWay(
   move: PartitionReassignment,
   replicas: readonly number[],
 ): boolean {

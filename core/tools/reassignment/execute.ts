@@ -38,7 +38,7 @@ export const moveFlags = {
   },
 } as const;
 
-export interface MoveRunOptions extends CheckOptions {
+interface MoveRunOptions extends CheckOptions {
   readonly bytesPerSecond: number | null;
   readonly concurrency: number | undefined;
   readonly isDetached: boolean;

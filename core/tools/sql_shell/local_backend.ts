@@ -40,7 +40,7 @@ import { explainBounded } from "../../processing/sql/batch/explain.ts";
 import { sourcesIn } from "../../processing/sql/batch/sources.ts";
 import { boundedRows } from "./bounded.ts";
 
-export interface LocalOptions {
+interface LocalOptions {
   readonly screen: SqlScreen;
   readonly cluster: LocalCluster;
   /** Whether records have an end; `null` if queries say it by EMIT CHANGES. */

@@ -38,7 +38,7 @@ const PREFIX_SIZES_BYTES = [2 ** 21, 2 ** 25];
 /** The rows are held in memory until the limit is reached. */
 const LIMIT_MAX = 100_000;
 
-export interface PrefixResult {
+interface PrefixResult {
   readonly columns: readonly Field[];
   readonly rows: readonly Row[];
   /** Messages for standard error. */

@@ -43,7 +43,7 @@ export interface Paper {
 }
 
 /** Prints rows in lists; `end` makes the document whole. */
-export interface RowPrinter {
+interface RowPrinter {
   print(rows: readonly Row[]): Promise<void>;
   end(): Promise<void>;
 }

@@ -20,7 +20,7 @@ import { rowSerde } from "../../processing/sql/topology/row_serde.ts";
 import type { SqlScreen } from "./screen.ts";
 import type { Backend } from "./session.ts";
 
-export interface RemoteOptions {
+interface RemoteOptions {
   readonly screen: SqlScreen;
   readonly url: URL;
   asker(): Promise<AskHttp>;

@@ -36,7 +36,7 @@ export interface Backend {
   close(): Promise<void>;
 }
 
-export interface SessionOptions {
+interface SessionOptions {
   readonly screen: SqlScreen;
   readonly variables: Map<string, string>;
   /** After so long, a query is ended. */

@@ -27,7 +27,7 @@ import type { BrokerOptions, ClusterInfo } from "./types.ts";
 const POLL_MS = 5;
 const READY_TIMEOUT_MS = 60_000;
 
-export interface ClusterContext {
+interface ClusterContext {
   readonly host: Host;
   readonly process: Process;
   readonly directory: string;

@@ -14,7 +14,7 @@ import { groupPositions } from "../admin/group_positions.ts";
 /** By `partitionKey`; what is not known is left out. */
 export type Offsets = ReadonlyMap<string, number>;
 
-export interface GroupSample {
+interface GroupSample {
   readonly state: string;
   readonly memberCount: number;
   /** Of a share group, its start offsets. */
@@ -24,7 +24,7 @@ export interface GroupSample {
 }
 
 /** Something, and when it was so by the monotonic clock. */
-export interface Timed<T> {
+interface Timed<T> {
   readonly atMs: number;
   readonly value: T;
 }

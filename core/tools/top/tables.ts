@@ -6,10 +6,10 @@ import { sumOf } from "../admin/groups.ts";
 import type { Activity } from "./rates.ts";
 
 export const TABLES = ["brokers", "topics", "groups", "requests"] as const;
-export type Table = typeof TABLES[number];
+type Table = typeof TABLES[number];
 
 export const SORTS = ["rate", "in", "out", "lag", "p99", "name"] as const;
-export type Sort = typeof SORTS[number];
+type Sort = typeof SORTS[number];
 
 /** What is shown, and in which order. */
 export interface Choice {

@@ -179,7 +179,7 @@ class Committer {
   }
 }
 
-export interface CommitLoad {
+interface CommitLoad {
   readonly port: number;
   readonly topic: string;
   readonly groupCount: number;

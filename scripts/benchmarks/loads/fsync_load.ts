@@ -21,7 +21,7 @@ const PREFIX_BYTES = 4;
 const PRODUCE_VERSION = 8;
 const ACKS_ALL = -1;
 
-export interface ProduceLoad {
+interface ProduceLoad {
   readonly port: number;
   readonly topic: string;
   /** Producers write to the partitions in turn, each to its own. */

@@ -48,7 +48,7 @@ const REJOIN: ReadonlySet<number> = new Set([
   ErrorCode.UNKNOWN_MEMBER_ID,
 ]);
 
-export interface GroupPlan {
+interface GroupPlan {
   readonly port: number;
   readonly groupId: string;
   readonly topic: string;

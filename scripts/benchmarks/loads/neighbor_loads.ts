@@ -11,7 +11,7 @@ import type {
 } from "./load_generator.ts";
 import { LARGE } from "./saturation_loads.ts";
 
-export interface NeighborRun {
+interface NeighborRun {
   readonly generator: LoadGenerator;
   readonly target: Target;
   readonly seconds: number;

@@ -40,7 +40,7 @@ const PASSING: ReadonlySet<number> = new Set([
   ErrorCode.NOT_COORDINATOR,
 ]);
 
-export interface OffsetLoad {
+interface OffsetLoad {
   readonly port: number;
   readonly topic: string;
   readonly groupCount: number;

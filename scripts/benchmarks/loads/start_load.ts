@@ -11,7 +11,7 @@ const MIB = 2 ** 20;
 const AT_ONCE = 4;
 const RECORD_BYTES = 1000;
 
-export interface Filling {
+interface Filling {
   readonly port: number;
   readonly topic: string;
   readonly partitionCount: number;

@@ -20,7 +20,7 @@ const AT_ONCE = 500;
 const CHILDREN_EACH = 1000;
 const FEW = 1000;
 
-export interface TreeGrowthOptions {
+interface TreeGrowthOptions {
   readonly programs: Programs;
   /** A directory that is not there yet. */
   readonly directory: string;

@@ -38,7 +38,7 @@ const WARM_SECONDS_MAX = Number(Deno.env.get("KQ_BENCH_WARM_SECONDS") ?? 90);
 /** A rate has stopped rising when so many windows in a row gained less than 3 %. */
 const FLAT_WINDOWS = 4;
 
-export interface ServerOptions {
+interface ServerOptions {
   /** kq's executables. Each gets its own brokers. */
   readonly builds: readonly string[];
   /** Whether Apache Kafka and the floor run too. */

@@ -25,7 +25,7 @@ export interface WatchedBroker {
 }
 
 /** What one broker did in a turn. */
-export interface Served {
+interface Served {
   /** Of all requests, rising. */
   readonly waitsMs: Float32Array;
   readonly cpuSeconds: number;

@@ -1,18 +1,18 @@
 // A small picture of curves as SVG: panels side by side, two or more lines in each.
 // It is readable on a light page and on a dark one, and needs no library.
 
-export interface ChartLine {
+interface ChartLine {
   readonly name: string;
   /** One for each of the chart's `steps`. */
   readonly values: readonly number[];
 }
 
-export interface ChartPanel {
+interface ChartPanel {
   readonly title: string;
   readonly lines: readonly ChartLine[];
 }
 
-export interface Chart {
+interface Chart {
   readonly title: string;
   /** What the values are, and what the steps are. */
   readonly valueName: string;

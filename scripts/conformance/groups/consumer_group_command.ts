@@ -9,7 +9,7 @@ import { type GroupRun, same } from "./group_run.ts";
 const COMMAND = "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand";
 
 /** What one run of the tool said: the call, then its code and its lines, sorted. */
-export type Transcript = readonly string[];
+type Transcript = readonly string[];
 /** By feature: what the runs of the tool said, in turn. */
 export type Transcripts = Record<string, Transcript[]>;
 

@@ -15,12 +15,12 @@ const PARTITIONS = 6;
 const FETCH_MS = 200;
 
 /** A client with the name of its column. */
-export interface NamedGroupClient {
+interface NamedGroupClient {
   readonly name: string;
   readonly client: GroupClient;
 }
 
-export interface GroupSuiteOptions {
+interface GroupSuiteOptions {
   readonly bootstrap: string;
   readonly clients: readonly NamedGroupClient[];
   readonly progress: (text: string) => void;

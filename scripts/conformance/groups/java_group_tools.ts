@@ -15,7 +15,7 @@ import { featuresInto, type GroupRun } from "./group_run.ts";
 import { kcatFeatures } from "./kcat_groups.ts";
 import { verifiableFeatures } from "./verifiable_consumer.ts";
 
-export interface JavaGroupOptions {
+interface JavaGroupOptions {
   readonly kinds: readonly ClientKind[];
   readonly bootstrap: string;
   readonly progress: (text: string) => void;

@@ -25,7 +25,7 @@ interface Kind {
   readonly client: GroupClient;
 }
 
-export interface MixedGroupOptions {
+interface MixedGroupOptions {
   readonly bootstrap: string;
   /** Clients that are open already. */
   readonly clients: readonly Kind[];

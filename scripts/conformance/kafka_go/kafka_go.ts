@@ -28,14 +28,14 @@ const SPLIT = new Set(["TestDialerResolver", "TestReaderConsumerGroup"]);
 const LONGEST = ["TestReaderConsumerGroup", "TestWriter", "TestConn"];
 
 /** A test that has to pass. */
-export interface ListedTest {
+interface ListedTest {
   readonly name: string;
   /** What kq lacks for it, where it lacks something. */
   readonly missing: string | null;
 }
 
 /** How a run on one broker went: counts, and what is to be said of single tests. */
-export interface KafkaGoResult {
+interface KafkaGoResult {
   readonly passed: number;
   /** Each with its reason. */
   readonly failures: readonly string[];
@@ -79,7 +79,7 @@ export async function kafkaGoSuite(
  *
  * @throws {UnavailableError} If this machine has no Go, or port 9092 is taken.
  */
-export async function runKafkaGo(
+async function runKafkaGo(
   broker: KafkaGoTask["broker"],
   work: string,
 ): Promise<KafkaGoResult> {

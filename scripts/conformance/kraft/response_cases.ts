@@ -8,7 +8,7 @@ import type { ApiName } from "../../../core/platform/wire/kafka/api_keys.ts";
 export type Repeat = <T>(entry: T) => T[];
 
 /** Fields that are left out have their defaults. */
-export type ResponseCase = [api: ApiName, version: number, body: object];
+type ResponseCase = [api: ApiName, version: number, body: object];
 
 export function responseCases(list: Repeat, topicId: string): ResponseCase[] {
   const name = "t";

@@ -12,7 +12,7 @@ import { UnavailableError } from "../../harness/unavailable.ts";
 
 export const KQ = Deno.env.get("KQ") ?? "scripts/kq";
 export const RECORD_COUNT = 30;
-export const ODD_NAME = '<b>"x",y=*\\ ü😀';
+const ODD_NAME = '<b>"x",y=*\\ ü😀';
 
 const PATIENCE_MS = 120_000;
 

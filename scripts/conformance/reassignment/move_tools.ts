@@ -29,7 +29,7 @@ const TOOLS = {
 } as const;
 
 /** The lines that a tool has written, without what differs from run to run. */
-export function spokenLines(text: string, directory: string): string[] {
+function spokenLines(text: string, directory: string): string[] {
   return text.replaceAll(directory, "DIR").split("\n")
     .filter((line) => !/^\s+at |^\s+\.\.\. \d+ more|^\s*$/.test(line))
     .map((line) =>

@@ -3,7 +3,7 @@
 import { eventually } from "../../../core/testing/wait_until.ts";
 
 /** One call of a command that ended. */
-export interface Said {
+interface Said {
   readonly code: number;
   readonly out: string;
   readonly err: string;

@@ -104,7 +104,7 @@ export interface SuiteResult {
 }
 
 /** The row of a suite: its tests that pass, of how many. */
-export function suiteRow(suite: SuiteResult): string[] {
+function suiteRow(suite: SuiteResult): string[] {
   const { name, passed, failures, skips, kafkaPassed } = suite;
   const count = passed + failures.length + skips.length;
   return [

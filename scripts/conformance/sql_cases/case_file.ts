@@ -5,7 +5,7 @@ import { type Json, parseExact } from "./numbers.ts";
 
 type Fields = { readonly [name: string]: Json };
 
-export interface Window {
+interface Window {
   readonly start: Json;
   readonly end: Json;
   readonly type: string;

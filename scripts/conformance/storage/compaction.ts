@@ -31,7 +31,7 @@ const RECORD_FILE = new URL(
 );
 const kqCommand = Deno.env.get("KQ") ?? "scripts/kq";
 
-export interface CompactionRunOptions {
+interface CompactionRunOptions {
   /** An empty directory. */
   readonly work: string;
   readonly progress: (text: string) => void;

@@ -33,7 +33,7 @@ export interface CompactionInput {
 }
 
 /** What decides how a log looks. */
-export interface InputShape {
+interface InputShape {
   readonly seed: number;
   readonly startMs: number;
   readonly deleteRetentionMs: number;
@@ -189,7 +189,7 @@ export function stagesOf(segmentCount: number): number[] {
 }
 
 /** A log that its shape decides. */
-export function compactionInput(shape: InputShape): CompactionInput {
+function compactionInput(shape: InputShape): CompactionInput {
   const writer = new Writer(shape);
   const segments = Array.from(
     { length: SEGMENT_COUNT },

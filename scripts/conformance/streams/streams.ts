@@ -41,7 +41,7 @@ const LINES_MEANWHILE = 1500;
 /** Of an application that starts on a busy machine, and waits for sessions to end. */
 const TIMEOUT_MS = 90_000;
 
-export interface StreamsOptions {
+interface StreamsOptions {
   readonly bootstrap: string;
   /** A directory, for that of the application's state. */
   readonly work: string;

@@ -74,7 +74,7 @@ export function textOf(value: unknown): string {
 
 const cut = (text: string) => text.slice(-TEXT_MAX);
 
-export const TESTS: Readonly<
+const TESTS: Readonly<
   Record<string, (value: unknown, key: unknown) => boolean>
 > = {
   even: (value) => textOf(value).length % 2 === 0,
@@ -83,7 +83,7 @@ export const TESTS: Readonly<
   some: (value) => value !== null,
 };
 
-export const MAPPERS: Readonly<
+const MAPPERS: Readonly<
   Record<string, (value: unknown, key: unknown) => string | null>
 > = {
   upper: (value) => textOf(value).toUpperCase(),

@@ -9,7 +9,7 @@ import {
 import { buildProgram, type Program } from "./streams_program.ts";
 
 /** Key, value, time (`null`: by the wall clock), and headers as `name=value`. */
-export type VectorRecord = readonly [
+type VectorRecord = readonly [
   string | null,
   string | null,
   number | null,
@@ -17,7 +17,7 @@ export type VectorRecord = readonly [
 ];
 
 /** The records that each topic got after an input. */
-export type VectorStep = Readonly<Record<string, readonly VectorRecord[]>>;
+type VectorStep = Readonly<Record<string, readonly VectorRecord[]>>;
 
 /** A program with what Kafka Streams made of it. */
 export interface Vector extends Program {
@@ -47,7 +47,7 @@ function read(driver: TestDriver): VectorStep {
 }
 
 /** What is different; `null` if all is the same. */
-export function differenceOf(vector: Vector): string | null {
+function differenceOf(vector: Vector): string | null {
   const topology = buildProgram(vector);
   const description = topology.describe();
   if (description !== vector.describe) {

@@ -60,7 +60,7 @@ interface Who {
 }
 
 /** A request; whose, and what it says. */
-export type Step =
+type Step =
   & Who
   & (
     | {

@@ -34,7 +34,7 @@ const TIMEOUT_MS = 20_000;
 const SHORT_TIMEOUT_MS = 1000;
 
 /** A client with the name of its column. */
-export interface NamedTransactionClient {
+interface NamedTransactionClient {
   readonly name: string;
   readonly client: TransactionClient;
 }
@@ -46,7 +46,7 @@ interface Written {
   readonly values: readonly string[];
 }
 
-export interface TransactionSuiteOptions {
+interface TransactionSuiteOptions {
   readonly bootstrap: string;
   readonly kinds: readonly ClientKind[];
   readonly progress: (text: string) => void;

@@ -271,7 +271,7 @@ const TRANSCRIPTS_FILE = new URL(
   import.meta.url,
 );
 
-export interface TransactionToolOptions {
+interface TransactionToolOptions {
   readonly kinds: readonly ClientKind[];
   readonly bootstrap: string;
   readonly progress: (text: string) => void;

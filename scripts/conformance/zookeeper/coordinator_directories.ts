@@ -43,7 +43,7 @@ const SETTINGS = {
   snapCount: 150,
 };
 
-export interface DirectoriesOptions {
+interface DirectoriesOptions {
   /** An empty directory. */
   readonly work: string;
   readonly progress: (text: string) => void;

@@ -41,7 +41,7 @@ export function restrict(
   });
 }
 
-export function writeZnode(out: Writer, path: string): void {
+function writeZnode(out: Writer, path: string): void {
   writeText(out, path);
   writeText(out, path);
   out.int32(1);

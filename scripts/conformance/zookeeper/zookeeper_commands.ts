@@ -22,7 +22,7 @@ export interface Asked {
 }
 
 /** What a command did. */
-export interface Ended {
+interface Ended {
   readonly exitCode: number;
   readonly stdout: string;
   readonly stderr: string;

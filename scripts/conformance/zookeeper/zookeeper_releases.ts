@@ -29,10 +29,10 @@ const SETTINGS = {
     "super:lK75jTNcA+U9vtVEw5vB51mj/w4=",
 };
 
-export type Column = Release | "kq";
+type Column = Release | "kq";
 export const SERVERS: readonly Column[] = [...RELEASES, "kq"];
 
-export interface ReleasesOptions {
+interface ReleasesOptions {
   /** A directory that is not there yet. */
   readonly work: string;
   readonly progress: (text: string) => void;

@@ -20,7 +20,7 @@ export const BROKER_COUNT = 3;
 const START_MAX_MS = 300_000;
 const SESSION_TIMEOUT_MS = 30_000;
 
-export interface ClusterOptions {
+interface ClusterOptions {
   readonly name: "kq" | "kafka";
   readonly directory: string;
   /** kq's executable. */

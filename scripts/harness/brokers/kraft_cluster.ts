@@ -18,7 +18,7 @@ export const KRAFT_CLUSTER_ID = "a3Eta3JhZnQtaGFybmVzcw";
 const START_TIMEOUT_MS = 300_000;
 
 /** The value of `process.roles`. */
-export type Roles = "broker,controller" | "broker" | "controller";
+type Roles = "broker,controller" | "broker" | "controller";
 
 /** One node; ids start at 1. */
 export interface KraftNode {

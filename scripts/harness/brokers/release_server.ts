@@ -39,7 +39,7 @@ export const releases: readonly Release[] = [
 export const SHORT_RUN: readonly string[] = ["0.10.2.2", "4.1.0"];
 
 /** A server that answers. */
-export interface ReleaseServer extends RunningBroker {
+interface ReleaseServer extends RunningBroker {
   /** `null` if it has none that others could ask. */
   readonly zookeeperPort: number | null;
 }

@@ -20,7 +20,7 @@ import { toolArgs } from "../java/apache_kafka.ts";
 import { BrokerProcess } from "./broker_process.ts";
 import { QuorumSession } from "./quorum_session.ts";
 
-export interface ReplicaClusterOptions {
+interface ReplicaClusterOptions {
   readonly directory: string;
   readonly brokerCount: number;
   /** How many of them, the last ones, are Apache Kafka's; and where that lies. */

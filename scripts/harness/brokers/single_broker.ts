@@ -42,7 +42,7 @@ export interface StartOptions {
 }
 
 /** Like `StartOptions`, with a directory for this broker alone. kq then writes no log file. */
-export interface OwnDirectoryOptions extends Omit<StartOptions, "work"> {
+interface OwnDirectoryOptions extends Omit<StartOptions, "work"> {
   readonly directory: string;
 }
 

@@ -4,7 +4,7 @@
 // followed.
 
 /** What was struck. */
-export interface Strike {
+interface Strike {
   /** What has happened, in words. */
   readonly kind: string;
   /** Partitions that were led by those to whom it happened. */

@@ -16,7 +16,7 @@ export interface Programs {
   readonly classPath: string;
 }
 
-export interface EnsemblePlan {
+interface EnsemblePlan {
   readonly name: CoordinatorName;
   readonly serverCount: number;
   /** Each server takes three ports from here on. */

@@ -13,7 +13,7 @@ import { UnavailableError } from "../unavailable.ts";
 export type ServerKind = "kq" | "zookeeper";
 
 /** How a server stands in its ensemble, by its own word. */
-export type Mode = "leader" | "follower" | "observer" | "standalone";
+type Mode = "leader" | "follower" | "observer" | "standalone";
 
 const KQ = [...denoCommand("main.ts"), "coordinator", "start"];
 const JAVA = [

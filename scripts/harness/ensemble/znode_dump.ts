@@ -9,7 +9,7 @@ import {
 } from "./znode_session.ts";
 
 /** A znode as one server has it. */
-export interface ZnodeSeen {
+interface ZnodeSeen {
   readonly data: string;
   readonly stat: Stat;
   readonly acl: string;

@@ -18,7 +18,7 @@ import { OpCode, stat } from "../../../core/platform/wire/zookeeper/records.ts";
 export type Stat = JuteValue<typeof stat>;
 
 /** Why a request has no answer, or which error was answered. */
-export type Failure = "lost" | "expired" | keyof typeof zkErrors;
+type Failure = "lost" | "expired" | keyof typeof zkErrors;
 
 /** A request that was not carried out, or of which nobody knows. */
 export class RequestFailure extends Error {
@@ -43,7 +43,7 @@ interface Waiting {
   readonly reject: (failure: RequestFailure) => void;
 }
 
-export interface SessionOptions {
+interface SessionOptions {
   /** Ports on 127.0.0.1, tried in turn. */
   readonly ports: readonly number[];
   readonly timeoutMs: number;

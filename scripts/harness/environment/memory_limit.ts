@@ -1,6 +1,6 @@
 // A memory limit that the kernel enforces, in a cgroup below this process's own.
 
-export interface MemoryLimit extends Disposable {
+interface MemoryLimit extends Disposable {
   /** Writes a script that runs `command` with its arguments under the limit. */
   wrap(command: string, scriptPath: string): string;
   /** The most memory that was in use, the kernel's included. */

@@ -184,7 +184,7 @@ export const SMALL_JVM: readonly string[] = [
 ];
 
 /** The exit code and output of a tool. */
-export interface ToolResult {
+interface ToolResult {
   readonly code: number;
   readonly out: string;
   readonly err: string;
@@ -210,7 +210,7 @@ export async function runKafkaTool(
   return { code, out: decoder.decode(stdout), err: decoder.decode(stderr) };
 }
 
-export interface KafkaOptions {
+interface KafkaOptions {
   readonly classPath: string;
   readonly port: number;
   /** An empty directory, for its log and configuration. */

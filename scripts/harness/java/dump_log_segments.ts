@@ -8,7 +8,7 @@ const DUMP_LOG_SEGMENTS = "kafka.tools.DumpLogSegments";
 const TROUBLE = /mismatch|isvalid: false|invalid|corrupt|error|exception/i;
 
 /** The result of one check. */
-export interface SegmentCheck {
+interface SegmentCheck {
   readonly feature: string;
   readonly outcome: "pass" | "fail";
   /** Empty if the check passed. */

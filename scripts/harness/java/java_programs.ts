@@ -49,7 +49,7 @@ export class JavaPrograms {
   }
 }
 
-export interface ProgramOptions {
+interface ProgramOptions {
   readonly bootstrap: string;
   readonly topic: string;
   /** For its output. */

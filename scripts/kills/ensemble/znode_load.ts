@@ -15,7 +15,7 @@ import {
 
 export const LOAD_PATH = "/load";
 
-export interface LoadOptions {
+interface LoadOptions {
   readonly ports: readonly number[];
   readonly random: SimRandom;
   readonly workerCount: number;

@@ -9,7 +9,7 @@ import type {
 const READ_MAX_MS = 60_000;
 
 /** Records by their place, each once. */
-export function byPlace(records: readonly ReadRecord[]): ReadRecord[] {
+function byPlace(records: readonly ReadRecord[]): ReadRecord[] {
   const places = new Map(
     records.map((each) => [`${each.partition} ${each.offset}`, each]),
   );

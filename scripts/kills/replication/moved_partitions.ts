@@ -47,7 +47,7 @@ export async function movePartitions(
 }
 
 /** Where the moves of a topic stand. */
-export interface Standing {
+interface Standing {
   readonly isMoving: boolean;
   /** Of each partition. */
   readonly replicas: readonly (readonly number[])[];

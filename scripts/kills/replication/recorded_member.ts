@@ -12,7 +12,7 @@ import type { HistoryWriter } from "../../../core/testing/history/history.ts";
 import { pause } from "../../../core/testing/wait_until.ts";
 import { KafkaError } from "../../../core/platform/wire/kafka/errors.ts";
 
-export interface RecordedMemberOptions {
+interface RecordedMemberOptions {
   readonly host: Host;
   readonly config: { readonly [key: string]: string };
   readonly topic: string;

@@ -6,7 +6,7 @@ import type { Host } from "../../../core/platform/host/host.ts";
 import type { HistoryWriter } from "../../../core/testing/history/history.ts";
 import { pause } from "../../../core/testing/wait_until.ts";
 
-export interface RecordedWriterOptions {
+interface RecordedWriterOptions {
   readonly host: Host;
   readonly config: { readonly [key: string]: string };
   readonly topic: string;

@@ -31,7 +31,7 @@ const PLAIN_PARTITIONS = 2;
 const GROUP = "readers";
 const MEMBERS = ["member1", "member2"];
 
-export interface ReplicaClientsOptions {
+interface ReplicaClientsOptions {
   readonly host: Host;
   readonly bootstrap: string;
   /** Keys of TLS and SASL. */

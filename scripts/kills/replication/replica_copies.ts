@@ -24,7 +24,7 @@ const PER_SECOND = 200;
 const TRANSACTION_TIMEOUT_MS = 5000;
 const LAST_RECORDS_MS = 120_000;
 
-export interface ReplicaCopiesOptions {
+interface ReplicaCopiesOptions {
   readonly host: Host;
   readonly config: { readonly [key: string]: string };
   /** Keys of TLS and SASL, for the copiers. */

@@ -12,7 +12,7 @@ import type {
   Place,
 } from "../../harness/environment/own_network.ts";
 
-export interface Fault {
+interface Fault {
   /** In words. */
   readonly kind: string;
   readonly victims: readonly ClusterBroker[];

@@ -9,7 +9,7 @@ import {
 const JAR = "org.apache.kafka:kafka-streams:3.9.1:jar:test";
 export const PACKAGE = "org.apache.kafka.streams.tests";
 
-export interface Judge {
+interface Judge {
   readonly main: string;
   /** The file of kq's application. */
   readonly application: string;

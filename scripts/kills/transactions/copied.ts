@@ -19,7 +19,7 @@ export interface CopyScale {
 }
 
 /** What was found in all of the output. */
-export interface CopyVerdict {
+interface CopyVerdict {
   readonly missingCount: number;
   readonly repeatedCount: number;
   /** Values that no copier should have left behind. */

@@ -19,7 +19,7 @@ const HASTE = {
 };
 
 /** Whose client a copier uses. */
-export interface CopierKind {
+interface CopierKind {
   readonly command: readonly string[];
   readonly argsOf: (orders: CopierOrders) => readonly string[];
   /** What makes its producer give up early. */
@@ -71,7 +71,7 @@ export async function javaCopier(): Promise<CopierKind> {
   };
 }
 
-export interface CopierSlotOptions {
+interface CopierSlotOptions {
   readonly index: number;
   readonly kind: CopierKind;
   readonly random: SimRandom;

@@ -9,7 +9,7 @@ import {
 import type { Host } from "../../../core/platform/host/host.ts";
 import type { HistoryWriter } from "../../../core/testing/history/history.ts";
 
-export interface CopyInputOptions {
+interface CopyInputOptions {
   readonly host: Host;
   readonly config: { readonly [key: string]: string };
   readonly topic: string;

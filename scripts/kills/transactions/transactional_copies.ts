@@ -24,7 +24,7 @@ export function nameIn(
   }
 }
 
-export interface CopiesOptions {
+interface CopiesOptions {
   readonly programs: JavaPrograms;
   readonly bootstrap: string;
   readonly from: string;

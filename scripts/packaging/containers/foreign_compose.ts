@@ -18,7 +18,7 @@ export interface ForeignSetup {
   readonly zookeeper: readonly ComposeService[];
 }
 
-export interface ForeignFiles {
+interface ForeignFiles {
   readonly paths: readonly string[];
   readonly envFile?: string;
 }

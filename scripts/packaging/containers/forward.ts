@@ -1,6 +1,6 @@
 // Forwards TCP connections, as a container engine does for a published port.
 
-export interface Endpoint {
+interface Endpoint {
   readonly hostname: string;
   readonly port: number;
 }

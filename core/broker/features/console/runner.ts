@@ -19,7 +19,7 @@ const PULSE_MS = 1000;
 /** Half of the connections of an HTTP port: the others stay for probes and scrapes. */
 const JOBS_MAX = 32;
 
-export interface RunnerOptions {
+interface RunnerOptions {
   readonly clock: Clock;
   readonly startAnother: Process["startAnother"];
   readonly logger: Logger;

@@ -8,7 +8,7 @@ import { TOPIC_LISTS } from "./topic_errors.ts";
 import type { ActiveFault, FaultRule } from "./types.ts";
 
 /** What a rule can select a request by. */
-export interface RequestFacts {
+interface RequestFacts {
   readonly api: string;
   readonly brokerId: number;
   readonly clientId: string;

@@ -31,13 +31,13 @@ import {
 
 const REQUESTS_IN_FLIGHT = 8;
 
-export interface TieredBucket {
+interface TieredBucket {
   readonly clusterId: string;
   /** By name. Deleted topics are left out. */
   readonly topics: readonly BucketTopic[];
 }
 
-export interface BucketTopic extends TopicDescription {
+interface BucketTopic extends TopicDescription {
   readonly partitions: readonly BucketPartition[];
 }
 

@@ -28,7 +28,7 @@ export function validEndOf(
 }
 
 /** A range of offsets, and the segment that has them. */
-export interface Span {
+interface Span {
   readonly startOffset: number;
   readonly endOffset: number;
   /** `null` for a gap. */
@@ -106,7 +106,7 @@ export function newestMsOf(segment: RemoteSegment): number {
   return maxTimestampMs >= 0 ? Number(maxTimestampMs) : copiedMs;
 }
 
-export interface RetentionLimits {
+interface RetentionLimits {
   /** Records with an earlier timestamp have expired; `-Infinity` without a limit. */
   readonly expiredBeforeMs: number;
   /** `retention.bytes`; negative without a limit. */

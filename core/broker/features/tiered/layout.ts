@@ -143,7 +143,7 @@ export interface Block {
   readonly maxTimestampMs: string;
 }
 
-export interface RemoteTransaction {
+interface RemoteTransaction {
   readonly producerId: number;
   readonly firstOffset: number;
 }

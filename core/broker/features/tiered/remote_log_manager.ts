@@ -37,7 +37,7 @@ import { isTiered, type RemoteLogs } from "../../common/remote_logs.ts";
 /** Partitions that are worked on at the same time. Each may hold about 20 MiB. */
 const WORKERS = 4;
 
-export interface RemoteLogManagerOptions
+interface RemoteLogManagerOptions
   extends Omit<TieredContext, "store" | "memory"> {
   /** `null` without `remote.log.storage.url`. The manager closes it. */
   readonly store: ObjectStore | null;

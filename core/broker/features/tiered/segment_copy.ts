@@ -40,7 +40,7 @@ const SLICE_BYTES = 256 * KIB;
 /** Longest sleep of a throttled copy, so that a new limit takes effect. */
 const THROTTLE_SLEEP_MS = 500;
 
-export interface CopyOptions {
+interface CopyOptions {
   readonly host: Host;
   readonly store: ObjectStore;
   readonly memory: FrameMemory;

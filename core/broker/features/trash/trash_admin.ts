@@ -41,7 +41,7 @@ const SETTLE_MS = 8000;
 const POLL_MS = 20;
 const THROTTLED_REPLICAS: readonly string[] = SIDES.map(replicasKey);
 
-export interface TrashAdminOptions {
+interface TrashAdminOptions {
   readonly host: Host;
   readonly znodes: ZnodeClient;
   readonly cluster: ClusterMembership;
@@ -58,7 +58,7 @@ interface HeldLog {
   readonly sizeBytes: number;
 }
 
-export interface TrashedTopic extends Tombstone {
+interface TrashedTopic extends Tombstone {
   readonly expiresMs: number;
   /** On all brokers that are online. */
   readonly sizeBytes: number;

@@ -34,7 +34,7 @@ import { isZkError } from "../../../platform/wire/zookeeper/errors.ts";
 /** More would hold the coordinator's event loop for over a few milliseconds. */
 const OPERATIONS_MAX = 250;
 
-export interface Undelete {
+interface Undelete {
   /** With its new name and id. */
   readonly topic: SavedTopic;
   readonly states: readonly PartitionState[];

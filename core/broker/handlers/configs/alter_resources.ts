@@ -32,7 +32,7 @@ interface AlterRequest<R extends ResourceChange> {
  *
  * @throws {KafkaError} If it cannot be changed so.
  */
-export type Decide<R> = (
+type Decide<R> = (
   resource: R,
   current: ConfigOverrides,
 ) => ConfigOverrides;

@@ -45,7 +45,7 @@ export interface ConfigResource {
 }
 
 /** What configuration is of. */
-export type ConfigTarget =
+type ConfigTarget =
   | { readonly kind: "topic"; readonly name: string }
   | { readonly kind: "group"; readonly name: string }
   | { readonly kind: "thisBroker" }

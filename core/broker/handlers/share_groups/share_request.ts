@@ -22,7 +22,7 @@ import { isFenced } from "../../share_partitions/share_partition_leader.ts";
 import type { StateWriter } from "../../share_partitions/state_writer.ts";
 
 /** The fields that both requests have. */
-export interface MemberRequest {
+interface MemberRequest {
   readonly groupId: string | null;
   readonly memberId: string | null;
   readonly isRenewAck: boolean;

@@ -17,12 +17,12 @@ import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import type { Broker } from "../../api/broker.ts";
 
 /** What a request is about to append to a partition. */
-export interface PartitionToVerify extends TopicPartition {
+interface PartitionToVerify extends TopicPartition {
   /** Sequence number of the first record. */
   readonly baseSequence: number;
 }
 
-export interface TransactionToVerify {
+interface TransactionToVerify {
   readonly transactionalId: string;
   readonly producerId: number;
   readonly producerEpoch: number;

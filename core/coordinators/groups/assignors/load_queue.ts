@@ -1,7 +1,7 @@
 // A heap of members ordered by load, with the least or the most loaded on top.
 
 /** Something with a load that only changes as described below. */
-export interface Loaded {
+interface Loaded {
   readonly load: number;
 }
 

@@ -34,7 +34,7 @@ export type ClassicState =
 type StoredGroup = Infer<typeof groupMetadataValue>;
 
 /** What the first rebalance of a group still waits for. */
-export interface InitialDelay {
+interface InitialDelay {
   readonly remainingMs: number;
 }
 

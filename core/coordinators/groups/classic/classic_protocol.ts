@@ -154,7 +154,7 @@ export function heartbeatGroup(
 }
 
 /** A member that leaves, as the request names it. */
-export type Leaving = Pick<
+type Leaving = Pick<
   LeaveGroupRequest["members"][number],
   "memberId" | "groupInstanceId"
 >;

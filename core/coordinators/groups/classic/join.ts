@@ -24,7 +24,7 @@ import type { Step } from "./step.ts";
 /** How long a member without an id may wait; it cannot say that it lives. */
 const NEW_MEMBER_TIMEOUT_MS = 5 * 60_000;
 
-export interface JoinEvent {
+interface JoinEvent {
   /** Its `memberId` is `""` for one that has none yet. */
   readonly member: MemberDescription;
   /** The id that it gets where it has none. */

@@ -11,7 +11,7 @@ import {
 } from "./rebalance.ts";
 import type { Step } from "./step.ts";
 
-export interface HeartbeatEvent {
+interface HeartbeatEvent {
   readonly memberId: string;
   readonly groupInstanceId: string | null;
   readonly generation: number;
@@ -36,7 +36,7 @@ export function heartbeat(
     : ErrorCode.NONE;
 }
 
-export interface LeaveEvent {
+interface LeaveEvent {
   /** `""` where an administrator names a static member by its instance alone. */
   readonly memberId: string;
   readonly groupInstanceId: string | null;

@@ -146,7 +146,7 @@ export function joined(
 }
 
 /** What the leader assigns by. */
-export function membersForLeader(group: ClassicGroup) {
+function membersForLeader(group: ClassicGroup) {
   return [...group.members.values()].map((member) => ({
     memberId: member.memberId,
     groupInstanceId: member.groupInstanceId,

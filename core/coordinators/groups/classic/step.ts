@@ -4,13 +4,13 @@ import type { CoordinatorRecord } from "../coordinator_record.ts";
 import type { Now } from "../../shards/shard_content.ts";
 
 /** Records to store, and how the group goes on. */
-export interface Write {
+interface Write {
   readonly records: readonly CoordinatorRecord[];
   /** Called when they are applied, with 0, or rejected, with the error code. */
   readonly then: (errorCode: number) => void;
 }
 
-export interface ClassicSettings {
+interface ClassicSettings {
   readonly initialDelayMs: number;
   readonly sizeMax: number;
 }

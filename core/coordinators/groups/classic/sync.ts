@@ -13,7 +13,7 @@ import type {
 import { rebalance, rejectSyncs } from "./rebalance.ts";
 import type { Step } from "./step.ts";
 
-export interface SyncEvent {
+interface SyncEvent {
   readonly memberId: string;
   readonly groupInstanceId: string | null;
   readonly generation: number;

@@ -10,7 +10,7 @@ import { rebalance } from "./rebalance.ts";
 import { Step } from "./step.ts";
 
 /** By what groups go. */
-export interface StepRules {
+interface StepRules {
   /** The configuration now in force. */
   readonly config: BrokerConfig;
 }

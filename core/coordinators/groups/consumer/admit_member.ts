@@ -17,7 +17,7 @@ import {
 import { memberTombstones } from "./consumer_records.ts";
 
 /** Who a heartbeat is of. */
-export interface Admitted {
+interface Admitted {
   readonly member: ConsumerMember;
   readonly isNew: boolean;
   /** Member id that a static member had before. */

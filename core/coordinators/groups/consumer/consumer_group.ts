@@ -21,7 +21,7 @@ import { MemberDeadlines } from "./member_deadlines.ts";
 import { SubscribedTopic } from "./consumer_records.ts";
 
 /** States as reported to clients. */
-export type ConsumerGroupState =
+type ConsumerGroupState =
   | "Empty"
   | "Assigning"
   | "Reconciling"

@@ -29,7 +29,7 @@ import { knownMember, knownStaticMember } from "./admit_member.ts";
 import { type ConsumerRules, type Sender, settle } from "./decide_heartbeat.ts";
 import { byTopicId, parseSubscription } from "./embedded_protocol.ts";
 
-export interface ClassicJoinDecision {
+interface ClassicJoinDecision {
   readonly records: readonly CoordinatorRecord[];
   /** The member as it is after the records. */
   readonly member: ConsumerMember;

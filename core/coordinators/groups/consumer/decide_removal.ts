@@ -11,7 +11,7 @@ import { nextEpoch } from "./next_target.ts";
 import type { TopicsView } from "./topics_view.ts";
 
 /** What a member that goes wants, and what that takes. */
-export type Leaving =
+type Leaving =
   /** It goes for good. */
   | { readonly kind: "gone"; readonly memberId: string }
   /** A static member keeps its partitions until its session ends. */

@@ -31,7 +31,7 @@ import {
 import { Subscriptions, type TopicsView } from "./topics_view.ts";
 
 /** A KIP-848 consumer group with the members of a classic one. */
-export interface Upgrade {
+interface Upgrade {
   /** They end the classic group and make the other. */
   readonly records: readonly CoordinatorRecord[];
   /** As it will be once the records are applied. */

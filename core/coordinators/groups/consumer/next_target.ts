@@ -21,7 +21,7 @@ import {
 import { patternAccess } from "./pattern_access.ts";
 
 /** A group's epoch and what it stands for. */
-export interface NextEpoch {
+interface NextEpoch {
   readonly groupEpoch: number;
   readonly topics: ReadonlyMap<string, SubscribedTopic>;
   /** What `topics` was resolved with. */
@@ -62,7 +62,7 @@ export function nextEpoch(
   return { groupEpoch, topics, records, subscriptions };
 }
 
-export interface TargetInput {
+interface TargetInput {
   readonly groupId: string;
   /** As they are after the change. */
   readonly members: readonly ConsumerMember[];
@@ -73,7 +73,7 @@ export interface TargetInput {
   readonly view: TopicsView;
 }
 
-export interface NextTarget {
+interface NextTarget {
   readonly targets: ReadonlyMap<string, Assignment>;
   /** Only of those whose target changes, and the epoch. */
   readonly records: readonly CoordinatorRecord[];

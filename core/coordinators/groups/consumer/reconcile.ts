@@ -23,7 +23,7 @@ import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import { type ConsumerMember, MemberState } from "./consumer_member.ts";
 
 /** What a step depends on, besides the member. */
-export interface ReconcileInput {
+interface ReconcileInput {
   readonly targetEpoch: number;
   readonly target: Assignment;
   /** What the member says it has; null where it does not say. */

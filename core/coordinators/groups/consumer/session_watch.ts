@@ -15,7 +15,7 @@ const RETRY_MS = 1000;
 const TIMER_PREFIX = "\0consumer:";
 
 /** What a sign of life says. */
-export interface LifeSign {
+interface LifeSign {
   /**
    * `anew`: what the member is waited for begins now; `still`: it may already have
    * begun; `over`: there is nothing to wait for; `unchanged`: that is not for this sign

@@ -15,7 +15,7 @@ export interface TopicPattern {
   matches(name: string, onSteps?: (count: number) => void): boolean;
 }
 
-export type ParsedPattern =
+type ParsedPattern =
   | { readonly kind: "pattern"; readonly pattern: TopicPattern }
   | { readonly kind: "bad"; readonly reason: string };
 

@@ -16,7 +16,7 @@ export interface TopicsView {
   readonly topicsById: ReadonlyMap<string, TopicFacts>;
 }
 
-export interface TopicFacts {
+interface TopicFacts {
   readonly name: string;
   readonly topicId: string;
   readonly partitions: readonly unknown[];

@@ -13,7 +13,7 @@ type ValueOf<K extends CoordinatorRecord["kind"]> = NonNullable<
 >;
 
 export type ShareMember = ValueOf<"shareGroupMemberMetadata">;
-export type CurrentAssignment = ValueOf<"shareGroupCurrentMemberAssignment">;
+type CurrentAssignment = ValueOf<"shareGroupCurrentMemberAssignment">;
 /** Partitions by topic id; both ascend. */
 export type ShareAssignment = CurrentAssignment["assignedPartitions"];
 /** The partitions for which the share coordinator has, or may have, state. */

@@ -48,7 +48,7 @@ import {
   uninitializedPartitions,
 } from "./state_partitions.ts";
 
-export interface ShareGroupsOptions {
+interface ShareGroupsOptions {
   readonly clock: Clock;
   readonly config: () => BrokerConfig;
   readonly groupConfig: (groupId: string) => GroupConfig;

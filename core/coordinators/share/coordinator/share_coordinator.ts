@@ -40,9 +40,9 @@ import {
 
 export const SHARE_STATE_TOPIC = "__share_group_state";
 
-export type StateShard = Shard<PartitionStates, StateRecord>;
+type StateShard = Shard<PartitionStates, StateRecord>;
 
-export interface ShareCoordinatorOptions {
+interface ShareCoordinatorOptions {
   readonly host: Host;
   readonly config: () => BrokerConfig;
   /** Of the state topic; the configured number while it does not exist. */

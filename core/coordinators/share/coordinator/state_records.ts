@@ -108,7 +108,7 @@ export function applyUpdate(
 }
 
 /** @throws {DecodeError} */
-export function decodeStateRecord(
+function decodeStateRecord(
   keyBytes: Uint8Array,
   valueBytes: Uint8Array | null,
 ): StateRecord | null {

@@ -30,7 +30,7 @@ import { provideValues, type Provisions } from "../providers.ts";
 import { configOfListener } from "./listener_keys.ts";
 import { ignoreVariable } from "./unknown_variables.ts";
 
-export interface BrokerConfigSources {
+interface BrokerConfigSources {
   /** A `.properties` file; `name` is how errors call it. */
   readonly file?: { readonly name: string; readonly bytes: Uint8Array };
   /** Of the environment; they win over the file. */

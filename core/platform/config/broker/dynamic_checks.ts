@@ -41,7 +41,7 @@ const BOUND: readonly string[] = [
 ];
 
 /** A change of the dynamic texts of one scope. */
-export interface DynamicChange {
+interface DynamicChange {
   readonly scope: DynamicScope;
   readonly before: BrokerConfigLayers;
   readonly after: BrokerConfigLayers;

@@ -19,7 +19,7 @@ const OTHERS: { readonly [key: string]: string } = {
 };
 
 /** The default address. */
-export interface DefaultAddress {
+interface DefaultAddress {
   readonly host: string;
   readonly port: number;
 }

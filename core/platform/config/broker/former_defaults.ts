@@ -5,7 +5,7 @@
 // "New Consumer Configs"; "Upgrading" of the releases that changed them.
 
 /** Values as a properties file has them. */
-export type FormerDefaults = {
+type FormerDefaults = {
   readonly broker: Readonly<Record<string, string>>;
   readonly producer: Readonly<Record<string, string>>;
   readonly consumer: Readonly<Record<string, string>>;

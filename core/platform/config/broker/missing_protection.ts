@@ -9,7 +9,7 @@
 import { ConfigError, type ConfigPosition } from "../config_error.ts";
 
 /** One key, or with a dot at its end all that begin so. */
-export interface MissingProtection {
+interface MissingProtection {
   /** What is so instead, and what to do about it. */
   readonly instead: string;
   /** The values that ask for nothing, the first to be recommended; `""` is one always. */
@@ -131,7 +131,7 @@ export const clientProtections: MissingProtections = {
   },
 };
 
-export interface ProtectionsAsked {
+interface ProtectionsAsked {
   readonly protections: MissingProtections;
   readonly texts: ReadonlyMap<string, string>;
   readonly positions: ReadonlyMap<string, ConfigPosition>;

@@ -34,7 +34,7 @@ const OF_OTHERS = /^(listener\.name|zookeeper|confluent|ldap)\./;
 const OF_REPORTERS =
   /^confluent\.(metrics|telemetry|license|support|balancer)\./;
 
-export interface IgnoredVariable {
+interface IgnoredVariable {
   /** The warning; `null` if the key needs none of its own. */
   readonly remark: string | null;
   /** Whether a file with this key would be rejected. */

@@ -13,7 +13,7 @@ import {
 type Overrides = ReadonlyMap<string, string>;
 
 /** @throws {ConfigError} If a setting is unknown, or its value is invalid on any broker. */
-export function checkGroupValues(overrides: Overrides): void {
+function checkGroupValues(overrides: Overrides): void {
   for (const [key, text] of overrides) {
     if (groupConfig.row(key) === undefined) {
       throw new ConfigError(

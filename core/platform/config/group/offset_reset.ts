@@ -3,7 +3,7 @@
 import { DAY_MS, HOUR_MS, MINUTE_MS } from "../../base/units.ts";
 import { ConfigValueError } from "../config_error.ts";
 
-export type OffsetReset =
+type OffsetReset =
   | { readonly kind: "earliest" | "latest" }
   | { readonly kind: "by_duration"; readonly durationMs: number };
 

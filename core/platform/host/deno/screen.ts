@@ -7,7 +7,7 @@ export interface ScreenSize {
   readonly rows: number;
 }
 
-export interface Screen {
+interface Screen {
   size(): ScreenSize;
   /** Replaces all that is shown; what is too long for a line is cut. */
   show(lines: readonly string[]): void;

@@ -5,7 +5,7 @@
 import type { SendOwner, SocketSender } from "./socket_sender.ts";
 
 /** What an offloaded write needs of its connection. */
-export interface OffloadedSocket {
+interface OffloadedSocket {
   readonly descriptor: number;
   /** The socket's own write, which waits for room. */
   write(bytes: Uint8Array): Promise<void>;

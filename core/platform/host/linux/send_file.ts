@@ -25,7 +25,7 @@ const AHEAD_BYTES = 4 * MIB;
 const place = new BigInt64Array(new ArrayBuffer(8));
 
 /** A socket of this process, by its descriptor. */
-export interface Sending {
+interface Sending {
   /** Holds only while the socket is open: then it may be another's. @throws {HostError} `closed`. */
   descriptor(): number;
   /** The socket's own way, which waits for room. */

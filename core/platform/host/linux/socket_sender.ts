@@ -32,7 +32,7 @@ export interface SendOwner {
   onSent(rest: Uint8Array | null | "unknown"): void;
 }
 
-export interface SenderOptions {
+interface SenderOptions {
   readonly clock: Clock;
   readonly start: typeof startWorker;
   /** Counts a send. @returns Whether the thread should do it. */

@@ -21,7 +21,7 @@ const NOT_TLS_ALERT = Uint8Array.of(0x15, 3, 3, 0, 2, 2, 10);
 /** The alert `handshake_failure`. */
 const NO_SUITE_ALERT = Uint8Array.of(0x15, 3, 3, 0, 2, 2, 40);
 
-export interface HandshakeOutcome {
+interface HandshakeOutcome {
   /** @param certificate The client's, verified; `null` if it has none. */
   ready(stream: Socket, certificate: Uint8Array | null): void;
   /**

@@ -23,7 +23,7 @@ export interface JavaClass {
   readonly flags?: number;
 }
 
-export interface JavaObject {
+interface JavaObject {
   readonly of: JavaClass;
   readonly fields?: Readonly<Record<string, JavaValue | number>>;
   /** What one of its classes writes after its fields. */

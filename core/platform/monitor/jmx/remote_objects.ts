@@ -31,7 +31,7 @@ const LEASE_MS = 600_000;
 /** Makes guessing slow. */
 const REJECTION_MS = 1000;
 
-export interface RemoteOptions {
+interface RemoteOptions {
   readonly host: Host;
   readonly table: () => MbeanTable;
   /** Where clients are sent; `null` for the address by which they came. */

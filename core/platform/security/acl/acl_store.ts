@@ -44,7 +44,7 @@ import {
   rulesPath,
 } from "./znodes.ts";
 
-export interface AclStoreOptions {
+interface AclStoreOptions {
   readonly znodes: ZnodeClient;
   readonly clock: Clock;
   readonly logger: (line: string) => void;

@@ -54,7 +54,7 @@ const GIVEN_BY: Partial<Record<Operation, readonly Operation[]>> = {
   DescribeConfigs: ["AlterConfigs"],
 };
 
-export interface Question {
+interface Question {
   readonly asker: Asker;
   readonly operation: Operation;
   readonly resourceType: ResourceType;

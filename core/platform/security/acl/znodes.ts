@@ -57,7 +57,7 @@ export const ACL_PATHS: readonly string[] = [
 ];
 
 /** A znode whose children are resource names. */
-export interface NamesFolder extends Omit<ResourcePattern, "name"> {
+interface NamesFolder extends Omit<ResourcePattern, "name"> {
   readonly path: string;
   readonly isEncoded: boolean;
 }

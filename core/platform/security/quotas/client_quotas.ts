@@ -17,7 +17,7 @@ export interface QuotaUser {
   readonly clientId: string;
 }
 
-export interface ClientQuotasOptions {
+interface ClientQuotasOptions {
   readonly nowMs: () => number;
   readonly windows: () => QuotaWindows;
   /** Of changes to topics. */

@@ -30,7 +30,7 @@ import {
 } from "./mechanism.ts";
 
 /** Who is spoken to: `zookeeper` for clients, `zookeeper-quorum` between servers. */
-export interface DigestPlace {
+interface DigestPlace {
   readonly service: string;
   /** The realm, which is the host as well. */
   readonly realm: string;
@@ -51,7 +51,7 @@ export const QUORUM_PLACE: DigestPlace = {
 const NONCE_BYTES = 24;
 const FIRST_USE = "00000001";
 
-export interface DigestServerOptions {
+interface DigestServerOptions {
   readonly place: DigestPlace;
   /** Passwords by user. */
   readonly users: ReadonlyMap<string, Secret>;
@@ -141,7 +141,7 @@ export interface DigestLogin {
   readonly password: Secret;
 }
 
-export interface DigestClientOptions extends DigestLogin {
+interface DigestClientOptions extends DigestLogin {
   readonly place: DigestPlace;
   readonly randomBytes: (count: number) => Uint8Array;
 }

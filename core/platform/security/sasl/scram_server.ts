@@ -34,7 +34,7 @@ export interface ScramAccount {
   readonly endsMs: number | null;
 }
 
-export interface ScramServerOptions {
+interface ScramServerOptions {
   readonly mechanism: ScramMechanism;
   /** Finds a user by name, or a delegation token by its id; `null` if there is none. */
   readonly find: (

@@ -58,7 +58,7 @@ export function keyRemarks(
   ].flatMap((remark) => remark ? `${placeOf(config)}: ${remark}` : []);
 }
 
-export interface Renewal {
+interface Renewal {
   readonly before: TlsServer;
   readonly after: TlsServer;
   /** That `after` is made of. */

@@ -8,7 +8,7 @@ import { type Logger, WARN } from "../../base/logger.ts";
 const HANDSHAKES_MAX = 250;
 const HANDSHAKE_MS = 10_000;
 
-export interface ListeningOptions {
+interface ListeningOptions {
   readonly server: () => TlsServer;
   /** Whether who does not begin with TLS is served as well. */
   readonly allowsPlain: boolean;

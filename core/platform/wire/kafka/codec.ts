@@ -86,7 +86,7 @@ export function decodeWhole<const M extends MessageSchema>(
 }
 
 /** Whether a version has compact types and tag buffers. */
-export function isFlexible(schema: MessageSchema, version: number): boolean {
+function isFlexible(schema: MessageSchema, version: number): boolean {
   return version >= (schema.flexibleSince ?? Infinity);
 }
 

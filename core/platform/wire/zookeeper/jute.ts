@@ -15,7 +15,7 @@ import { utf8Size, type Writer } from "../writer.ts";
  * Types without parameters; `ustring` rejects null, `nullableUstring` keeps it,
  * `looseUstring` reads it as empty.
  */
-export type JutePrimitive =
+type JutePrimitive =
   | "int"
   | "long"
   | "boolean"
@@ -31,7 +31,7 @@ export type JuteType =
   | { readonly nullableVector: JuteType }
   | JuteRecord;
 
-export interface JuteFields {
+interface JuteFields {
   readonly [name: string]: JuteType;
 }
 
@@ -60,14 +60,14 @@ export type JuteValue<T> = T extends JutePrimitive ? JuteValues[T]
   : never;
 
 /** Reads and writes one type. */
-export interface JuteCodec<T> {
+interface JuteCodec<T> {
   /** @throws {DecodeError} If the bytes end early or a size is not possible. */
   decode(reader: Reader): T;
   encode(writer: Writer, value: T): void;
 }
 
 /** Reads and writes a record. */
-export interface RecordCodec<T> extends JuteCodec<T> {
+interface RecordCodec<T> extends JuteCodec<T> {
   /** Sets the record's fields on an object that has others already, and gives it back. */
   decodeInto<O extends object>(reader: Reader, target: O): O & T;
 }

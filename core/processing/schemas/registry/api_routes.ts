@@ -26,7 +26,7 @@ import {
 import { guidOf, type StoredVersion } from "./registry_state.ts";
 
 /** `subject` requires the permission to change the subject in the path, `registry` to change any. */
-export type Permission = "read" | "subject" | "registry";
+type Permission = "read" | "subject" | "registry";
 
 export type ApiRoute = readonly [
   method: string,

@@ -22,7 +22,7 @@ export interface SchemaLog {
   append(key: object, value: object | null): Promise<void>;
 }
 
-export interface Registration {
+interface Registration {
   /** Only in the mode IMPORT. */
   readonly id?: number;
   readonly version?: number;

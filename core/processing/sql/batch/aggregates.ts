@@ -33,7 +33,7 @@ export interface Aggregate {
   start(): Accumulator;
 }
 
-export interface ResolvedAggregate {
+interface ResolvedAggregate {
   readonly aggregate: Aggregate;
   readonly args: readonly Expression[];
 }

@@ -31,7 +31,7 @@ import {
 import type { Table } from "./table.ts";
 
 /** What a query needs from its host. */
-export interface Runtime {
+interface Runtime {
   openDatabase(): ScratchDatabase;
   /** The share of the JavaScript heap that is in use, from 0 to 1. */
   heapShare(): number;
@@ -47,7 +47,7 @@ const HEAP_SHARE_MAX = 0.8;
 const AGGREGATE_HEAP_SHARE_MAX = 0.4;
 
 /** @throws {HostError} Before a full heap makes V8 abort the process. */
-export function checkHeap(share: number, shareMax = HEAP_SHARE_MAX): void {
+function checkHeap(share: number, shareMax = HEAP_SHARE_MAX): void {
   if (share < shareMax) return;
   throw new HostError(
     "other",

@@ -4,7 +4,7 @@
 import type { Cell } from "../../../platform/host/scratch_database.ts";
 import type { SqlType, Value } from "../../values/sql_type.ts";
 
-export interface CellCodec {
+interface CellCodec {
   encode(value: Value): Cell;
   decode(cell: Cell): Value;
 }

@@ -135,7 +135,7 @@ export interface Subquery {
 }
 
 /** The subqueries of a query, by column id. */
-export type Subqueries = ReadonlyMap<number, Subquery>;
+type Subqueries = ReadonlyMap<number, Subquery>;
 
 export function inputsOf(plan: Plan): readonly Plan[] {
   if ("input" in plan) return [plan.input];

@@ -31,7 +31,7 @@ import {
 import { type From, planScan } from "./plan_scan.ts";
 import { versionAt } from "./plan_time.ts";
 
-export type PlanQuery = (query: Query, environment: Environment) => Relation;
+type PlanQuery = (query: Query, environment: Environment) => Relation;
 
 export class FromPlanner {
   constructor(

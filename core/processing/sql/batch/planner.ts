@@ -30,7 +30,7 @@ export interface Relation {
   readonly results: readonly NamedColumn[];
 }
 
-export interface CommonRelation {
+interface CommonRelation {
   readonly shared: SharedPlan;
   readonly names: readonly string[];
 }

@@ -6,7 +6,7 @@ import { partitionForKey } from "../../../platform/base/murmur2.ts";
 import { RecordError } from "../formats/format.ts";
 import type { KeyWindow } from "../plan/source.ts";
 
-export interface WindowedKey {
+interface WindowedKey {
   readonly key: Uint8Array;
   readonly startMs: number;
   readonly endMs: number;

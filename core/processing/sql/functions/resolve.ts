@@ -13,7 +13,7 @@ export type Argument = SqlType | null | { readonly lambda: number };
 export const UNIT: SqlType = { kind: "STRUCT", fields: [] };
 
 /** What the names in a signature stand for. */
-export type Bindings = Map<string, SqlType>;
+type Bindings = Map<string, SqlType>;
 
 export interface Match {
   readonly bindings: Bindings;

@@ -8,7 +8,7 @@ import { functionTable } from "./all.ts";
 import { type FunctionRow, nameOf } from "./table.ts";
 import { checkedResult } from "./user_results.ts";
 
-export interface FunctionModule {
+interface FunctionModule {
   /** Scalar functions, and table functions with `makesRows`. */
   readonly functions?: readonly FunctionRow[];
   readonly aggregates?: readonly AggregateFunction[];

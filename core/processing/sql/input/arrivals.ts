@@ -13,7 +13,7 @@ export interface Arrivals {
   readonly records: readonly TopicRecord[];
 }
 
-export interface ArrivalOptions {
+interface ArrivalOptions {
   readonly open: (source: Source) => Promise<Input>;
   readonly schemas: Schemas;
   readonly clock: Clock;

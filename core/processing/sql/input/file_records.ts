@@ -32,7 +32,7 @@ import {
 } from "./text_rows.ts";
 import { Witnesses } from "./witnesses.ts";
 
-export interface FileStream {
+interface FileStream {
   readonly source: Source;
   /** Each list as it comes from the disk. */
   records(): Iterable<readonly TopicRecord[]>;

@@ -70,7 +70,7 @@ export function openText(disk: Disk, path: string, gunzip: Gunzip): ReadAt {
 }
 
 /** The end of the row that starts here; -1 if the bytes end inside quotes or braces. */
-export type RowEnd = (bytes: Uint8Array, start: number) => number;
+type RowEnd = (bytes: Uint8Array, start: number) => number;
 
 export const lineEnd: RowEnd = (bytes, at) => {
   while (at < bytes.length && bytes[at] !== LF && bytes[at] !== CR) at++;

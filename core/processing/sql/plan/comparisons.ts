@@ -91,7 +91,7 @@ export function compare(
 }
 
 /** The type in which both sides are compared; `null` if they cannot be. */
-export function comparable(left: Side, right: Side): SqlType | null {
+function comparable(left: Side, right: Side): SqlType | null {
   const a = left.compiled.type!;
   const b = right.compiled.type!;
   if (a.kind === "STRING" && isTime(b)) return b;

@@ -18,7 +18,7 @@ import {
 } from "../../values/sql_type.ts";
 import type { Compiled, Typed } from "./scope.ts";
 
-export type Compile = (expression: Expression) => Compiled;
+type Compile = (expression: Expression) => Compiled;
 
 /** The one type of all; `null` if each is the bare NULL. */
 export function leadingType(

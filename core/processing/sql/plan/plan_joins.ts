@@ -18,7 +18,7 @@ import {
 } from "./relation.ts";
 import type { Source } from "./source.ts";
 
-export interface JoinedRows {
+interface JoinedRows {
   readonly relation: Relation;
   readonly joins: readonly JoinPlan[];
   /** For each key column the expressions that give it; one of them has to be selected. */
@@ -65,7 +65,7 @@ export function planJoins(
   return rows;
 }
 
-export function keysOf(relation: Relation): Expression[] {
+function keysOf(relation: Relation): Expression[] {
   return relation.columns.flatMap(({ role }, index) =>
     role === "key" ? [columnAt(relation, index, 0)] : []
   );

@@ -14,7 +14,7 @@ export interface Item {
   readonly isOfAll: boolean;
 }
 
-export interface ProjectionOptions {
+interface ProjectionOptions {
   readonly relation: Relation;
   /** What `*` stands for, in order. */
   readonly all: readonly Expression[];

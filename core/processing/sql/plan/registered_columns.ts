@@ -9,7 +9,7 @@ import type { Settings } from "./settings.ts";
 import { formatNamed, sideSchemas } from "./side_formats.ts";
 import type { SideFormat } from "./source.ts";
 
-export interface RegisteredOptions {
+interface RegisteredOptions {
   readonly properties: CheckedProperties;
   readonly topic: string;
   readonly schemas: SchemaStore;

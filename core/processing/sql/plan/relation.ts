@@ -8,7 +8,7 @@ import { childrenOf, withChildren } from "../text/walk.ts";
 import type { Field } from "../../values/sql_type.ts";
 import { PSEUDO, type Source, WINDOW_BOUNDS } from "./source.ts";
 
-export interface RelationColumn extends Field {
+interface RelationColumn extends Field {
   /** The source's alias. */
   readonly source: string;
   readonly role: "key" | "value" | "header" | "pseudo";
@@ -112,7 +112,7 @@ function isColumn(
   );
 }
 
-export function findColumn(
+function findColumn(
   relation: Relation,
   source: string | null,
   name: string,

@@ -18,7 +18,7 @@ export function formatNamed(name: string, at: number): Format {
   throw new SqlError(`there is no format ${name}, only ${names}`, at);
 }
 
-export interface SideOptions {
+interface SideOptions {
   readonly side: Side;
   readonly columns: readonly Field[];
   /** What holds where `WITH` says nothing. */

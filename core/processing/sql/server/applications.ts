@@ -19,7 +19,7 @@ import {
 
 const PAUSE_MS = { first: 500, max: 60_000 };
 
-export interface ApplicationOptions {
+interface ApplicationOptions {
   readonly host: StreamsHost;
   readonly admin: Admin;
   readonly config: ReadonlyMap<string, string>;

@@ -13,7 +13,7 @@ import type { Schemas } from "../registry/schemas.ts";
 import type { Statement } from "../text/syntax.ts";
 import type { Job } from "./world.ts";
 
-export interface Change {
+interface Change {
   readonly statement: Statement;
   readonly effect: Effect;
   readonly before: Catalog;

@@ -25,7 +25,7 @@ import { TableStores } from "./table_stores.ts";
 import type { ServerWorld } from "./world.ts";
 
 /** What became of a command. */
-export interface Outcome {
+interface Outcome {
   readonly offset: number;
   readonly key: string;
   readonly status: "SUCCESS" | "ERROR";

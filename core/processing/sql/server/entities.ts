@@ -10,7 +10,7 @@ import { functionsByName } from "../engine/listings.ts";
 import { settingNames, settingText } from "../plan/settings.ts";
 import { type Field, type SqlType, typeText } from "../../values/sql_type.ts";
 
-export type Json =
+type Json =
   | string
   | number
   | boolean

@@ -26,7 +26,7 @@ export interface Call {
   readonly pushes: Map<string, Push>;
 }
 
-export interface Push {
+interface Push {
   readonly text: string;
   readonly topics: readonly string[];
   readonly end: AbortController;

@@ -14,7 +14,7 @@ import { JSON_TYPE } from "./requests.ts";
 
 export type RowForm = "lines" | "array" | "objects" | "protobuf" | "messages";
 
-export interface RowWriter {
+interface RowWriter {
   readonly contentType: string;
   /** What stands before the first row. */
   readonly head: string;

@@ -10,7 +10,7 @@ const PIECE =
   /'[^']*'?|"[^"]*"?|`[^`]*`?|--[^\n]*|\/\*[^]*?(?:\*\/|$)|;|[^;'"`\/-]+|[^]/g;
 const COMMENT = /^--|^\/\*[^]*\*\/$/;
 
-export interface StatementText {
+interface StatementText {
   readonly text: string;
   /** Its place in the script. */
   readonly at: number;

@@ -2,7 +2,7 @@
 
 import { shown, SqlError } from "../sql_error.ts";
 
-export type TokenKind =
+type TokenKind =
   | "word"
   | "quoted"
   | "string"

@@ -18,7 +18,7 @@ import type { StatementOf } from "../text/syntax.ts";
 import { columnsRead } from "../text/walk.ts";
 import { buildTopology } from "./build.ts";
 
-export interface Explanation {
+interface Explanation {
   readonly logical: readonly string[];
   readonly physical: readonly string[];
   readonly reads: readonly string[];

@@ -17,13 +17,13 @@ import type { Stage } from "./joins.ts";
 import { type Key, KeyForm, keySerde } from "./keys.ts";
 import { rowSerde } from "./row_serde.ts";
 
-export interface Grouped {
+interface Grouped {
   /** States of groups: keys, then a state for each aggregate. */
   readonly rows: KTable<Key, Row> | KTable<Windowed<Key>, Row>;
   readonly keys: KeyForm;
 }
 
-export interface GroupOptions {
+interface GroupOptions {
   readonly group: GroupPlan;
   readonly scope: Scope;
   /** Of the keys in the result's topic. */

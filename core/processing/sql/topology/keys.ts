@@ -13,7 +13,7 @@ export type Key = Uint8Array;
 
 export const keySerde: Serde<Key> = serdes.bytes;
 
-export interface DecodedKey {
+interface DecodedKey {
   readonly columns: Row;
   readonly window: WindowBounds | null;
 }

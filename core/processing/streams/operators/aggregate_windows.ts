@@ -13,7 +13,7 @@ import type { Update } from "./update.ts";
 import { WindowResults } from "./window_results.ts";
 
 /** Starts of the windows that a time lies in, the earliest first. */
-export function windowStarts(
+function windowStarts(
   { sizeMs, advanceMs = sizeMs }: TimeWindows,
   timeMs: number,
 ): number[] {

@@ -45,7 +45,7 @@ export interface ApplicationMember {
   readonly partitions: readonly Place[];
 }
 
-export interface ApplicationStatus {
+interface ApplicationStatus {
   /** Of the group, as Kafka writes it. */
   readonly state: string;
   readonly members: readonly ApplicationMember[];

@@ -55,7 +55,7 @@ const RETRY_MS = 100;
 const FAILURES_LOGGED = 50;
 const CONNECT_TIMEOUT_MS = 5000;
 
-export interface BrokerChannelOptions {
+interface BrokerChannelOptions {
   readonly host: Host;
   readonly controllerId: number;
   readonly controllerEpoch: number;

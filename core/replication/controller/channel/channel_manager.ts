@@ -14,7 +14,7 @@ import { BrokerChannel } from "./broker_channel.ts";
 import type { ReplicaResult } from "./control_messages.ts";
 import type { ControlState } from "./control_requests.ts";
 
-export interface ChannelManagerOptions {
+interface ChannelManagerOptions {
   readonly host: Host;
   /** Of this broker, which is the controller. */
   readonly brokerId: number;

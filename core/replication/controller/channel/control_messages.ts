@@ -27,7 +27,7 @@ import {
 } from "./control_requests.ts";
 
 /** Who sends an order, and to whom. */
-export interface ControlHeader {
+interface ControlHeader {
   readonly controllerId: number;
   readonly controllerEpoch: number;
   /** The registration that it is for. */

@@ -49,7 +49,7 @@ export type ControlRequest =
   | { readonly kind: "stop"; readonly replicas: readonly ReplicaStop[] };
 
 /** In the place of a leader epoch: the topic is being deleted. */
-export const EPOCH_OF_DELETED = -2;
+const EPOCH_OF_DELETED = -2;
 
 /**
  * The requests that a broker is owed, in order.

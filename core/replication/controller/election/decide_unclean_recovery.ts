@@ -8,7 +8,7 @@ import type {
 import { isrMembers } from "../../metadata/eligible_replicas.ts";
 import { bestLog, type ReplicaLog } from "../../metadata/replica_logs.ts";
 
-export interface RecoveryInput {
+interface RecoveryInput {
   /** The logs reported so far by live replicas. */
   readonly logs: readonly ReplicaLog[];
   /** Whether the time to wait for the other replicas is over. */

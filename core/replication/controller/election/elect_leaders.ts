@@ -26,7 +26,7 @@ import { encodeState, statePath } from "../../metadata/znode_layout.ts";
 
 const TIMEOUT_MS = 60_000;
 
-export interface LeaderAdminOptions {
+interface LeaderAdminOptions {
   readonly znodes: ZnodeClient;
   /** The newest image. */
   readonly image: () => ClusterImage;

@@ -33,7 +33,7 @@ export interface LeaderState extends RecoveryState {
   readonly isr: readonly number[];
 }
 
-export interface ElectionContext {
+interface ElectionContext {
   readonly liveBrokers: ReadonlySet<number>;
   /** Whether a live ISR member has registered again since it joined. Default: never. */
   readonly hasRestarted?: (brokerId: number) => boolean;

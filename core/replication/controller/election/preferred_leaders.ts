@@ -19,7 +19,7 @@ import { isIntactSince } from "../../metadata/broker_start.ts";
 import { isrMembers } from "../../metadata/eligible_replicas.ts";
 
 /** Brokers, by id, to which leadership was given back, as they were registered then. */
-export type Restored = ReadonlyMap<number, number>;
+type Restored = ReadonlyMap<number, number>;
 
 /** Brokers that are in sync with all they hold, and have not been given back what they lead by preference. */
 export function dueBrokers(

@@ -59,7 +59,7 @@ export interface RecoveryOptions {
   readonly onLoss: (loss: DataLoss) => void;
 }
 
-export interface UncleanRecoveryOptions extends RecoveryOptions {
+interface UncleanRecoveryOptions extends RecoveryOptions {
   readonly clock: Clock;
   readonly image: () => ClusterImage;
   /** Asks the controller to decide on these topics again. */

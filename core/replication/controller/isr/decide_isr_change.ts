@@ -31,7 +31,7 @@ export interface StoredState {
 }
 
 /** A new state to write, an error code, or neither: it is so already. */
-export type IsrDecision =
+type IsrDecision =
   | { readonly kind: "write"; readonly state: PartitionState }
   | { readonly kind: "refuse"; readonly errorCode: number }
   | { readonly kind: "keep" };

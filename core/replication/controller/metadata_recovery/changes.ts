@@ -5,7 +5,7 @@ import type { SavedTopic } from "../../metadata/saved_topic.ts";
 import { isSameConfig } from "./merge.ts";
 import type { MetadataSnapshot } from "./snapshot.ts";
 
-export type MetadataChange = {
+type MetadataChange = {
   readonly action: "create" | "update" | "delete";
   /** Such as `topic`, `ACLs` or `user`. */
   readonly kind: string;

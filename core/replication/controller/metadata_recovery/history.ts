@@ -17,7 +17,7 @@ import {
 } from "../../metadata/znode_layout.ts";
 import { isZkError } from "../../../platform/wire/zookeeper/errors.ts";
 
-export const COUNTERS = `${KQ_ROOT}/brokers`;
+const COUNTERS = `${KQ_ROOT}/brokers`;
 export const RECOVERY = `${KQ_ROOT}/recovery`;
 
 export function counterPath(brokerId: number): string {
@@ -25,7 +25,7 @@ export function counterPath(brokerId: number): string {
 }
 
 /** Identifies a tree of znodes over its restores and recoveries. */
-export interface History {
+interface History {
   /** When the cluster id was first written, in milliseconds since 1970 UTC. */
   readonly origin: number;
   /** 0 at first; grows with each recovery. */
@@ -48,7 +48,7 @@ export interface CoordinatorState extends History {
   readonly isRecovering: boolean;
 }
 
-export type CoordinatorVerdict =
+type CoordinatorVerdict =
   /** Has everything that the broker has seen. */
   | "current"
   | "empty"

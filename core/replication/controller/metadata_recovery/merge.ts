@@ -56,7 +56,7 @@ const COMPACTED_TOPICS: ReadonlySet<string> = new Set([
 ]);
 
 /** Settings of a topic whose own are lost: they must not delete what the real ones kept. */
-export function safeConfig(topic: string): ConfigOverrides {
+function safeConfig(topic: string): ConfigOverrides {
   return new Map(
     COMPACTED_TOPICS.has(topic) ? [["cleanup.policy", "compact"]] : [
       ["cleanup.policy", "delete"],

@@ -14,7 +14,7 @@ import {
 export const REASSIGN_PARTITIONS = "/admin/reassign_partitions";
 export const PREFERRED_ELECTION = "/admin/preferred_replica_election";
 
-export interface NotedPartition {
+interface NotedPartition {
   readonly topic: string;
   readonly partition: number;
 }

@@ -41,7 +41,7 @@ import {
 } from "./admin_znode_layout.ts";
 import { LayoutError } from "../../metadata/znode_layout.ts";
 
-export interface ToolNotesOptions {
+interface ToolNotesOptions {
   readonly znodes: ZnodeClient;
   readonly logger: (line: string) => void;
 }

@@ -33,7 +33,7 @@ export interface ReassignmentStep {
   readonly partitionEpoch: number;
 }
 
-export function placementOf(
+function placementOf(
   { replicas, addingReplicas, removingReplicas }: PartitionImage,
 ): Placement {
   return { replicas, adding: addingReplicas, removing: removingReplicas };

@@ -14,7 +14,7 @@ import { placesOf } from "../../metadata/failure_domains.ts";
 import { isReassigning } from "./decide_reassignment.ts";
 
 /** A partition, and the replicas that it shall have. */
-export interface ReplicationFactorIncrease {
+interface ReplicationFactorIncrease {
   readonly partition: PartitionImage;
   readonly target: readonly number[];
 }

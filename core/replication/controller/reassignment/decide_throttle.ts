@@ -18,7 +18,7 @@ import type {
 import { type ConfigEntity, configPath } from "../../metadata/znode_layout.ts";
 
 export const SIDES = ["leader", "follower"] as const;
-export type Side = (typeof SIDES)[number];
+type Side = (typeof SIDES)[number];
 
 /** A key of brokers. */
 export const rateKey = (side: Side) => `${side}.replication.throttled.rate`;
@@ -87,7 +87,7 @@ export function throttledOf(
 }
 
 /** Tells throttled replicas apart. */
-export function keyOf(
+function keyOf(
   { topic, partition, brokerId, side }: ThrottledReplica,
 ): string {
   return `${side} ${partition}:${brokerId} ${topic}`;

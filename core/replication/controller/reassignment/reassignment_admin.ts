@@ -31,7 +31,7 @@ const RETRY_MS = 20;
 /** How long the metadata update for a reassignment may take to arrive here. */
 const SEEN_MS = 5000;
 
-export interface MoveAdminOptions {
+interface MoveAdminOptions {
   readonly clock: Clock;
   readonly znodes: ZnodeClient;
   /** The newest image. */

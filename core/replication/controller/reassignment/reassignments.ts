@@ -18,7 +18,7 @@ import type { ControllerEpoch } from "../fenced_writes.ts";
 /** Partitions that are given replicas at the same time. */
 const RAISED_AT_ONCE = 5;
 
-export interface ReassignmentsOptions {
+interface ReassignmentsOptions {
   readonly znodes: ZnodeClient;
   /** How many replicas some topics shall have, by their names. */
   readonly wantedReplicas: () => ReadonlyMap<string, number>;

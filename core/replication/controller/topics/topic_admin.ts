@@ -47,7 +47,7 @@ const NEW_TOPICS_PER_BATCH = 32;
 
 const TIMEOUT_MS = 30_000;
 
-export interface TopicAdminOptions {
+interface TopicAdminOptions {
   readonly host: Host;
   readonly znodes: ZnodeClient;
   readonly image: () => ClusterImage;

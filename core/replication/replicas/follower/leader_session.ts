@@ -22,7 +22,7 @@ export interface FetchPosition {
 }
 
 /** What one request names. `P` is what the owner knows a partition by. */
-export interface SessionRequest<P> {
+interface SessionRequest<P> {
   readonly sessionId: number;
   readonly sessionEpoch: number;
   readonly wanted: readonly (readonly [P, FetchPosition])[];

@@ -11,7 +11,7 @@ import {
 } from "./replica_fetcher.ts";
 import { PausedPartitions } from "./paused_partitions.ts";
 
-export interface ReplicaFetcherManagerOptions
+interface ReplicaFetcherManagerOptions
   extends Omit<ReplicaFetcherOptions, "holds" | "peers"> {
   /** Connections of their own: a fetch waits on them, and all behind it. */
   readonly connect: () => PeerBrokers;

@@ -8,7 +8,7 @@
 // Source: KIP-101, KIP-279, KIP-595 (divergence in Fetch).
 
 /** An epoch and the first offset after it. */
-export interface EpochEnd {
+interface EpochEnd {
   readonly epoch: number;
   readonly endOffset: number;
 }

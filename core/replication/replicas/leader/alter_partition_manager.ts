@@ -42,7 +42,7 @@ const OUTDATED: ReadonlySet<number> = new Set([
   ErrorCode.UNKNOWN_TOPIC_ID,
 ]);
 
-export interface AlterPartitionManagerOptions {
+interface AlterPartitionManagerOptions {
   readonly clock: Clock;
   readonly cluster: ClusterMembership;
   readonly peers: Pick<PeerBrokers, "askInVersion">;

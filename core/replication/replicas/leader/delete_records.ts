@@ -6,7 +6,7 @@
 import type { Partition } from "../partition.ts";
 import type { Purgatory } from "../purgatory.ts";
 
-export interface DeletedBefore {
+interface DeletedBefore {
   /** The lowest start of all live replicas. */
   readonly lowWatermark: number;
   /** Whether some live replica had not deleted them when the time was up. */

@@ -42,7 +42,7 @@ export interface OpenSession {
   brokerEpoch: number;
 }
 
-export interface FollowerReadsOptions {
+interface FollowerReadsOptions {
   readonly clock: Clock;
   readonly partitions: Partitions;
   readonly randomBytes: (count: number) => Uint8Array;

@@ -5,7 +5,7 @@
 
 import { isCaughtUp, type Progress } from "./follower_progress.ts";
 
-export interface HighWatermarkInput {
+interface HighWatermarkInput {
   /** Where the leader's own log ends, as far as that counts. */
   readonly leaderEnd: number;
   readonly followers: Iterable<Progress>;

@@ -4,7 +4,7 @@
 
 import { isCaughtUp, type Progress } from "./follower_progress.ts";
 
-export interface IsrInput {
+interface IsrInput {
   readonly leaderId: number;
   readonly isr: readonly number[];
   readonly leaderEnd: number;

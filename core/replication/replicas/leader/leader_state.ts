@@ -31,7 +31,7 @@ export interface IsrState {
 }
 
 /** By what a leader goes; looked up each time, since all of it may change. */
-export interface LeaderRules {
+interface LeaderRules {
   readonly nowMs: number;
   /** `replica.lag.time.max.ms`. */
   readonly lagMaxMs: number;
@@ -39,7 +39,7 @@ export interface LeaderRules {
   readonly isSilent?: (brokerId: number) => boolean;
 }
 
-export interface LeaderStateOptions {
+interface LeaderStateOptions {
   readonly brokerId: number;
   readonly state: IsrState;
   /** Where its log ended when it became leader. */

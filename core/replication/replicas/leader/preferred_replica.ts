@@ -4,13 +4,13 @@
 
 import type { Progress } from "./follower_progress.ts";
 
-export interface ReaderPlace {
+interface ReaderPlace {
   /** Of the consumer; empty if it does not say. */
   readonly rack: string;
   readonly fetchOffset: number;
 }
 
-export interface ReplicaPlaces {
+interface ReplicaPlaces {
   readonly leaderId: number;
   readonly isr: readonly number[];
   /** `null` if a broker is in none, or cannot be reached by the consumer. */

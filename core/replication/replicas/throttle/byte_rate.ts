@@ -3,7 +3,7 @@
 // Source: Kafka documentation, `replication.quota.window.num` and
 // `replication.quota.window.size.seconds`; KIP-73.
 
-export interface RateWindows {
+interface RateWindows {
   readonly count: number;
   readonly sizeMs: number;
 }

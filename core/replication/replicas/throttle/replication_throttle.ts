@@ -20,7 +20,7 @@ const KEYS = {
   },
 } as const;
 
-export interface ReplicationThrottleOptions {
+interface ReplicationThrottleOptions {
   readonly side: keyof typeof KEYS;
   readonly clock: Clock;
   /** Of this broker. */

@@ -14,7 +14,7 @@ export const PARTITION_COUNT = 2;
 /** The partition whose offsets the groups commit. */
 export const INPUT = { topic: "input", partition: 0 };
 
-export interface WorkloadOptions {
+interface WorkloadOptions {
   readonly bootstrap: string;
   /** The transactions of each producer. `INPUT` must have this many records. */
   readonly transactionCount: number;

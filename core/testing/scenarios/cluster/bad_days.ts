@@ -39,7 +39,7 @@ const badDayKinds = [
   "restored coordinator",
   "empty coordinator",
 ] as const;
-export type BadDayKind = typeof badDayKinds[number];
+type BadDayKind = typeof badDayKinds[number];
 
 /** What a test fixes for every seed. */
 export interface BadDaysShape {

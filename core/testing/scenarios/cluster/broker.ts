@@ -5,7 +5,7 @@ import type { SimHost } from "../../sim/host.ts";
 
 export const PORT = 9092;
 
-export interface ClusterBrokerOptions {
+interface ClusterBrokerOptions {
   readonly id: number;
   readonly sim: SimHost;
   readonly config: { readonly [key: string]: string | number };

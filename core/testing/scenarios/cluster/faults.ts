@@ -24,7 +24,7 @@ export const clusterFaultKinds = [
 ] as const;
 export type ClusterFaultKind = typeof clusterFaultKinds[number];
 
-export interface ClusterFaultsOptions {
+interface ClusterFaultsOptions {
   readonly random: SimRandom;
   readonly net: SimNet;
   readonly brokers: readonly ClusterBroker[];

@@ -15,7 +15,7 @@ const STATE = /^\/brokers\/topics\/([^/]+)\/partitions\/(\d+)\/state$/;
 const TOPIC = /^\/brokers\/topics\/([^/]+)$/;
 
 /** A partition as the coordinator has it. */
-export interface KnownState extends PartitionState {
+interface KnownState extends PartitionState {
   readonly topic: string;
   readonly index: number;
   readonly partitionEpoch: number;

@@ -26,7 +26,7 @@ import {
 } from "./wire.ts";
 
 const SET_WATCHES_XID = -8;
-export interface EnsembleClientOptions {
+interface EnsembleClientOptions {
   readonly host: Host;
   readonly name: string;
   readonly servers: readonly string[];

@@ -21,7 +21,7 @@ export const faultKinds = [
 ] as const;
 export type FaultKind = typeof faultKinds[number];
 
-export interface FaultsOptions {
+interface FaultsOptions {
   readonly random: SimRandom;
   readonly net: SimNet;
   readonly servers: readonly EnsembleServer[];

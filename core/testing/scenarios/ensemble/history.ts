@@ -21,7 +21,7 @@ interface Entry {
 }
 
 /** A znode as a committed entry left it. */
-export interface ZnodeState {
+interface ZnodeState {
   readonly zxid: bigint;
   /** `null` if it is not there. */
   readonly text: string | null;

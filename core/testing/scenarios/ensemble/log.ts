@@ -7,7 +7,7 @@ import type { ZnodeStore } from "../../../ensemble/storage/znode_store.ts";
 import { check } from "../scenario.ts";
 import { type EnsembleHistory, hex } from "./history.ts";
 
-export interface JudgedLogOptions {
+interface JudgedLogOptions {
   readonly id: number;
   readonly history: EnsembleHistory;
   readonly judge: (run: () => void) => void;

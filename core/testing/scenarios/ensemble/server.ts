@@ -27,7 +27,7 @@ export interface Plant {
   readonly isQuorum?: QuorumConfig["isQuorum"];
 }
 
-export interface EnsembleServerOptions {
+interface EnsembleServerOptions {
   readonly id: number;
   readonly sim: SimHost;
   readonly config: QuorumConfig;

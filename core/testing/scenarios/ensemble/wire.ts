@@ -39,7 +39,7 @@ export interface Reply {
   readonly reader: Reader;
 }
 
-export interface WireOwner {
+interface WireOwner {
   /** An answer or a ping has come, and with it news of a zxid. */
   saw(zxid: bigint): void;
   event(type: number, path: string): void;

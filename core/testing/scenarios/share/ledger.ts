@@ -11,7 +11,7 @@ export interface Delivery {
   readonly deliveryCount: number;
 }
 
-export interface SentAcknowledgement extends Delivery {
+interface SentAcknowledgement extends Delivery {
   readonly type: number;
   readonly sentMs: number;
 }

@@ -55,7 +55,7 @@ const CHECKPOINT_EVERY_MS = 10 * SECOND_MS;
 const CUT_ATTEMPTS = 5;
 const CUT_BACKOFF_MS = 100;
 
-export interface BackupOptions {
+interface BackupOptions {
   readonly isWanted: (topic: string) => boolean;
   /** Copies everything again instead of reusing earlier backups. */
   readonly isFull: boolean;
@@ -66,7 +66,7 @@ export interface BackupOptions {
   readonly onProgress?: (progress: BackupProgress) => void;
 }
 
-export interface BackupProgress {
+interface BackupProgress {
   readonly copiedBytes: number;
   /** Of the offsets that this attempt has to copy, from 0 to 1. */
   readonly doneShare: number;

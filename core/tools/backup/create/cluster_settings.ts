@@ -48,7 +48,7 @@ const RETAINING_SETTINGS = [
   "max.message.bytes",
 ];
 
-export interface ClusterLayout {
+interface ClusterLayout {
   /** The topics to back up, sorted by name. */
   readonly topics: readonly TopicMetadata[];
   /** Changes with the topics, their leaders, and the group and transaction coordinators. */

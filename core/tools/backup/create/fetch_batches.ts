@@ -17,13 +17,13 @@ import type { PartitionCopy } from "./partition_copy.ts";
 
 const MAX_WAIT_MS = 500;
 
-export interface FetchedPartition {
+interface FetchedPartition {
   readonly copy: PartitionCopy;
   readonly bytes: Uint8Array;
   readonly highWatermark: number;
 }
 
-export interface FetchSizes {
+interface FetchSizes {
   readonly maxBytes: number;
   readonly partitionMaxBytes: number;
 }

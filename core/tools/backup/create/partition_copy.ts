@@ -53,7 +53,7 @@ export function emptyPartition(nowMs: number): PartitionState {
   };
 }
 
-export interface CopyContext {
+interface CopyContext {
   readonly repository: Repository;
   readonly packs: PackWriter;
   /** The partitions that this process has compared with the source. */
@@ -63,7 +63,7 @@ export interface CopyContext {
 }
 
 /** The source's offsets at the cut. */
-export interface CopyTarget {
+interface CopyTarget {
   readonly startOffset: number;
   readonly endOffset: number;
   /** From which offset on a producer's commit markers count as aborts. */

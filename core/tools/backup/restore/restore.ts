@@ -36,7 +36,7 @@ import { sum } from "../../../platform/base/sum.ts";
 const PARTITIONS_AT_ONCE = 3;
 const REQUESTS_AT_ONCE = 8;
 
-export interface RestoreOptions extends TopicOptions {
+interface RestoreOptions extends TopicOptions {
   /** From the name in the snapshot to the name in the cluster. */
   readonly names: ReadonlyMap<string, string>;
   readonly restoresGroups: boolean;
@@ -48,7 +48,7 @@ export interface RestoreOptions extends TopicOptions {
   readonly translates: boolean;
 }
 
-export interface RestoreProgress {
+interface RestoreProgress {
   readonly doneBytes: number;
   readonly totalBytes: number;
 }

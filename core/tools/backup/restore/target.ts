@@ -10,7 +10,7 @@ export interface RestoredTopic {
   readonly label: string;
 }
 
-export type TopicAction = "create" | "resume" | "overwrite" | "done";
+type TopicAction = "create" | "resume" | "overwrite" | "done";
 
 export interface PlannedTopic extends RestoredTopic {
   readonly action: TopicAction;

@@ -18,7 +18,7 @@ export type NameKind = "topic" | "group" | "txn" | "user";
 export type TypedFlags = readonly (readonly [name: string, text: string])[];
 
 /** Lists names in the cluster that the flags lead to. */
-export type NameSource = (
+type NameSource = (
   kind: NameKind,
   flags: TypedFlags,
 ) => Promise<readonly string[]>;

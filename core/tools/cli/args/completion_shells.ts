@@ -4,7 +4,7 @@
 import type { Candidate } from "./completion.ts";
 
 export const SHELLS = ["bash", "zsh", "fish"] as const;
-export type Shell = typeof SHELLS[number];
+type Shell = typeof SHELLS[number];
 
 export const SCRIPTS: Readonly<Record<Shell, string>> = {
   bash: `# bash completion of kq: source <(kq completion bash)

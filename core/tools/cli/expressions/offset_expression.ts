@@ -73,7 +73,7 @@ export function momentOf(shown: string, text: string, nowMs: number): number {
 }
 
 /** What is known of a partition while its expressions become offsets. */
-export interface OffsetLookup {
+interface OffsetLookup {
   /** The first offset there is. */
   earliest(): Promise<number>;
   /** The offset after the last record. */

@@ -21,7 +21,7 @@ import { UsageError } from "../usage_error.ts";
 export type JsonBytes = string | { readonly base64: string } | null;
 
 /** A record as one JSON object. */
-export interface JsonRecord {
+interface JsonRecord {
   readonly topic: string;
   readonly partition: number;
   readonly offset: number;

@@ -21,7 +21,7 @@ import { jsonBytes } from "./record_json.ts";
 import { formatStrftime } from "./strftime.ts";
 
 /** Turns a record into what is printed. */
-export type RecordWriter = (record: PrintedRecord) => Uint8Array;
+type RecordWriter = (record: PrintedRecord) => Uint8Array;
 
 type Part<T> = (record: T) => Uint8Array;
 

@@ -12,7 +12,7 @@ import { sum } from "../../../platform/base/sum.ts";
 /** So much of what is missing is looked at; the rest is taken to be like it. */
 const SAMPLE_BYTES = 64 * KIB;
 
-export interface Lag {
+interface Lag {
   /** Offsets, which markers of transactions take too. */
   readonly records: number;
   readonly bytes: number;

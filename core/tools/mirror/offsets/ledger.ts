@@ -31,18 +31,18 @@ export function shareOf(topic: string): number {
   return partitionForKey(encodeUtf8(topic), SHARE_COUNT);
 }
 
-export interface TopicNote {
+interface TopicNote {
   readonly stopped?: string;
   readonly missed?: string;
 }
 
-export interface Seen {
+interface Seen {
   readonly timeMs: number;
   /** Where the partitions ended, of topics that had more than their copies. */
   readonly ends: readonly (readonly [topic: string, ends: readonly number[]])[];
 }
 
-export interface Returning {
+interface Returning {
   /** From where on the copy's records go back. */
   readonly starts: readonly number[];
   /** What the source had beyond the copy. */

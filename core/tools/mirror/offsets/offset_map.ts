@@ -27,7 +27,7 @@ interface Page {
 }
 
 /** Of what a map is. */
-export interface Origin {
+interface Origin {
   readonly clusterId: string | null;
   readonly sourceId: string;
   readonly copyId: string;

@@ -56,7 +56,7 @@ export async function writeRecords(
   }
 }
 
-export interface OwnTopic {
+interface OwnTopic {
   readonly name: string;
   /** -1 for the cluster's default, `null` for three as far as there are brokers. */
   readonly replicas: number | null;

@@ -35,7 +35,7 @@ interface Load {
   readonly delivery: Delivery;
 }
 
-export interface TranslatingParts {
+interface TranslatingParts {
   readonly link: Link;
   readonly ledger: Ledger;
   readonly pace: RateLimit;

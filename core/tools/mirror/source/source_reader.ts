@@ -36,7 +36,7 @@ interface Leader {
   maxBytes: number;
 }
 
-export interface Reading<T extends Track> {
+interface Reading<T extends Track> {
   readonly pieces: Piece<T>[];
   readonly troubles: Troubles;
   /** By broker id, why it has not responded; `null` if it has. */

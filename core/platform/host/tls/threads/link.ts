@@ -22,7 +22,7 @@ import { type ThreadSetup, ToMain, toPayload, ToThread } from "./messages.ts";
 /** A thread that leaves a new socket unclaimed for so long is stuck, for example on a disk. */
 const STUCK_MS = 2 * SECOND_MS;
 
-export interface LinkEvents {
+interface LinkEvents {
   /** The thread's last socket is closed. */
   onIdle(): void;
   /** Called before the connections are closed. @param hasStarted False if the thread never sent a message. */

@@ -19,7 +19,7 @@ import { SendQueue, type ThreadContext } from "./send_queue.ts";
 /** How long a closed connection may take to send what is queued. */
 const LINGER_MS = 2 * SECOND_MS;
 
-export interface SocketContext extends ThreadContext {
+interface SocketContext extends ThreadContext {
   onClosed(): void;
 }
 

@@ -12,7 +12,7 @@ export interface Accumulator {
   result(): Value;
 }
 
-export interface StandardAggregate {
+interface StandardAggregate {
   readonly signature: string;
   readonly does?: string;
   readonly gives?: (types: readonly SqlType[]) => SqlType;

@@ -31,7 +31,7 @@ export interface MemberShare {
 }
 
 /** Spreads the tasks of one instance among its members. */
-export function spreadTasks(
+function spreadTasks(
   members: readonly StreamsMember[],
   { active, standby }: Share,
   isStateful: (task: TaskName) => boolean,
