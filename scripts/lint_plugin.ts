@@ -5,11 +5,13 @@
 //   kq/world      only the host reaches the world; each ban names its replacement
 //   kq/cost       no static import of modules that slow down every start
 //   kq/tidy       no index.ts, no marks of unfinished work
+//   kq/vocabulary names use the usual terms (scripts/vocabulary.ts)
 //
 // Tests, benchmarks, core/testing and scripts are exempt from `world` and `cost`.
 
 import { isTest, whyNotImport } from "./layers.ts";
 import { importsUnder, ringThrough } from "./rings.ts";
+import { whyNotName } from "./vocabulary.ts";
 
 const ROOT = new URL("..", import.meta.url).pathname;
 
@@ -68,7 +70,7 @@ const BANNED: Readonly<Record<string, Ban>> = {
     except: (path) => isHost(path) || isMain(path),
   },
   "console.*": {
-    instead: "trace through what the caller gave; only cli and commands print",
+    instead: "use the caller's logger; only cli and commands print",
     except: mayPrint,
   },
   "CompressionStream": offLoop("use the synchronous forms of node:zlib"),
@@ -344,6 +346,26 @@ const tidyRule: Deno.lint.Rule = {
   },
 };
 
+const vocabularyRule: Deno.lint.Rule = {
+  create(context) {
+    const path = pathOf(context.filename);
+    if (path === null) return {};
+    // Each name is checked and reported once per file.
+    const seen = new Set<string>();
+    const check = (node: Deno.lint.Node, name: string) => {
+      if (seen.has(name)) return;
+      seen.add(name);
+      const message = whyNotName(path, name);
+      if (message !== null) context.report({ node, message });
+    };
+    return {
+      Program: (node) => check(node, path.slice(path.lastIndexOf("/") + 1)),
+      Identifier: (node) => check(node, node.name),
+      PrivateIdentifier: (node) => check(node, node.name),
+    };
+  },
+};
+
 const plugin: Deno.lint.Plugin = {
   name: "kq",
   rules: {
@@ -352,6 +374,7 @@ const plugin: Deno.lint.Plugin = {
     world: worldRule,
     cost: costRule,
     tidy: tidyRule,
+    vocabulary: vocabularyRule,
   },
 };
 

@@ -145,3 +145,42 @@ Deno.test("kq/tidy refuses index.ts and marks of unfinished work", () => {
   ]);
   deepStrictEqual(lint("core/log/index/offset_index.ts", "export {};"), []);
 });
+
+Deno.test("kq/vocabulary rejects the old words in identifiers and file names", () => {
+  deepStrictEqual(
+    lint("core/log/a.ts", "const lastAnswer = 1; f(lastAnswer);"),
+    [
+      'kq/vocabulary: lastAnswer contains "answer": write response, respond, reply or result',
+    ],
+  );
+  for (
+    const [path, source] of [
+      ["core/log/a.ts", "class A { #tenure = 0; }"],
+      ["core/log/a.ts", "interface A { readonly trace: B }"],
+      ["core/log/a.ts", "type HTTPRefusal = B;"],
+      ["core/log/a.ts", "function f({ authorizer: rights }: B) {}"],
+      ["core/log/a.ts", "const TERM_MAX_MS = 1;"],
+      ["core/log/a.ts", "const stackTraceAnswer = 1;"],
+      ["core/log/a.ts", "const a = { mend: 1 };"],
+      ["core/log/a_test.ts", "a.isTold();"],
+      ["core/log/leader_term.ts", "const a = 1;"],
+    ]
+  ) {
+    strictEqual(lint(path, source).length, 1, `${path}: ${source}`);
+  }
+});
+
+Deno.test("kq/vocabulary allows usual terms, released names, strings and comments", () => {
+  for (
+    const [path, source] of [
+      ["core/log/a.ts", "const terminal = determine(copyrights, amend);"],
+      ["core/log/a.ts", "Error.stackTraceLimit = ExitCode.REFUSED;"],
+      ["core/log/a.ts", "const a = errors.ConnectionRefused;"],
+      ["core/log/a.ts", 'const a = "no answer"; // It was refused.'],
+      ["core/tools/doctor/a.ts", "const a = { mend: 1 };"],
+      ["core/processing/sql/a.ts", "function queryTerm() {}"],
+    ]
+  ) {
+    deepStrictEqual(lint(path, source), [], `${path}: ${source}`);
+  }
+});

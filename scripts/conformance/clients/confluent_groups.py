@@ -37,10 +37,10 @@ class ConfluentMember(Member):
     def on_assign(self, consumer, partitions):
         if self.is_cooperative:
             consumer.incremental_assign(partitions)
-            self.told(-1, set(self.assigned) | {p.partition for p in partitions})
+            self.on_assigned(-1, set(self.assigned) | {p.partition for p in partitions})
         else:
             consumer.assign(partitions)
-            self.told(-1, {p.partition for p in partitions})
+            self.on_assigned(-1, {p.partition for p in partitions})
 
     def on_revoke(self, consumer, partitions):
         self.lost({p.partition for p in partitions})

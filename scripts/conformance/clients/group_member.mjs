@@ -17,7 +17,7 @@ export class Member {
     this.positions.set(partition, Number(offset) + 1);
   }
 
-  told(generation, partitions) {
+  onAssigned(generation, partitions) {
     this.assigned = [...partitions].sort((a, b) => a - b);
     this.assignments.push([generation, this.assigned]);
     for (const partition of this.positions.keys()) {

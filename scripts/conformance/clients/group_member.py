@@ -55,7 +55,7 @@ class Member(threading.Thread):
             self.records.append([partition, offset, value.decode("utf-8")])
             self.positions[partition] = offset + 1
 
-    def told(self, generation, partitions):
+    def on_assigned(self, generation, partitions):
         """Of the whole assignment, once it is in force."""
         with self.lock:
             self.assigned = sorted(partitions)

@@ -28,7 +28,7 @@ class Listener(ConsumerRebalanceListener):
     def on_partitions_assigned(self, assigned):
         consumer = self.member.consumer
         generation = consumer._coordinator._generation.generation_id
-        self.member.told(generation, {p.partition for p in consumer.assignment()})
+        self.member.on_assigned(generation, {p.partition for p in consumer.assignment()})
 
 
 class KafkaPythonMember(Member):

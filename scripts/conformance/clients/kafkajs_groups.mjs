@@ -94,7 +94,7 @@ class KafkajsMember extends Member {
   async open() {
     const { consumer, options: { topic, autoCommit } } = this;
     consumer.on(consumer.events.GROUP_JOIN, ({ payload }) => {
-      this.told(-1, payload.memberAssignment[topic] ?? []);
+      this.onAssigned(-1, payload.memberAssignment[topic] ?? []);
     });
     consumer.on(consumer.events.REBALANCING, () => this.assigned = []);
     consumer.on(consumer.events.CRASH, ({ payload }) => {

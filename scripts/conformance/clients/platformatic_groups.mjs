@@ -52,7 +52,7 @@ class PlatformaticMember extends Member {
   look() {
     if (this.options.protocol === "consumer") {
       const held = this.held().sort((a, b) => a - b);
-      if (held.join() !== this.assigned.join()) this.told(-1, held);
+      if (held.join() !== this.assigned.join()) this.onAssigned(-1, held);
     }
     const view = super.look();
     this.sought = this.sought.filter((each) => view.assigned.includes(each));
@@ -61,8 +61,9 @@ class PlatformaticMember extends Member {
 
   async open() {
     const { consumer, options: { topic } } = this;
-    const told = () => this.told(consumer.generationId ?? -1, this.held());
-    consumer.on("consumer:group:join", told);
+    const onAssigned = () =>
+      this.onAssigned(consumer.generationId ?? -1, this.held());
+    consumer.on("consumer:group:join", onAssigned);
     if (!this.keepsPartitions) {
       consumer.on("consumer:group:rebalance", () => this.assigned = []);
     }

@@ -1,4 +1,4 @@
-// The loop of a client in Node: one JSON request a line in, one answer a line out.
+// The loop of a client in Node: one JSON request a line in, one response a line out.
 
 import { createInterface } from "node:readline";
 
@@ -21,22 +21,22 @@ export function readRecord({ offset, timestamp, key, value, headers }) {
 
 /** Answers until the input ends. */
 export async function serve(operations) {
-  // Clients print their own diagnostics; the output is for answers only.
+  // Clients print their own diagnostics; the output is for responses only.
   for (const level of ["log", "info", "debug"]) console[level] = console.error;
   for await (const line of createInterface({ input: process.stdin })) {
     const { operation, argument } = JSON.parse(line);
-    let answer;
+    let response;
     try {
       if (operations[operation] === undefined) {
         throw new Unsupported("has no such call");
       }
-      answer = { result: (await operations[operation](argument)) ?? null };
+      response = { result: (await operations[operation](argument)) ?? null };
     } catch (error) {
-      answer = error instanceof Unsupported
+      response = error instanceof Unsupported
         ? { unsupported: error.message }
         : { error: describe(error) };
     }
-    process.stdout.write(JSON.stringify(answer) + "\n");
+    process.stdout.write(JSON.stringify(response) + "\n");
   }
   process.exit(0);
 }
