@@ -1,4 +1,9 @@
 // A broker's pool of worker threads for record batches.
+//
+// Long work always goes to the pool. Short work goes there only while it takes a large
+// share of the time and a core is spare: on a busy machine, each hand-over waits for a
+// time slice. The append follows the job: it checks leadership and producer state, and
+// validates again if the topic's config has changed.
 
 import type { Logger } from "../../platform/base/logger.ts";
 import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";

@@ -10,6 +10,9 @@
 // retried later, and a failed disk goes offline with its logs. Every run reads all keys
 // again. Memory is allocated per run and released afterwards.
 //
+// It runs on the event loop in time slices, so simulations and crash sweeps run the real
+// code. Unlike Kafka, it verifies each batch's checksum before it uses the keys.
+//
 // Source: Kafka documentation, "Log Compaction"; KIP-226, KIP-346.
 
 import { assert } from "../../platform/base/assert.ts";

@@ -1,5 +1,7 @@
 // A small cache of index file blocks, which a broker's indexes share. Readers at different offsets
 // of a segment each keep their block here, so a fetch rarely reads its index from the file.
+//
+// Indexes are not mapped into memory, so an I/O error is an error and not a signal.
 
 /** Entries per block. */
 export const BLOCK_ENTRIES = 256;

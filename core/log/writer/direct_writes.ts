@@ -4,6 +4,8 @@
 // only at a high rate, and it is avoided only where a disk that hangs would stop every
 // partition anyway: on a broker with one log directory. Such a broker is then paused, and
 // the others replace it. After one slow write, the thread takes over again.
+//
+// A hand-over costs 10 µs in a batch and 100 µs alone; the write costs 3.
 
 import type { Clock } from "../../platform/host/host.ts";
 

@@ -1,5 +1,9 @@
 // Exact 64-bit integers: a number where that is exact, a bigint beyond 2^53. Equal
 // values always have the same type, so `===` and `<` work.
+//
+// Offsets, producer ids and server times never reach 2^53 and are plain numbers. Values
+// that clients choose (record timestamps, committed offsets, settings) use this type.
+// Tools that must preserve every bit ask the codec for `bigint`.
 
 /** A number within ±2^53, else a bigint. */
 export type Int64 = number | bigint;

@@ -1,6 +1,9 @@
 // Runs the WebAssembly decoders of block_decoders.wat, the fast path for LZ4 and Snappy
 // blocks. They see only their own memory, which has a fixed size. Invalid and oversized
 // blocks, and runtimes without WebAssembly SIMD, are left to the decoders in JavaScript.
+//
+// The packages for these codecs are slower, take no output limit or cannot read linked
+// blocks. The JavaScript decoders also report what is wrong with a block.
 
 import { decodeBase64 } from "../base/bytes.ts";
 import { BLOCK_DECODERS_BASE64 } from "./block_decoders_code.ts";

@@ -5,6 +5,11 @@
 // program's size times the name's length. Look-around and back references do not exist
 // in this syntax.
 //
+// kq has its own matcher because clients send the patterns, and re2js 2.10 can limit a
+// program's size only after compiling it: `a{1000}` repeated to 4,060 characters took 2.1
+// s of CPU time and 450 MB, where this one rejects it in 6 ms. Matching is slower: 8 µs
+// against 1 µs per topic name.
+//
 // Source: RE2's wiki, "Syntax"; KIP-848 names RE2 for `SubscribedTopicRegex`.
 
 import { type Node, parsePattern, PatternError } from "./_pattern_parser.ts";

@@ -3,6 +3,8 @@
 // none is, requests accumulate for a millisecond or two and are served together with
 // warm CPU caches, in two thirds of the CPU time.
 //
+// The cost: requests wait one time slice longer.
+//
 // Source: sched(7), SCHED_BATCH.
 
 import { MIB } from "../../base/units.ts";

@@ -9,6 +9,9 @@
 // calls a bare address through a slow path and a library function through a fast one,
 // so it is invoked as the comparator of a one-element `bsearch`.
 //
+// No library may ship next to the executable. The instruction saves a fifth of the CPU
+// time for batches of 128 KiB; `scripts/crc32c_code.ts` reassembles the bytes.
+//
 // Source: Intel 64 manual, "CRC32", "PCLMULQDQ"; System V ABI for AMD64, section 3.2.3:
 // rdi points to seed, length and start, rsi to the bytes; the result takes the seed's place.
 

@@ -4,6 +4,10 @@
 // on the chain is not used: Deno 2.9 accepts forged version 1 certificates, and rejects
 // ordinary ones that Java accepts.
 //
+// Resumed sessions are verified again, because all listeners share them. kq uses
+// `node:tls` because Deno's own TLS sockets delay small responses by 40 ms and have no
+// client certificates.
+//
 // Source: RFC 5280, "Certification Path Validation".
 
 import { groupBy } from "../../base/older_runtimes.ts";

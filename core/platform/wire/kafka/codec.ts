@@ -2,6 +2,10 @@
 //
 // Decoder and encoder (decode.ts, encode.ts) are each built at their first use. Record
 // batches pass through as views and are never decoded here.
+//
+// They are generated with `new Function`, per message and version. V8 then knows each
+// object's shape, and no generated file is checked in. The cost: kq cannot run where code
+// from strings is forbidden.
 
 import { assert } from "../../base/assert.ts";
 import { DecodeError, Reader } from "../reader.ts";

@@ -3,6 +3,10 @@
 //   --name value   --name=value   -n value   -nvalue   -abc (switches)   --
 //
 // A value may begin with a dash, since offsets do (`--from-offset -5`).
+//
+// No library fits: stricli reserves `-H` and treats `--key=` and `-n5` as arguments,
+// Node's `parseArgs` adds 20 ms to every start, and cliffy is published on JSR only, while
+// kq installs from npm alone.
 
 import { didYouMean } from "../../../platform/config/did_you_mean.ts";
 import type { ArgumentRow, FlagRow, FlagRows, FlagValues } from "./flags.ts";

@@ -1,6 +1,12 @@
 // The TLS threads of one listener, as the main thread sees them: when they start and end,
 // and which one gets a new connection. A TLS session cannot move, so a connection stays
 // on its thread.
+//
+// A connection's load is unknown when it is accepted, so light connections move to a
+// thread too, which costs two more wake-ups for a request that arrives alone. A thread
+// that dies takes only its connections with it. If a thread cannot start or is stuck, new
+// connections use the main thread, as those of the ensemble, controller and HTTP listeners
+// always do.
 
 import type { Socket } from "node:net";
 import { MINUTE_MS } from "../../../base/units.ts";
