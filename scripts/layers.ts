@@ -34,7 +34,7 @@ const GROUPS: readonly Group[] = [
   {
     name: "replication",
     description: "cluster metadata, elections, ISR and replica fetchers",
-    folders: "metadata controller replicas",
+    folders: "metadata planner controller replicas",
   },
   {
     name: "coordinators",

@@ -7,7 +7,7 @@ import {
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { ExitError } from "../../core/tools/cli/usage_error.ts";
-import { planReassignment } from "../../core/tools/reassignment/planner/plan_reassignment.ts";
+import { planReassignment } from "../../core/replication/planner/plan_reassignment.ts";
 import { withAdmin } from "../../core/tools/admin/connect.ts";
 import { parseBrokerIds } from "../../core/tools/admin/broker_ids.ts";
 import { dryRunFlag, printPlan, runPlan } from "./_plan.ts";

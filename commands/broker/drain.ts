@@ -14,7 +14,7 @@ import {
   type MovePlan,
   type PlacedPartition,
   planReassignment,
-} from "../../core/tools/reassignment/planner/plan_reassignment.ts";
+} from "../../core/replication/planner/plan_reassignment.ts";
 import { withAdmin } from "../../core/tools/admin/connect.ts";
 import { parseBrokerIds } from "../../core/tools/admin/broker_ids.ts";
 import { dryRunFlag, printPlan, runPlan } from "./_plan.ts";

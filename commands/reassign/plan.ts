@@ -16,7 +16,7 @@ import { writeFileUnsynced } from "../../core/log/replace_file.ts";
 import {
   type MovePlan,
   planReassignment,
-} from "../../core/tools/reassignment/planner/plan_reassignment.ts";
+} from "../../core/replication/planner/plan_reassignment.ts";
 import { topicPattern, withAdmin } from "../../core/tools/admin/connect.ts";
 import { parseBrokerIds } from "../../core/tools/admin/broker_ids.ts";
 import { parseObject } from "../../core/tools/admin/json_file.ts";

@@ -4,7 +4,7 @@
 import type { CommandContext } from "../../core/tools/cli/command.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
-import { planReassignment } from "../../core/tools/reassignment/planner/plan_reassignment.ts";
+import { planReassignment } from "../../core/replication/planner/plan_reassignment.ts";
 import { ReassignmentStart } from "../../core/tools/reassignment/start.ts";
 import { summaryOf } from "../../core/tools/reassignment/summary.ts";
 import { checkedPlan } from "../../core/tools/reassignment/execute.ts";

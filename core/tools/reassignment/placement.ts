@@ -8,7 +8,10 @@ import type {
   PartitionReassignment,
 } from "../../client/admin/types.ts";
 import { type ClusterNode, partitionKey } from "../../client/metadata.ts";
-import type { PlacedPartition, PlannedBroker } from "./planner/plan_types.ts";
+import type {
+  PlacedPartition,
+  PlannedBroker,
+} from "../../replication/planner/plan_types.ts";
 import { targetOf } from "./checks.ts";
 import { closedBrokers } from "./cordoned_brokers.ts";
 

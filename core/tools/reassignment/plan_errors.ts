@@ -2,7 +2,7 @@
 
 import { ExitCode } from "../cli/exit_code.ts";
 import { ExitError } from "../cli/usage_error.ts";
-import { PlanError } from "./planner/plan_types.ts";
+import { PlanError } from "../../replication/planner/plan_types.ts";
 
 /**
  * Makes a plan.

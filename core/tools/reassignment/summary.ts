@@ -2,7 +2,7 @@
 // takes at a given rate, and the resulting leaders.
 
 import { formatBytes } from "../cli/expressions/rate_expression.ts";
-import type { MovePlan } from "./planner/plan_types.ts";
+import type { MovePlan } from "../../replication/planner/plan_types.ts";
 
 /**
  * @param bytesPerSecond What each broker may copy; `null` says nothing of time.

@@ -1,4 +1,4 @@
-import { SimRandom } from "../../../testing/sim/random.ts";
+import { SimRandom } from "../../testing/sim/random.ts";
 import { type MoveGoal, planReassignment } from "./plan_reassignment.ts";
 
 const random = new SimRandom(1);
