@@ -1,4 +1,4 @@
-// The table of commands: what `kq --help` lists, and each command's module. A command
+// The table of commands: what `kq help` lists, and each command's module. A command
 // is imported only when it runs, and no command imports another.
 
 import type { CommandTable } from "../core/tools/cli/command.ts";

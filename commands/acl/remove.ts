@@ -20,8 +20,8 @@ import {
 } from "./_acl.ts";
 import {
   errorField,
-  isConfirmed,
   reportItems,
+  requireConfirmation,
   withAdmin,
 } from "../../core/tools/admin/connect.ts";
 
@@ -73,7 +73,7 @@ export default command({
         const question = found.length === 1
           ? `Remove the ACL "${ruleText(found[0])}"?`
           : `Remove ${found.length} ACLs?`;
-        if (!await isConfirmed(context, flags.yes, question)) return 0;
+        await requireConfirmation(context, flags.yes, question);
       }
       const removed = [];
       for (const filter of found.length === 0 ? [] : filters) {

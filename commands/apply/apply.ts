@@ -1,6 +1,9 @@
 // kq apply
 
-import { isConfirmed, withAdminOf } from "../../core/tools/admin/connect.ts";
+import {
+  requireConfirmation,
+  withAdminOf,
+} from "../../core/tools/admin/connect.ts";
 import {
   awaitVisible,
   describeChange,
@@ -92,16 +95,16 @@ export default command({
       const execution = new Execution(context, admin, changes, (request) =>
         changeFactor(context, admin, request));
       await execution.validate();
-      const mayApply = !changes.some(({ prunes }) =>
-        prunes
-      ) ||
-        await isConfirmed(
+      if (
+        changes.some(({ prunes }) =>
+          prunes
+        )
+      ) {
+        await requireConfirmation(
           context,
           flags.yes,
           "The plan deletes from the cluster. Apply it?",
         );
-      if (!mayApply) {
-        return ExitCode.REFUSED;
       }
       await execution.apply();
       await awaitVisible(admin, file);

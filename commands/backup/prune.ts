@@ -1,16 +1,15 @@
 // kq backup prune
 
-import { isConfirmed } from "../../core/tools/admin/connect.ts";
 import { retrying } from "../../core/tools/backup/errors.ts";
 import { withLocation } from "../../core/tools/backup/location.ts";
 import { noBackups } from "../../core/tools/backup/open_snapshot.ts";
 import { expiredBackups, prune } from "../../core/tools/backup/prune.ts";
 import { outputFlags } from "../../core/tools/cli/args/flags.ts";
 import { command } from "../../core/tools/cli/command.ts";
-import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import { fromFlags } from "./_backup.ts";
+import { requireConfirmation } from "../../core/tools/admin/connect.ts";
 
 export default command({
   details: "Deletes the backups that no --keep flag keeps, and then the data " +
@@ -68,11 +67,8 @@ export default command({
         const question =
           `Delete ${expired.length} of ${ids.length} backups in ${repository.url}?`;
         if (
-          expired.length > 0 && !isDryRun &&
-          !await isConfirmed(context, flags.yes, question)
-        ) {
-          return ExitCode.DONE;
-        }
+          expired.length > 0 && !isDryRun
+        ) await requireConfirmation(context, flags.yes, question);
         const result = await prune(job, repository, expired, isDryRun);
         await printRows(context.out, flags.output, {
           columns: [

@@ -1,8 +1,8 @@
 // kq backup restore
 
 import {
-  isConfirmed,
   parseKeyValues,
+  requireConfirmation,
   topicPattern,
 } from "../../core/tools/admin/connect.ts";
 import { withLocation } from "../../core/tools/backup/location.ts";
@@ -150,11 +150,8 @@ export default command({
           else {
             const question = `Delete and replace ${doomed.join(", ")}?`;
             if (
-              doomed.length > 0 &&
-              !await isConfirmed(context, flags.yes, question)
-            ) {
-              return ExitCode.DONE;
-            }
+              doomed.length > 0
+            ) await requireConfirmation(context, flags.yes, question);
             if (doomed.length > 0) {
               context.note("verifying the backup before any topic is deleted");
               await restore.verifyReplacements();

@@ -4,7 +4,6 @@ import {
   brokerConfigFlags,
   namedBrokerConfig,
 } from "../../core/tools/admin/broker_config.ts";
-import { isConfirmed } from "../../core/tools/admin/connect.ts";
 import { readParticipant } from "../../core/broker/lifecycle/join_coordinator.ts";
 import { outputFlags } from "../../core/tools/cli/args/flags.ts";
 import { command } from "../../core/tools/cli/command.ts";
@@ -22,6 +21,7 @@ import {
   beginRecovery,
   planMerge,
 } from "../../core/replication/controller/metadata_recovery/metadata_recovery.ts";
+import { requireConfirmation } from "../../core/tools/admin/connect.ts";
 
 export default command({
   details:
@@ -94,7 +94,7 @@ export default command({
       }
       if (flags["dry-run"]) return;
       const question = "Recover the metadata? All running brokers restart.";
-      if (!await isConfirmed(context, flags.yes, question)) return;
+      await requireConfirmation(context, flags.yes, question);
       const named = ids?.split(",").map(Number);
       await beginRecovery(
         { host, znodes, logger: note },

@@ -37,9 +37,14 @@ export default command({
   flags: {
     line: {
       kind: "text",
+      allowsEmpty: true,
       doc: "Print the completions for this line (used by the scripts)",
     },
-    word: { kind: "text", doc: "The end of --line that bash will replace" },
+    word: {
+      kind: "text",
+      allowsEmpty: true,
+      doc: "The end of --line that bash will replace",
+    },
   },
   examples: [
     "source <(kq completion bash)",

@@ -49,6 +49,7 @@ const FLAGS = {
     kind: "text",
     short: "e",
     value: "OFFSET",
+    hint: "to stop at the end, as kcat -e does, use --until-end",
     doc: "Stop offset (exclusive), in the same forms, or the end offset at " +
       "startup",
   },
@@ -132,6 +133,7 @@ const FLAGS = {
     of: ["text", ...OUTPUT_FORMATS],
     default: "text",
     value: "FORMAT",
+    hint: "the start offset is -s",
     doc: "Output format",
   },
   decode: {

@@ -57,7 +57,12 @@ const keyFlags: FlagRows = Object.fromEntries(
   Object.entries<ConfigRow>(keyRows).filter(([, row]) => row.effect !== "none")
     .map(([key, row]) => [
       key,
-      { kind: "text", value: row.type.toUpperCase(), doc: row.doc } as const,
+      {
+        kind: "text",
+        allowsEmpty: true,
+        value: row.type.toUpperCase(),
+        doc: row.doc,
+      } as const,
     ]),
 );
 

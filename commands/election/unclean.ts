@@ -8,7 +8,10 @@ import {
 import type { Admin } from "../../core/client/admin.ts";
 import type { DescribedPartition } from "../../core/client/admin/types.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
-import { isConfirmed, withAdmin } from "../../core/tools/admin/connect.ts";
+import {
+  requireConfirmation,
+  withAdmin,
+} from "../../core/tools/admin/connect.ts";
 import {
   chosenPartitions,
   electionArguments,
@@ -67,7 +70,7 @@ export default command({
       const question =
         `Elect leaders for ${count} partition${count === 1 ? "" : "s"} and ` +
         "lose the records they are missing?";
-      if (!await isConfirmed(context, flags.yes, question)) return;
+      await requireConfirmation(context, flags.yes, question);
       const results = await admin.electLeaders("unclean", leaderless);
       return await printElected(context, admin, results, flags.output);
     }),

@@ -8,8 +8,8 @@ import {
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import {
   errorField,
-  isConfirmed,
   reportItems,
+  requireConfirmation,
   withAdmin,
 } from "../../core/tools/admin/connect.ts";
 import {
@@ -61,7 +61,7 @@ export default command({
           ? `${names.length} groups`
           : names.join(", ");
         const question = `Delete ${list} with all offsets?`;
-        if (!await isConfirmed(context, flags.yes, question)) return 0;
+        await requireConfirmation(context, flags.yes, question);
       }
       const results = names.length === 0 || flags["dry-run"]
         ? described

@@ -16,9 +16,11 @@ import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 const TIMEOUT_MS = 60_000;
 
 export const on = (doc: string) => ({ kind: "switch", doc }) as const;
-export const text = (doc: string) => ({ kind: "text", doc }) as const;
+// Kafka's tools accept empty values, and scripts pass them.
+export const text = (doc: string) =>
+  ({ kind: "text", allowsEmpty: true, doc }) as const;
 export const texts = (doc: string) =>
-  ({ kind: "text", many: true, doc }) as const;
+  ({ kind: "text", many: true, allowsEmpty: true, doc }) as const;
 export const whole = (doc: string) => ({ kind: "whole", doc }) as const;
 
 export const serverFlags = {

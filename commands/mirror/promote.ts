@@ -13,7 +13,6 @@ import {
   type Cost,
   Promotion,
 } from "../../core/tools/mirror/failover/promotion.ts";
-import { isConfirmed } from "../../core/tools/admin/connect.ts";
 import {
   askingFlags,
   fileArgument,
@@ -24,6 +23,7 @@ import {
   withSurveys,
 } from "./_mirror.ts";
 import { sum } from "../../core/platform/base/sum.ts";
+import { requireConfirmation } from "../../core/tools/admin/connect.ts";
 
 const promoteFlags = { ...askingFlags, ...lookFlags, ...outputFlags };
 
@@ -79,9 +79,8 @@ async function promote(
   }
   context.note(warningOf(promotion, link.flow.source.alias));
   const question = `Promote these mirror topics on ${target}?`;
-  if (flags["dry-run"] || !await isConfirmed(context, flags.yes, question)) {
-    return;
-  }
+  if (flags["dry-run"]) return;
+  await requireConfirmation(context, flags.yes, question);
   for (const group of await promotion.run()) {
     context.note(
       printable(

@@ -21,7 +21,6 @@ import {
   type FailbackMethod,
   InUse,
 } from "../../core/tools/mirror/failover/failback_method.ts";
-import { isConfirmed } from "../../core/tools/admin/connect.ts";
 import {
   askingFlags,
   fileArgument,
@@ -32,6 +31,7 @@ import {
   wayFlags,
   withSurveys,
 } from "./_mirror.ts";
+import { requireConfirmation } from "../../core/tools/admin/connect.ts";
 
 const returnFlags = {
   ...askingFlags,
@@ -132,14 +132,12 @@ async function comeBack(
   noteTails(context, plan.ways, flow);
   await plan.checkIdle("source", [...home, ...standby]);
   if (!flags["copy-only"]) await plan.checkIdle("target", standby);
-  if (
-    flags["dry-run"] ||
-    !await isConfirmed(
-      context,
-      flags.yes,
-      `Fail back these topics to ${flow.source.alias}?`,
-    )
-  ) return;
+  if (flags["dry-run"]) return;
+  await requireConfirmation(
+    context,
+    flags.yes,
+    `Fail back these topics to ${flow.source.alias}?`,
+  );
   await plan.copyBack();
   if (flags["copy-only"]) {
     return context.note(

@@ -13,8 +13,8 @@ import { partitionKey } from "../../core/client/metadata.ts";
 import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 import {
   errorField,
-  isConfirmed,
   reportItems,
+  requireConfirmation,
   withAdmin,
 } from "../../core/tools/admin/connect.ts";
 import { committedOf, failedRows, topicFilter } from "./_committed.ts";
@@ -83,7 +83,7 @@ export default command({
         const question = `Delete ${chosen.length} offsets of ${
           groups.length > 5 ? `${groups.length} groups` : groups.join(", ")
         }?`;
-        if (!await isConfirmed(context, flags.yes, question)) return 0;
+        await requireConfirmation(context, flags.yes, question);
       }
       const results = flags["dry-run"]
         ? chosen.map((offset) => ({ ...offset, error: null }))

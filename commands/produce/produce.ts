@@ -21,7 +21,12 @@ import {
 } from "../../core/tools/admin/wait_reporter.ts";
 
 const FLAGS = {
-  key: { kind: "text", value: "KEY", doc: "The key of every record" },
+  key: {
+    kind: "text",
+    value: "KEY",
+    allowsEmpty: true,
+    doc: "The key of every record",
+  },
   "key-separator": {
     kind: "text",
     short: "k",

@@ -28,7 +28,12 @@ export default command({
     "SIGTERM waits for the running jobs; a second signal stops them.",
   args: [
     { name: "TOPIC", flag: "topic", doc: "The topic" },
-    { name: "COMMAND", doc: "The command, after --", many: true },
+    {
+      name: "COMMAND",
+      doc: "The command, after --",
+      many: true,
+      allowsEmpty: true,
+    },
   ],
   flags: {
     group: { kind: "text", short: "g", doc: "The share group" },

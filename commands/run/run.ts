@@ -22,7 +22,12 @@ export default command({
     "Starts a cluster on free ports, and runs the command with the address in\n" +
     "KAFKA_BOOTSTRAP_SERVERS, SPRING_KAFKA_BOOTSTRAP_SERVERS and KQ_BOOTSTRAP_SERVER. Forwards\n" +
     "signals, exits with the command's exit code, and deletes the cluster's data.",
-  args: [{ name: "COMMAND", doc: "The command, after --", many: true }],
+  args: [{
+    name: "COMMAND",
+    doc: "The command, after --",
+    many: true,
+    allowsEmpty: true,
+  }],
   flags: {
     brokers: {
       kind: "whole",
@@ -105,7 +110,7 @@ export default command({
 
 function start(words: readonly string[], { env }: ClusterInfo) {
   try {
-    return startCommand(words, env);
+    return startCommand(words, { ...env, KQ_NO_PROFILE: "1" });
   } catch (error) {
     if (!(error instanceof HostError)) throw error;
     const code = error.kind === "notFound" ? NOT_FOUND : CANNOT_EXECUTE;

@@ -9,8 +9,8 @@ import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import {
   chosenTopics,
   errorField,
-  isConfirmed,
   reportItems,
+  requireConfirmation,
   withAdmin,
 } from "../../core/tools/admin/connect.ts";
 import type { Admin, ItemResult } from "../../core/client/admin.ts";
@@ -58,7 +58,7 @@ export default command({
           ? `${names.length} topics`
           : names.join(", ");
         const question = `Delete ${list} with all records?`;
-        if (!await isConfirmed(context, flags.yes, question)) return 0;
+        await requireConfirmation(context, flags.yes, question);
       }
       const results = names.length === 0
         ? []

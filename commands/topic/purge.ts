@@ -14,8 +14,8 @@ import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { RecordsToDelete } from "../../core/client/admin/partitions.ts";
 import {
   errorField,
-  isConfirmed,
   reportItems,
+  requireConfirmation,
   withAdmin,
 } from "../../core/tools/admin/connect.ts";
 import { parseObject } from "../../core/tools/admin/json_file.ts";
@@ -93,8 +93,8 @@ export default command({
       }
       const question = `Delete the records of ${targets.length} partitions?`;
       if (
-        !flags["dry-run"] && !await isConfirmed(context, flags.yes, question)
-      ) return 0;
+        !flags["dry-run"]
+      ) await requireConfirmation(context, flags.yes, question);
       const results = flags["dry-run"]
         ? targets.map((target) => ({ ...target, error: null, value: null }))
         : await admin.deleteRecords(targets);

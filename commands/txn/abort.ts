@@ -14,8 +14,8 @@ import type { TopicPartition } from "../../core/client/metadata.ts";
 import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 import {
   errorField,
-  isConfirmed,
   reportItems,
+  requireConfirmation,
   withAdmin,
 } from "../../core/tools/admin/connect.ts";
 import {
@@ -113,7 +113,7 @@ export default command({
       if (!flags["dry-run"]) {
         const question = `Abort the transaction of producer ` +
           `${plan.producerId} in ${name}?`;
-        if (!await isConfirmed(context, flags.yes, question)) return 0;
+        await requireConfirmation(context, flags.yes, question);
         error = await admin.abortTransaction(plan).then(
           () => null,
           (error) => error as Error,

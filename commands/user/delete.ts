@@ -6,8 +6,8 @@ import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 import {
   errorField,
-  isConfirmed,
   reportItems,
+  requireConfirmation,
 } from "../../core/tools/admin/connect.ts";
 import { userFlags, withUsers } from "./_users.ts";
 
@@ -36,8 +36,8 @@ export default command({
       const found = names.flatMap((name) => known.get(name) ?? []);
       const question = `Delete ${names.join(", ")}?`;
       if (
-        found.length > 0 && !await isConfirmed(context, flags.yes, question)
-      ) return 0;
+        found.length > 0
+      ) await requireConfirmation(context, flags.yes, question);
       const results = found.length === 0 ? [] : await users.delete(found);
       const errors = new Map(results.map(({ name, error }) => [name, error]));
       const items = names.flatMap((name) => {

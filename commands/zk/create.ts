@@ -54,7 +54,12 @@ export default command({
   details: "Prints the path of the created znode.",
   args: [
     { name: "PATH", doc: "A znode" },
-    { name: "DATA", doc: "The znode's data", optional: true },
+    {
+      name: "DATA",
+      doc: "The znode's data",
+      optional: true,
+      allowsEmpty: true,
+    },
   ],
   flags: FLAGS,
   examples: [

@@ -12,8 +12,8 @@ import {
 } from "../../core/platform/wire/zookeeper/errors.ts";
 import {
   errorField,
-  isConfirmed,
   reportItems,
+  requireConfirmation,
 } from "../../core/tools/admin/connect.ts";
 import {
   checkPath,
@@ -65,7 +65,7 @@ export default command({
       const items = await plan(client, paths, flags);
       const found = items.filter(({ error }) => error === null);
       if (!flags["dry-run"] && found.length > 0) {
-        if (!await isAgreed(context, flags.yes, found)) return 0;
+        await confirmDeletion(context, flags.yes, found);
         await deleteAll(client, found, flags.version ?? ANY_VERSION);
       }
       const shown = items.filter(({ error }) =>
@@ -118,15 +118,15 @@ async function plan(
   return [...items.values()];
 }
 
-function isAgreed(
+function confirmDeletion(
   context: CommandContext,
   yes: boolean,
   items: readonly Item[],
-): Promise<boolean> {
+): Promise<void> {
   const list = items.length > 5
     ? `${items.length} znodes`
     : items.map(({ name }) => name).join(", ");
-  return isConfirmed(context, yes, `Delete ${list}?`);
+  return requireConfirmation(context, yes, `Delete ${list}?`);
 }
 
 /** Many at once: they are carried out in this order. */

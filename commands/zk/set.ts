@@ -17,7 +17,12 @@ export default command({
   details: "Without DATA, reads the data from standard input.",
   args: [
     { name: "PATH", doc: "A znode" },
-    { name: "DATA", doc: "The znode's data", optional: true },
+    {
+      name: "DATA",
+      doc: "The znode's data",
+      optional: true,
+      allowsEmpty: true,
+    },
   ],
   flags: {
     version: {

@@ -2,9 +2,9 @@
 
 import type { CommandContext } from "../cli/command.ts";
 import { clientConfig, type ConnectionFlags } from "../cli/connection.ts";
-import { exitCodeOfItems } from "../cli/exit_code.ts";
+import { ExitCode, exitCodeOfItems } from "../cli/exit_code.ts";
 import { checkTopicName } from "../cli/expressions/topic_spec.ts";
-import { UsageError } from "../cli/usage_error.ts";
+import { ExitError, UsageError } from "../cli/usage_error.ts";
 import { type Admin, createAdmin } from "../../client/admin.ts";
 import { sayingWaits } from "./wait_reporter.ts";
 
@@ -128,19 +128,19 @@ export function topicPattern(text: string): RegExp {
 }
 
 /**
- * Asks before something is lost: on a terminal by a question, elsewhere by
- * `--yes`.
+ * Asks for confirmation on a terminal; elsewhere `--yes` is required.
  *
- * @returns False if the answer is no.
+ * @throws {ExitError} If the user declines.
  */
-export async function isConfirmed(
+export async function requireConfirmation(
   context: CommandContext,
   yes: boolean,
   question: string,
-): Promise<boolean> {
-  if (yes) return true;
+): Promise<void> {
+  if (yes) return;
   if (!context.process.stdinIsTerminal) {
     throw new UsageError(`${question} Confirm with --yes`);
   }
-  return await context.confirm(question);
+  if (await context.confirm(question)) return;
+  throw new ExitError(ExitCode.REFUSED, "not confirmed");
 }

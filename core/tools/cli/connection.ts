@@ -161,6 +161,10 @@ async function readProfile(
   context: CommandContext,
   name: string | undefined,
 ): Promise<ReadonlyMap<string, string>> {
+  // `kq run` sets it: the current profile describes another cluster.
+  if (name === undefined && context.process.env("KQ_NO_PROFILE")) {
+    return new Map();
+  }
   const folder = context.process.env("XDG_CONFIG_HOME") ||
     `${context.process.env("HOME") ?? ""}/.config`;
   const path = `${folder}/kq/config.toml`;

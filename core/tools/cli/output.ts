@@ -25,18 +25,28 @@ export interface OutputPatience {
   readonly interrupted: AbortSignal;
 }
 
+/** If the reader closes the pipe: throw `BrokenPipeError`, or discard further output. */
+type WhenClosed = "stop" | "continue";
+
 /** Writes data to standard output. */
 export class Output {
   readonly #process: Process;
   readonly #patience: OutputPatience | null;
+  readonly #whenClosed: WhenClosed;
   readonly #encoder = new TextEncoder();
   #buffer = new Uint8Array(BUFFER_BYTES);
   #sizeBytes = 0;
   #failure: unknown = null;
   #hasSaidSlow = false;
+  #isClosed = false;
 
   /** @param patience `null` waits for as long as it takes, without a word. */
-  constructor(process: Process, patience: OutputPatience | null = null) {
+  constructor(
+    process: Process,
+    patience: OutputPatience | null = null,
+    whenClosed: WhenClosed = "stop",
+  ) {
+    this.#whenClosed = whenClosed;
     this.#process = process;
     this.#patience = patience;
   }
@@ -44,6 +54,11 @@ export class Output {
   /** True if a person looks at it. */
   get isTerminal(): boolean {
     return this.#process.stdoutIsTerminal;
+  }
+
+  /** True if output was lost because the reader had closed the pipe. */
+  get isClosed(): boolean {
+    return this.#isClosed;
   }
 
   /** Adds text and the end of the line. */
@@ -80,6 +95,15 @@ export class Output {
     await this.#write(bytes);
   }
 
+  /** Like `flush`, but a closed pipe is no error, so that it cannot replace the command's own result. */
+  async finish(): Promise<void> {
+    try {
+      await this.flush();
+    } catch (error) {
+      if (!(error instanceof BrokenPipeError)) throw error;
+    }
+  }
+
   /**
    * For commands that wait while there is nothing to write.
    *
@@ -91,15 +115,16 @@ export class Output {
 
   async #write(bytes: Uint8Array): Promise<void> {
     if (this.#failure !== null) throw this.#failure;
+    if (this.#isClosed) return;
     try {
       const writing = this.#process.writeStdout(bytes);
       await (this.#patience === null
         ? writing
         : this.#waitFor(writing, this.#patience));
     } catch (error) {
-      this.#failure = error instanceof HostError && error.kind === "closed"
-        ? brokenPipe()
-        : error;
+      this.#isClosed = error instanceof HostError && error.kind === "closed";
+      if (this.#isClosed && this.#whenClosed === "continue") return;
+      this.#failure = this.#isClosed ? brokenPipe() : error;
       throw this.#failure;
     }
   }

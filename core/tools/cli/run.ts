@@ -10,9 +10,9 @@ import type {
   CommandTable,
 } from "./command.ts";
 import { ExitCode, exitCodeOf } from "./exit_code.ts";
-import { generalFlags } from "./args/flags.ts";
 import { Output } from "./output.ts";
 import { UsageError } from "./usage_error.ts";
+import { allFlags } from "./args/flags.ts";
 
 export interface World {
   readonly host: Host;
@@ -30,7 +30,9 @@ export async function run(
   argv: readonly string[],
   world: World,
 ): Promise<number> {
-  if (argv[0] === "help") return await run([...argv.slice(1), "--help"], world);
+  if (argv[0] === "help" && argv.length > 1) {
+    return await run([...argv.slice(1), "--help"], world);
+  }
   const route = findCommand(argv, world.table);
   if (typeof route === "string") {
     return await showTable(route, argv, world);
@@ -78,11 +80,25 @@ async function showTable(
   if (word === "--version" && group === "") {
     return await run(["version"], world);
   }
-  if (word === undefined || /^(--help|-h)$/.test(word)) {
-    const out = new Output(process);
-    await out.text(tableHelp(table, group === "" ? null : group));
+  if (word === undefined || /^(help|--help|-h)$/.test(word)) {
+    const { overviewHelp } = await import("./args/overview.ts");
+    const out = new Output(process, null, "continue");
+    await out.text(
+      group !== ""
+        ? tableHelp(table, group)
+        : word === "help"
+        ? tableHelp(table, null)
+        : overviewHelp(table),
+    );
     await out.flush();
     return word === undefined ? ExitCode.USAGE : ExitCode.DONE;
+  }
+  if (word === "profile" && group === "") {
+    printError(
+      process,
+      "kq: there is no profile command: write profiles to ~/.config/kq/config.toml, and select one with --profile",
+    );
+    return ExitCode.USAGE;
   }
   const { commandOfTool } = await import("./args/kafka_tools.ts");
   const wanted = commandOfTool(argv);
@@ -107,7 +123,7 @@ async function showTable(
   printError(
     process,
     `kq: unknown command ${JSON.stringify(typed)}${didYouMean(typed, words)} ` +
-      "(kq --help lists all)",
+      "(kq help lists all)",
   );
   return ExitCode.USAGE;
 }
@@ -125,15 +141,16 @@ async function runCommand(
     // A person who pages through the output knows, and reads it there.
     note: process.stderrIsTerminal ? () => {} : note,
     interrupted,
-  });
+    // A command that changes something must finish even if its output is not read.
+  }, "dry-run" in command.flags ? "continue" : "stop");
   if (asksForHelp(argv)) {
     const { commandHelp } = await import("./args/help.ts");
-    await out.text(commandHelp(entry, command));
+    await out.text(commandHelp(entry, command, table));
     await out.flush();
     return ExitCode.DONE;
   }
   const { parseArgs } = await import("./args/parse_args.ts");
-  const rows = { ...command.flags, ...generalFlags };
+  const rows = allFlags(command.flags);
   const { flags, args } = parseArgs(argv, rows, command.args);
   const context: CommandContext = {
     host,
@@ -149,7 +166,7 @@ async function runCommand(
   try {
     return await command.run(context, { flags, args, argv }) ?? ExitCode.DONE;
   } finally {
-    await out.flush();
+    await out.finish();
   }
 }
 

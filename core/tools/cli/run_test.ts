@@ -97,7 +97,7 @@ Deno.test("run() shows a stack only when asked", async () => {
 });
 
 Deno.test("run() helps: all commands, a group, one command", async () => {
-  const all = await runWith(["--help"]);
+  const all = await runWith(["help"]);
   equal(all.exitCode, 0);
   match(all.stdout, /thing do {2}Do it/);
   const nothing = await runWith([]);
@@ -123,13 +123,13 @@ Deno.test("run() refuses unknown commands with the likely one", async () => {
   const cases: [argv: string[], stderr: string][] = [
     [
       ["thong"],
-      'kq: unknown command "thong", did you mean "thing"? (kq --help lists all)\n',
+      'kq: unknown command "thong", did you mean "thing"? (kq help lists all)\n',
     ],
     [
       ["thing", "dop"],
-      'kq: unknown command "thing dop", did you mean "thing do"? (kq --help lists all)\n',
+      'kq: unknown command "thing dop", did you mean "thing do"? (kq help lists all)\n',
     ],
-    [["-x"], 'kq: unknown command "-x" (kq --help lists all)\n'],
+    [["-x"], 'kq: unknown command "-x" (kq help lists all)\n'],
   ];
   for (const [argv, stderr] of cases) {
     const result = await runWith(argv);

@@ -39,7 +39,7 @@ export async function printReport(
     ),
   ];
   for (const line of lines) await out.line(printable(line));
-  await out.flush();
+  await out.finish();
   for (const line of reasonLines("skipped", skipped)) note(printable(line));
   const passed = new Set(having("ok").map(({ check }) => check)).size;
   const others = new Set(skipped.map(({ check }) => check)).difference(unwell);

@@ -2,7 +2,7 @@
 // values, and names from the cluster.
 
 import type { AnyCommand, CommandTable } from "../command.ts";
-import { type FlagRow, type FlagRows, generalFlags } from "./flags.ts";
+import { allFlags, type FlagRow, type FlagRows } from "./flags.ts";
 import { flagNames } from "./parse_args.ts";
 import { printable } from "../formats/rows.ts";
 
@@ -77,7 +77,7 @@ async function inCommand(
   typed: string,
   names: NameSource,
 ): Promise<Candidate[]> {
-  const rows: FlagRows = { ...command.flags, ...generalFlags };
+  const rows = allFlags(command.flags);
   const { flags, argumentCount, open } = scan(before, rows);
   const values = async (start: string, label: string, row?: FlagRow) => {
     const [, kind] =

@@ -24,6 +24,10 @@ export interface FlagRow {
   /** May be given more than once. */
   readonly many?: true;
   readonly default?: string | number;
+  /** Accepts an empty value. Otherwise that is an error, because it is usually an unset shell variable. */
+  readonly allowsEmpty?: true;
+  /** Added to the error for a missing or invalid value, where another tool gives the flag another meaning. */
+  readonly hint?: string;
   /** What stands for the value in the help. */
   readonly value?: string;
   readonly doc: string;
@@ -64,12 +68,40 @@ export interface ArgumentRow {
   readonly many?: true;
   /** The flag that Kafka's tools have for it, without dashes; it is taken, too. */
   readonly flag?: string;
+  /** Accepts an empty value. */
+  readonly allowsEmpty?: true;
 }
 
 /** Flags that every command has. */
 export const generalFlags = {
   help: { kind: "switch", short: "h", doc: "Show this help" },
   verbose: { kind: "switch", doc: "Show the stack trace of an error" },
+} as const satisfies FlagRows;
+
+/**
+ * All flags of a command: its own and the general ones. The switches `--yes` and
+ * `--execute` are two names for the same flag.
+ */
+export function allFlags(own: FlagRows): FlagRows {
+  const rows: Record<string, FlagRow> = { ...own, ...generalFlags };
+  for (const [name, other] of [["yes", "execute"], ["execute", "yes"]]) {
+    if (own[name]?.kind !== "switch" || other in own) continue;
+    rows[name] = { ...own[name], also: [...own[name].also ?? [], other] };
+  }
+  return rows;
+}
+
+/** The flag of every command that changes something. */
+export const dryRunFlags = {
+  "dry-run": { kind: "switch", doc: "Show what would be done; change nothing" },
+} as const satisfies FlagRows;
+
+/** The flag of commands whose result can be incomplete. */
+export const partialFlags = {
+  "allow-partial": {
+    kind: "switch",
+    doc: "Exit with 0 even if the result is incomplete",
+  },
 } as const satisfies FlagRows;
 
 /** How to reach a cluster: the flags of every client command. */

@@ -1,12 +1,13 @@
 // Generates the help of kq and of each command from their rows.
 
 import type { AnyCommand, CommandEntry, CommandTable } from "../command.ts";
-import { type FlagRow, type FlagRows, generalFlags } from "./flags.ts";
+import { allFlags, type FlagRow } from "./flags.ts";
 
 /** The help of one command. */
 export function commandHelp(
   { name, summary }: CommandEntry,
   command: AnyCommand,
+  table: CommandTable = [],
 ): string {
   const { usage, args, flags } = helpParts(name, command);
   const sections = [summary, `Usage:\n  ${usage}`];
@@ -17,6 +18,14 @@ export function commandHelp(
   sections.push(
     `${title}:\n${command.examples.map((line) => `  ${line}`).join("\n")}`,
   );
+  const verbs = table.filter((entry) => entry.name.startsWith(`${name} `));
+  if (verbs.length > 0) {
+    sections.push(
+      `Commands:\n${
+        twoColumns(verbs.map(({ name, summary }) => [name, summary]))
+      }`,
+    );
+  }
   return `${sections.join("\n\n")}\n`;
 }
 
@@ -26,7 +35,7 @@ export function helpParts(name: string, command: AnyCommand) {
     const word = row.many ? `${row.name}...` : row.name;
     return row.optional ? `[${word}]` : word;
   });
-  const flags: FlagRows = { ...command.flags, ...generalFlags };
+  const flags = allFlags(command.flags);
   return {
     usage: ["kq", name, ...words, "[flags]"].join(" "),
     args: command.args.map(({ name, doc, flag }) =>
@@ -79,7 +88,9 @@ function flagText(row: FlagRow): string {
   return notes.length === 0 ? row.doc : `${row.doc} (${notes.join("; ")})`;
 }
 
-function twoColumns(rows: readonly (readonly [string, string])[]): string {
+export function twoColumns(
+  rows: readonly (readonly [string, string])[],
+): string {
   const width = Math.min(32, Math.max(...rows.map(([left]) => left.length)));
   return rows.map(([left, right]) =>
     left.length > width

@@ -1,5 +1,5 @@
-// Maps the flags of Apache Kafka's tools to their kq names, for users who are used to
-// them.
+// Maps the flags of Apache Kafka's tools, rpk and kcl to their kq names, for users who are
+// used to them.
 //
 // Source: the --help of the tools of Apache Kafka 3.9.
 
@@ -96,6 +96,18 @@ const FLAGS: { readonly [flag: string]: readonly Meaning[] } = {
   "include": [{ where: "regex", instead: "-r PATTERN reads all that match" }],
   "ip": quotas,
   "ip-defaults": quotas,
+  "json": [{ where: "output", instead: "use -o json" }],
+  "format": [{ where: "output", instead: "use -o, as in -o json" }],
+  "no-confirm": [{ where: "yes", same: "yes" }],
+  "num": [{ where: "max-messages", same: "max-messages" }],
+  "to": [{
+    where: "to-earliest",
+    instead: "use --to-earliest, --to-latest or --to-datetime",
+  }],
+  "topics": [{
+    where: "all-topics",
+    instead: "use --topic, once for each topic",
+  }],
   "key-decoder-class": decoded,
   "key-deserializer": format,
   "line-reader": format,

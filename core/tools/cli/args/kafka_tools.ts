@@ -1,5 +1,5 @@
-// Maps Apache Kafka's and ZooKeeper's tools to kq commands, for users who type a tool's
-// name or select an action with a flag.
+// Maps the tools of Apache Kafka and ZooKeeper, rpk and kcl to kq commands, for users who
+// type a tool's name or spelling, or select an action with a flag.
 
 /** Commands by the name of the tool, without `.sh` or `.bat`. */
 const TOOLS: { readonly [tool: string]: string } = {
@@ -70,8 +70,49 @@ const ACTIONS: {
   },
 };
 
+/** Commands by the words of rpk and kcl. */
+const SPELLINGS: { readonly [words: string]: string } = {
+  "acl create": "acl add",
+  "acl delete": "acl remove",
+  "acl describe": "acl list",
+  "acl user": "user",
+  "admin acl": "acl",
+  "admin elect-leaders": "election",
+  "admin logdirs": "log dirs",
+  "cluster config": "config",
+  "cluster logdirs": "log dirs",
+  "cluster maintenance": "cluster restart-order",
+  "cluster metadata": "cluster info",
+  "cluster partitions": "reassign",
+  "cluster quotas": "quota",
+  "cluster status": "cluster info",
+  "cluster txn": "txn",
+  "config alter": "config set",
+  "config describe": "config get",
+  "container start": "cluster start",
+  "group offset-delete": "offset delete",
+  "group seek": "offset reset",
+  "logdirs": "log dirs",
+  "metadata": "cluster info",
+  "registry schema": "schema",
+  "registry subject": "schema",
+  "security acl": "acl",
+  "security user": "user",
+  "topic add-partitions": "topic alter --partitions",
+  "topic alter-config": "topic alter --config",
+  "topic consume": "consume",
+  "topic describe-storage": "log dirs",
+  "topic produce": "produce",
+  "topic trim-prefix": "topic purge",
+  "user update": "user rotate",
+};
+
 /** The kq command that a user of Kafka's tools means; `null` for none. */
 export function commandOfTool(argv: readonly string[]): string | null {
+  const words = [argv.slice(0, 2).join(" "), argv[0]].find((each) =>
+    Object.hasOwn(SPELLINGS, each)
+  );
+  if (words !== undefined) return SPELLINGS[words];
   const tool = argv[0].replace(/^.*\//, "").replace(/\.(sh|bat)$/, "");
   const known = [
     tool,

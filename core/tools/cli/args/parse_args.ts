@@ -78,7 +78,7 @@ function collect(
       flag !== undefined && !(flag in rows) && shown === `--${flag}`
     );
     if (argument !== undefined) {
-      const text = inline ?? queue.shift();
+      const text = inline ?? takeValue(queue, shown, rows);
       if (text === undefined) {
         throw new UsageError(`${shown} needs a value: ${argument.doc}`);
       }
@@ -95,10 +95,40 @@ function collect(
     }
     const value = row.kind === "switch"
       ? switchValue(shown, arg.startsWith("--") ? inline : null)
-      : valueOf(shown, row, inline ?? queue.shift());
+      : valueOf(shown, row, inline ?? takeValue(queue, shown, rows));
     addValue(given, { name, row, shown, value });
   }
   return { given, named, args };
+}
+
+/** An unset, unquoted shell variable leaves the next flag where the value should be. */
+function takeValue(
+  queue: string[],
+  shown: string,
+  rows: FlagRows,
+): string | undefined {
+  const text = queue.shift();
+  if (!text?.startsWith("-")) return text;
+  const [name] = text.split("=");
+  const owner = (flag: string) =>
+    Object.entries(rows).find(([long, row]) =>
+      flagNames(long, row).includes(flag)
+    )?.[1];
+  if (owner(name) === undefined) return text;
+  const joined = shown.startsWith("--") ? `${shown}=${text}` : shown + text;
+  throw new UsageError(
+    `${shown} needs a value, but the flag ${name} follows it; if that is the value, write ${joined}${
+      hintOf(owner(shown))
+    }`,
+  );
+}
+
+function hintOf(row: FlagRow | undefined): string {
+  return row?.hint === undefined ? "" : `; ${row.hint}`;
+}
+
+function emptyValue(name: string): UsageError {
+  return new UsageError(`${name} is empty: is a shell variable unset?`);
 }
 
 /** Each argument at the place of its row, however it was given. */
@@ -176,14 +206,19 @@ function valueOf(
   text: string | undefined,
 ): FlagValue {
   if (text === undefined) {
-    throw new UsageError(`${shown} needs a value: ${expectation(row)}`);
+    throw new UsageError(
+      `${shown} needs a value: ${expectation(row)}${hintOf(row)}`,
+    );
+  }
+  if (text === "" && row.kind === "text" && !row.allowsEmpty) {
+    throw emptyValue(shown);
   }
   const value = convert(row, text);
   if (value === null) {
     throw new UsageError(
       `${shown}: expected ${expectation(row)}, got ${quote(text)}${
         row.of === undefined ? "" : didYouMean(text, row.of)
-      }`,
+      }${hintOf(row)}`,
     );
   }
   return value;
@@ -272,6 +307,10 @@ function checkArguments(
   const takesAll = rows.at(-1)?.many === true;
   if (!takesAll && args.length > rows.length) {
     throw new UsageError(`unexpected argument ${quote(args[rows.length])}`);
+  }
+  for (const [index, text] of args.entries()) {
+    const row = rows[Math.min(index, rows.length - 1)];
+    if (text === "" && !row.allowsEmpty) throw emptyValue(row.name);
   }
 }
 

@@ -1,4 +1,4 @@
-import { deepEqual, equal } from "node:assert/strict";
+import { deepEqual, equal, throws } from "node:assert/strict";
 import type { ArgumentRow, FlagRows } from "./flags.ts";
 import { parseArgs } from "./parse_args.ts";
 import { UsageError } from "../usage_error.ts";
@@ -51,7 +51,6 @@ Deno.test("parseArgs() takes flags in every form", () => {
     [["--max-messages", "5", "a"], { number: 5, args: ["a"] }],
     [["a", "-s", "-5"], { "from-offset": "-5", args: ["a"] }],
     [["a", "-s", "--x"], { "from-offset": "--x", args: ["a"] }],
-    [["a", "--from-offset="], { "from-offset": "", args: ["a"] }],
     [["a", "-H", "k=v", "-Hx=", "--header=y"], {
       header: ["k=v", "x=", "y"],
       args: ["a"],
@@ -114,4 +113,24 @@ Deno.test("parseArgs() refuses an argument too many", () => {
     message = (error as Error).message;
   }
   equal(message, 'unexpected argument "b"');
+});
+
+Deno.test("parseArgs() rejects what an unset shell variable leaves behind", () => {
+  const rows = {
+    file: { kind: "text", doc: "" },
+    key: { kind: "text", allowsEmpty: true, doc: "" },
+    yes: { kind: "switch", short: "y", doc: "" },
+  } as const;
+  const parse = (...argv: string[]) =>
+    parseArgs(argv, rows, [{ name: "NAME", doc: "", optional: true }]);
+  throws(() => parse("--file", ""), /--file is empty/);
+  throws(() => parse("--file="), /--file is empty/);
+  throws(() => parse(""), /NAME is empty/);
+  throws(() => parse("--file", "--yes"), /--file needs a value.*--file=--yes/);
+  throws(() => parse("--file", "-y"), /--file needs a value/);
+  deepEqual(parse("--key", "", "--file=--yes").flags, {
+    file: "--yes",
+    key: "",
+    yes: false,
+  });
 });
