@@ -33,7 +33,13 @@ export class ManagedProcess {
     this.#files = files;
     this.#child = new Deno.Command(program, {
       args,
-      env,
+      env: {
+        // No process may ask a cloud's metadata service for credentials.
+        AWS_EC2_METADATA_DISABLED: "true",
+        AWS_CONTAINER_CREDENTIALS_RELATIVE_URI: "",
+        AWS_CONTAINER_CREDENTIALS_FULL_URI: "",
+        ...env,
+      },
       stdin: "null",
       stdout: "null",
       stderr: "null",
