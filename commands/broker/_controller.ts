@@ -2,7 +2,7 @@
 
 import type { NamedBrokerConfig } from "../../core/tools/admin/broker_config.ts";
 import { openNode } from "../../core/broker/adoption/open_node.ts";
-import { WARN } from "../../core/platform/base/logger.ts";
+import { STATUS, WARN } from "../../core/platform/base/logger.ts";
 import { buildInfo } from "../../core/tools/cli/build_info.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { javaLogins } from "../../core/tools/cli/jaas_file.ts";
@@ -66,5 +66,5 @@ export async function runController(
     closeHttp();
   }
   if (failure !== null) throw new ExitError(ExitCode.FAILED, failure.message);
-  note(`controller ${settings.nodeId} stopped`);
+  note(`controller ${settings.nodeId} stopped`, STATUS);
 }

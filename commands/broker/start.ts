@@ -2,7 +2,7 @@
 // an ensemble in its settings, an embedded coordinator runs in the same process.
 
 import { withDiskWriters } from "../../core/log/writer/queued_disk.ts";
-import { WARN } from "../../core/platform/base/logger.ts";
+import { STATUS, WARN } from "../../core/platform/base/logger.ts";
 import { buildInfo } from "../../core/tools/cli/build_info.ts";
 import { command } from "../../core/tools/cli/command.ts";
 import { javaLogins } from "../../core/tools/cli/jaas_file.ts";
@@ -147,7 +147,7 @@ export default command({
       if (isDenied && loaded.container?.isImage) throw imageStartError(error);
       const { aborted, reason } = context.interrupted;
       if (!aborted || error !== reason) throw error;
-      context.note("stopped while waiting for the controller quorum");
+      context.note("stopped while waiting for the controller quorum", STATUS);
     }
     return context.interrupted.reason === "SIGINT"
       ? ExitCode.INTERRUPTED
@@ -179,7 +179,7 @@ async function start(
       .FaultInjector(host)
     : null;
   if (injector !== null) {
-    note("fault injection is enabled: use this broker for tests only");
+    note("fault injection is enabled: use this broker for tests only", WARN);
   }
   const jaas = javaLogins(context);
   const coordinator = await brokerCoordinator(
@@ -272,15 +272,16 @@ async function runBroker(
 ): Promise<void> {
   const { note } = context;
   for (const line of open) note(line, WARN);
-  for (const line of httpLines(broker)) note(line);
+  for (const line of httpLines(broker)) note(line, STATUS);
   for (const url of broker.broker.features.get(BrokerSchemas).urls) {
-    note(`schema registry on ${url}`);
+    note(`schema registry on ${url}`, STATUS);
   }
   if (container?.isImage) {
     // Testcontainers and other scripts wait for one of these phrases of Kafka's log.
     note(
       `[KafkaServer id=${broker.broker.brokerId}] started (kafka.server.KafkaServer): ` +
         "Transitioning from RECOVERY to RUNNING. Kafka Server started",
+      STATUS,
     );
   }
   const failure = await serve(context, manager, {
@@ -296,5 +297,6 @@ async function runBroker(
     isClean
       ? `broker ${broker.broker.brokerId} stopped`
       : `broker ${broker.broker.brokerId} stopped, and will recover its logs at the next start`,
+    STATUS,
   );
 }

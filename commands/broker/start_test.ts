@@ -53,7 +53,7 @@ Deno.test("a broker names keys without effect, and refuses unknown ones", () =>
     const broker = await startTestBroker(`${folder}/data`, [path]);
     match(
       broker.process.stderr,
-      /^min\.insync\.replicas \(2\) is more than .*\nno effect in kq: background\.threads\nkq /,
+      /^\S+Z WARN min\.insync\.replicas \(2\) is more than .*\n\S+Z WARN no effect in kq: background\.threads\nkq /,
     );
     await broker.stop();
     await rejected(

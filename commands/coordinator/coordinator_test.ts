@@ -82,7 +82,7 @@ Deno.test("a coordinator takes every key as a flag and as an argument, and remar
     const server = await start([path, "--tickTime", "500", ...FREE]);
     match(
       server.process.stderr,
-      /^\S+zoo\.cfg:4 unknown configuration key "maxClientCnxn", did you mean "maxClientCnxns"\?\nno effect in kq: forceSync\nkq /,
+      /^\S+Z WARN \S+zoo\.cfg:4 unknown configuration key "maxClientCnxn", did you mean "maxClientCnxns"\?\n\S+Z WARN no effect in kq: forceSync\nkq /,
     );
     const status = await runCommand([
       ...["coordinator", "status", server.address, "-o", "json"],

@@ -1,7 +1,7 @@
 // kq coordinator start: runs one coordinator server, standalone or in an ensemble. With
 // --ensemble it runs a whole ensemble on this machine.
 
-import { WARN } from "../../core/platform/base/logger.ts";
+import { STATUS, WARN } from "../../core/platform/base/logger.ts";
 import { buildInfo } from "../../core/tools/cli/build_info.ts";
 import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
@@ -36,6 +36,7 @@ import { coordinatorStartError } from "../shared/start_error.ts";
 import { coordinatorRowsLogins } from "../../core/platform/config/coordinator/coordinator_config_sasl.ts";
 import {
   inheritedJmxPort,
+  type ServerContext,
   thisProgram,
   withLog,
 } from "../shared/server_monitoring.ts";
@@ -376,7 +377,7 @@ function addressText({ host, port }: { host: string; port: number }): string {
 }
 
 async function stop(
-  { interrupted, note }: CommandContext,
+  { interrupted, note }: ServerContext,
   server: RunningCoordinator,
   failure: Error | null,
 ): Promise<number> {
@@ -389,6 +390,6 @@ async function stop(
   if (failure !== null) {
     throw new ExitError(ExitCode.FAILED, failure.message);
   }
-  note("coordinator stopped");
+  note("coordinator stopped", STATUS);
   return interrupted.reason === "SIGINT" ? ExitCode.INTERRUPTED : ExitCode.DONE;
 }

@@ -3,6 +3,8 @@
 import type { CommandContext } from "../../core/tools/cli/command.ts";
 import type { ServiceManager } from "../../core/tools/cli/service_manager.ts";
 import { runtimeWarnings } from "../../core/platform/host/deno/runtime_probe.ts";
+import { STATUS, WARN } from "../../core/platform/base/logger.ts";
+import type { ServerContext } from "./server_monitoring.ts";
 
 /**
  * The service manager that started this process and expects notifications; `null` for
@@ -33,12 +35,12 @@ export async function serviceManager(
  * @returns Its failure; `null` for a signal.
  */
 export async function serve(
-  { interrupted, note }: CommandContext,
+  { interrupted, note }: ServerContext,
   manager: ServiceManager | null,
   server: { readonly readyLine: string; readonly failed: Promise<Error> },
 ): Promise<Error | null> {
-  for (const line of await runtimeWarnings()) note(line);
-  note(server.readyLine);
+  for (const line of await runtimeWarnings()) note(line, WARN);
+  note(server.readyLine, STATUS);
   manager?.ready(server.readyLine);
   const asked = new Promise<null>((done) => {
     if (interrupted.aborted) done(null);

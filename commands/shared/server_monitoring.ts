@@ -40,6 +40,7 @@ export function withLog(
     clock: host.clock,
     isJson: format === "json",
     isJournal: isJournal(process.env("JOURNAL_STREAM")),
+    isTerminal: process.stderrIsTerminal,
     print: context.note,
   });
   return { ...context, note };

@@ -29,6 +29,8 @@ import {
   isStrictEnvironment,
 } from "../../core/platform/config/ports.ts";
 import { functionFlags, loadFunctions } from "./_functions.ts";
+import { WARN } from "../../core/platform/base/logger.ts";
+import { withLog } from "../shared/server_monitoring.ts";
 
 const DEFAULT_PORT = 8088;
 
@@ -99,7 +101,11 @@ export default command({
   finishesItself: true,
   run: async (context, { flags }) => {
     const { host } = context;
-    const note = (line: string) => context.note(printable(line));
+    const log = withLog(context, "text", {
+      logger: "sql",
+      identity: () => ({}),
+    });
+    const note = (line: string) => log.note(printable(line), WARN);
     const address = listenAddress(flags.listen);
     const settings = givenSettings(flags.set);
     const tls = await servedTls(context, flags.keystore);
@@ -164,7 +170,7 @@ export default command({
       );
       undo.push(() => server.close());
       if (warning !== null) note(warning);
-      note(
+      context.note(
         `SQL server ready on ${
           tls ? "https" : "http"
         }://${server.address.host}:${server.address.port}`,

@@ -15,6 +15,7 @@ import { type Clock, sleep } from "../../platform/host/host.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { DeletedSegments } from "./expired_segments.ts";
 import type { PartitionLog } from "../partition_log.ts";
+import { INFO, type Logger } from "../../platform/base/logger.ts";
 
 /** The logs to check, and where to report. */
 interface RetentionOptions {
@@ -22,7 +23,7 @@ interface RetentionOptions {
   /** All logs, as they are when a check begins. */
   readonly logs: () => Iterable<PartitionLog>;
   /** Notified of each deletion, in one line. */
-  readonly report: (text: string) => void;
+  readonly report: Logger;
 }
 
 /** Which logs a check is of. */
@@ -92,7 +93,7 @@ export class Retention {
       for (const deleted of log.deleteOldSegments(clock.wallMs())) {
         this.deletedSegments += deleted.count;
         this.deletedBytes += deleted.sizeBytes;
-        report(describeDeletion(log, deleted, clock.wallMs()));
+        report(describeDeletion(log, deleted, clock.wallMs()), INFO);
       }
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error;

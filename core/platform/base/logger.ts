@@ -11,6 +11,8 @@ export interface LineFacts {
   readonly logger?: string;
   /** For programs that read the log. */
   readonly fields?: Readonly<Record<string, string | number | null>>;
+  /** Printed as text without a time and a level. */
+  readonly isBare?: boolean;
 }
 
 /** Diagnostics, one line each; `commands/` decides where they go. */
@@ -22,6 +24,8 @@ export const ERROR: LineFacts = { level: "error" };
 export const WARN: LineFacts = { level: "warn" };
 /** All is as it should be. */
 export const INFO: LineFacts = { level: "info" };
+/** A line that scripts wait for, such as "ready on": its text never changes. */
+export const STATUS: LineFacts = { level: "info", isBare: true };
 
 /** The stack trace of an unexpected error, for the log. */
 export function stackOf(error: unknown): string {

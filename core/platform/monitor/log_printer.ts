@@ -1,5 +1,6 @@
-// Prints a server's log lines as text or JSON, with a priority if they go to the
-// systemd journal. A repeated warning is printed once a minute.
+// Prints a server's log lines as text or JSON. Text starts with the time and the level,
+// except on a terminal and in the systemd journal, which gets a priority. A repeated
+// warning is printed once a minute.
 //
 // Source: sd-daemon(3), for the prefixes.
 
@@ -11,6 +12,7 @@ export interface PrinterOptions {
   readonly clock: Clock;
   readonly isJson: boolean;
   readonly isJournal: boolean;
+  readonly isTerminal: boolean;
   /** Of lines that name none. */
   readonly logger: string;
   /** What each object says of the server. */
@@ -24,17 +26,24 @@ const COMPLAINTS_MAX = 1000;
 
 /** Returns a `Logger` that prints log lines as text or JSON. */
 export function logPrinter(options: PrinterOptions): Logger {
-  const { clock, isJson, isJournal, identity, print } = options;
+  const { clock, isJson, isJournal, isTerminal, identity, print } = options;
   const complaints = new Complaints();
-  return (line, { level = "info", logger = options.logger, fields } = {}) => {
+  return (line, facts = {}) => {
+    const { level = "info", logger = options.logger, fields, isBare } = facts;
     const isComplaint = level === "error" || level === "warn";
     const message = isComplaint
       ? complaints.admit(line, clock.monotonicMs())
       : line;
     if (message === null) return;
     const prefix = isJournal ? PRIORITIES[level] : "";
-    if (!isJson) return print(prefix + message);
     const time = new Date(clock.wallMs()).toISOString();
+    if (!isJson) {
+      return print(
+        isJournal || isTerminal || isBare
+          ? prefix + message
+          : `${time} ${level.toUpperCase()} ${message}`,
+      );
+    }
     const whole = { time, level, logger, message, ...identity(), ...fields };
     print(prefix + oneLine(JSON.stringify(whole)));
   };

@@ -1,11 +1,14 @@
 import { deepEqual, equal, throws } from "node:assert/strict";
-import { ERROR, INFO, WARN } from "../base/logger.ts";
+import { ERROR, INFO, STATUS, WARN } from "../base/logger.ts";
 import { BrokerLogger, logLevels } from "../config/log_levels.ts";
 import type { Clock } from "../host/host.ts";
 import { logPrinter } from "./log_printer.ts";
 import { oneLine, ServerLog } from "./server_log.ts";
 
-function scene(levels: string, { isJson = false, isJournal = false } = {}) {
+function scene(
+  levels: string,
+  { isJson = false, isJournal = false, isTerminal = true } = {},
+) {
   const time = { nowMs: 0 };
   const clock = { monotonicMs: () => time.nowMs, wallMs: () => 0 } as Clock;
   const lines: string[] = [];
@@ -13,6 +16,7 @@ function scene(levels: string, { isJson = false, isJournal = false } = {}) {
     clock,
     isJson,
     isJournal,
+    isTerminal,
     logger: "",
     identity: () => ({ broker: 7 }),
     print: (line) => lines.push(line),
@@ -84,4 +88,11 @@ Deno.test("as JSON a client's text stays text, on one line", () => {
     broker: 7,
     clientId,
   });
+});
+
+Deno.test("in a file, a line has a time and a level, unless scripts wait for it", () => {
+  const { lines, loggerFor } = scene("", { isTerminal: false });
+  loggerFor("slow");
+  loggerFor("ready on", STATUS);
+  deepEqual(lines, ["1970-01-01T00:00:00.000Z WARN slow", "ready on"]);
 });

@@ -18,6 +18,7 @@ import {
   type ServerShared,
 } from "./server_connection.ts";
 import { ConnectionTurns } from "./connection_turns.ts";
+import { INFO, type Logger } from "../base/logger.ts";
 
 /** What holds for one listener, beside what holds for all together. */
 export interface ListenerLimits {
@@ -59,7 +60,7 @@ export interface ServerOptions {
   readonly counts: ServerCounts;
   readonly handler: FrameHandler;
   /** One line for each connection that this side closes or rejects. */
-  readonly logger: (line: string) => void;
+  readonly logger: Logger;
   /** Called when a handler fails in a way that it must not. */
   readonly onFatal: (error: unknown) => void;
 }
@@ -345,6 +346,7 @@ export class RpcServer {
     if (connection.closeReason !== null && !this.#isClosing) {
       this.#options.logger(
         `Closed ${connection.peer}: ${connection.closeReason}`,
+        connection.wasIdle ? INFO : undefined,
       );
     }
     if (this.#connections.size === 0) this.#wakeClose?.();

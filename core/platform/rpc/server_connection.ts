@@ -143,6 +143,8 @@ const LINGER_MS = 2000;
 const JOINED_MAX_BYTES = 16 * 1024;
 
 export class ServerConnection {
+  /** Closed for being idle, which is routine. */
+  wasIdle = false;
   readonly id: number;
   readonly peer: string;
   readonly peerHost: string;
@@ -337,6 +339,7 @@ export class ServerConnection {
     } else if (
       stillMs > idleMs && (this.#slots.length === 0 || this.#isWriting)
     ) {
+      this.wasIdle = true;
       this.close(`idle for more than ${idleMs} ms`);
     }
   }
