@@ -9,7 +9,7 @@ import {
   type FlagValues,
 } from "../../core/tools/cli/args/flags.ts";
 import { parseRate } from "../../core/tools/cli/expressions/rate_expression.ts";
-import { readNamedFile } from "../../core/tools/cli/read_text.ts";
+import { provisionsOf, readNamedFile } from "../../core/tools/cli/read_text.ts";
 import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import {
   parseProperties,
@@ -19,7 +19,7 @@ import { flowConfig } from "../../core/tools/mirror/flow_config.ts";
 import { type Flow, readFlows } from "../../core/tools/mirror/flows.ts";
 import { Link } from "../../core/tools/mirror/link.ts";
 import { RateLimit } from "../../core/tools/mirror/rate_limit.ts";
-import { withProvided } from "../../core/tools/mirror/providers.ts";
+import { provideValues } from "../../core/platform/config/providers.ts";
 import {
   checkNamed,
   type FlowStatus,
@@ -142,14 +142,8 @@ export function flowsOf(
   for (const [key, text] of parsePairs("--set", flags.set)) {
     put("--set", key, text);
   }
-  const world = {
-    readFile: (name: string) => readNamedFile(context, name),
-    env: (name: string) => context.process.env(name),
-  };
-  const flows = readFlows(
-    withProvided(file, world),
-    (line) => context.note(line),
-  );
+  provideValues(file, provisionsOf(context), { isOnDemand: true });
+  const flows = readFlows(file, (line) => context.note(line));
   return path === undefined ? flows : chosen(flows, flags, path);
 }
 

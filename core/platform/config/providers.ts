@@ -30,13 +30,19 @@ const REFERENCE = /\$\{([^}:]*):(?:([^}:]*):)?([^}]*)\}/g;
 /**
  * Puts values in the place of references, and takes the providers' own keys out.
  *
+ * @param options `isOnDemand` is for a mirror's file. It needs no `config.providers` list, and
+ * may define providers for Kafka Connect that no value refers to.
  * @throws {ConfigError} If a provider is none of Kafka's three, or has no such value.
  */
 export function provideValues(
   { texts, positions }: Pick<Properties, "texts" | "positions">,
   world: Provisions,
+  { isOnDemand = false }: { readonly isOnDemand?: boolean } = {},
 ): void {
-  if (!texts.has(LIST)) return;
+  if (!texts.has(LIST) && !isOnDemand) return;
+  const names = isOnDemand
+    ? referencedProviders(texts)
+    : itemsOf(texts.get(LIST));
   const placed = <T>(key: string, run: () => T): T => {
     try {
       return run();
@@ -49,7 +55,7 @@ export function provideValues(
     }
   };
   const providers = new Map(
-    itemsOf(texts.get(LIST)).map((name) => {
+    names.map((name) => {
       const setting = (key: string) =>
         texts.get(`${LIST}.${name}.${key}`)?.trim();
       return [
@@ -62,6 +68,12 @@ export function provideValues(
     if (key === LIST || key.startsWith(`${LIST}.`)) texts.delete(key);
     else texts.set(key, placed(key, () => filled(text, providers)));
   }
+}
+
+function referencedProviders(texts: ReadonlyMap<string, string>): string[] {
+  return [...texts.values()].flatMap((text) => [...text.matchAll(REFERENCE)])
+    .map(([, name]) => name)
+    .filter((name) => texts.has(`${LIST}.${name}.class`));
 }
 
 function filled(

@@ -2,7 +2,7 @@ import { deepEqual, equal, throws } from "node:assert/strict";
 import { encodeUtf8 } from "../../platform/base/bytes.ts";
 import { parseProperties } from "../../platform/config/properties.ts";
 import { readFlows } from "./flows.ts";
-import { withProvided } from "./providers.ts";
+import { provideValues } from "../../platform/config/providers.ts";
 
 const HEAD = [
   "clusters = a, b",
@@ -13,13 +13,11 @@ const HEAD = [
 
 function read(...lines: string[]) {
   const remarks: string[] = [];
-  const file = withProvided(
-    parseProperties(encodeUtf8([...HEAD, ...lines].join("\n")), "f"),
-    {
-      readFile: (path) => encodeUtf8(`id=from ${path}`),
-      env: () => undefined,
-    },
-  );
+  const file = parseProperties(encodeUtf8([...HEAD, ...lines].join("\n")), "f");
+  provideValues(file, {
+    readFile: (path) => encodeUtf8(`id=from ${path}`),
+    env: () => "set",
+  }, { isOnDemand: true });
   return { ...readFlows(file, (line) => remarks.push(line))[0], remarks };
 }
 
@@ -97,4 +95,23 @@ Deno.test("what would be copied otherwise than the file says is refused with its
     ["clusters = a, c\na->c.enabled = true", /add c.bootstrap.servers/],
   ];
   for (const [line, message] of cases) throws(() => read(line), message);
+});
+
+Deno.test("a provider's allowed.paths and allowlist.pattern apply to a mirror's file", () => {
+  const provider = (name: string, param: string, reference: string) =>
+    read(
+      `config.providers.p.class = org.apache.kafka.common.config.provider.${name}`,
+      `config.providers.p.param.${param}`,
+      `a.client.id = ${reference}`,
+    );
+  throws(
+    () =>
+      provider("FileConfigProvider", "allowed.paths = /run", "${p:/etc/a:id}"),
+    /not among the provider's allowed.paths/,
+  );
+  throws(
+    () =>
+      provider("EnvVarConfigProvider", "allowlist.pattern = A.*", "${p:HOME}"),
+    /has no value/,
+  );
 });
