@@ -16,6 +16,7 @@ import { dataDirectories } from "../../core/platform/config/broker/broker_checks
 import type { BrokerConfig } from "../../core/platform/config/broker/broker_config.ts";
 import { speedUpCrc32c } from "../../core/platform/base/crc32c.ts";
 import { speedUpZstd } from "../../core/platform/compress/zlib_codecs.ts";
+import { describeImageRules } from "../../core/platform/config/images/container_setup.ts";
 import { propertyLines } from "../../core/platform/config/properties.ts";
 import { BrokerLogger } from "../../core/platform/config/log_levels.ts";
 import { processorCrc32c } from "../../core/platform/host/linux/crc32c.ts";
@@ -122,6 +123,9 @@ export default command({
       logger: BrokerLogger.server,
       identity: () => ({ broker: brokerId < 0 ? null : brokerId }),
     });
+    if (loaded.container) {
+      context.note(describeImageRules(loaded.container.image));
+    }
     for (const line of configRemarks(loaded)) context.note(line, WARN);
     speedUpCrc32c(processorCrc32c());
     speedUpZstd(systemZstd);

@@ -13,6 +13,8 @@ import {
   type ContainerSetup,
   containerSetup,
 } from "../../platform/config/images/container_setup.ts";
+import { checkIgnoredVariables } from "../../platform/config/images/ignored_variables.ts";
+import { agentWarnings } from "../../platform/config/broker/java_plugins.ts";
 import { type Host, HostError } from "../../platform/host/host.ts";
 import { provisionsOf, textOf } from "../cli/read_text.ts";
 
@@ -90,7 +92,13 @@ export function namedBrokerConfig(
     fallbacks.set("log.dirs", container.dataDirectory());
     loaded = load();
   }
-  const doubts = [...container?.remarks ?? [], ...loaded.doubts];
+  const doubts = [
+    ...container === null
+      ? []
+      : [...container.remarks, ...checkIgnoredVariables(container, loaded)],
+    ...agentWarnings((name) => process.env(name)),
+    ...loaded.doubts,
+  ];
   return { ...loaded, doubts, container };
 }
 

@@ -28,6 +28,7 @@ import { parseProperties, type Properties } from "../properties.ts";
 import { readConfig } from "../table.ts";
 import { provideValues, type Provisions } from "../providers.ts";
 import { configOfListener } from "./listener_keys.ts";
+import { pluginWarnings } from "./java_plugins.ts";
 import { ignoreVariable } from "./unknown_variables.ts";
 
 interface BrokerConfigSources {
@@ -125,6 +126,7 @@ export function loadBrokerConfig(
   doubts.push(
     ...unknown.flatMap(topicKeyDoubt),
     ...jaasDoubt(texts),
+    ...pluginWarnings(texts, withoutEffect),
     ...controllerDoubt(config),
     ...doubtfulSettings(config),
   );

@@ -30,7 +30,7 @@ export function settingsOfVariables(
     name.startsWith(PREFIX) && !OF_JAVA.test(name) && !OF_SERVICES.test(name) &&
     !(name.endsWith("_PORT") && /^(tcp|udp):\/\//.test(text))
   ).sort(([a], [b]) =>
-    // The later setting wins, and in Bitnami's image that is KAFKA_CFG_*.
+    // The later setting wins. If an image is replaced, only the variables that it reads get here.
     Number(a.startsWith(BITNAMI_PREFIX)) - Number(b.startsWith(BITNAMI_PREFIX))
   ).map(([name, text]) => {
     const prefix = name.startsWith(BITNAMI_PREFIX) ? BITNAMI_PREFIX : PREFIX;

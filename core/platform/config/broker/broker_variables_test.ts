@@ -39,7 +39,7 @@ Deno.test("variables win over the file, lose to overrides, and are named in erro
   );
 });
 
-Deno.test("Bitnami's variables take effect and win over the plain ones", () => {
+Deno.test("without an image's rules, KAFKA_CFG_ variables win over the plain ones", () => {
   const { config } = loadBrokerConfig({
     variables: settings({
       KAFKA_CFG_NUM_PARTITIONS: "3",

@@ -23,7 +23,43 @@ const MARKERS =
 const FROM_FILE =
   /^(KAFKA_(?:\w+_(?:USERS?|PASSWORDS?)|TLS_(?:TYPE|CLIENT_AUTH)|CFG_SASL_ENABLED_MECHANISMS|KRAFT_CLUSTER_ID|ZOOKEEPER_(?:PROTOCOL|TLS_TYPE|TLS_VERIFY_HOSTNAME)))_FILE$/;
 
-const FORMER_NAMES = {
+/** The only settings that the image also reads without `CFG_`. */
+export const BITNAMI_ALIASES: readonly string[] = [
+  "ADVERTISED_LISTENERS",
+  "AUTO_CREATE_TOPICS_ENABLE",
+  "BROKER_ID",
+  "CONTROLLER_QUORUM_VOTERS",
+  "DEFAULT_REPLICATION_FACTOR",
+  "DELETE_TOPIC_ENABLE",
+  "INTER_BROKER_LISTENER_NAME",
+  "LISTENERS",
+  "LISTENER_SECURITY_PROTOCOL_MAP",
+  "LOG_DIRS",
+  "LOG_FLUSH_INTERVAL_MESSAGES",
+  "LOG_FLUSH_INTERVAL_MS",
+  "LOG_MESSAGE_FORMAT_VERSION",
+  "LOG_RETENTION_BYTES",
+  "LOG_RETENTION_HOURS",
+  "LOG_SEGMENT_BYTES",
+  "MESSAGE_MAX_BYTES",
+  "NODE_ID",
+  "NUM_IO_THREADS",
+  "NUM_NETWORK_THREADS",
+  "NUM_PARTITIONS",
+  "NUM_RECOVERY_THREADS_PER_DATA_DIR",
+  "OFFSETS_TOPIC_REPLICATION_FACTOR",
+  "PROCESS_ROLES",
+  "SOCKET_RECEIVE_BUFFER_BYTES",
+  "SOCKET_REQUEST_MAX_BYTES",
+  "SOCKET_SEND_BUFFER_BYTES",
+  "SSL_ENDPOINT_IDENTIFICATION_ALGORITHM",
+  "TRANSACTION_STATE_LOG_MIN_ISR",
+  "TRANSACTION_STATE_LOG_REPLICATION_FACTOR",
+  "ZOOKEEPER_CONNECT",
+  "ZOOKEEPER_CONNECTION_TIMEOUT_MS",
+];
+
+export const FORMER_NAMES: Readonly<Record<string, string>> = {
   KAFKA_LOGS_DIRS: "KAFKA_CFG_LOG_DIRS",
   KAFKA_SEGMENT_BYTES: "KAFKA_CFG_LOG_SEGMENT_BYTES",
   KAFKA_MAX_MESSAGE_BYTES: "KAFKA_CFG_MESSAGE_MAX_BYTES",
@@ -49,12 +85,21 @@ export interface BitnamiSetup {
     | null;
 }
 
-/** Whether the variables were written for this image. */
-export function isBitnami(variables: Variables): boolean {
-  return variables.rest.some(([name]) => MARKERS.test(name));
+/** Whether only this image reads a variable. */
+export function isBitnamiVariable(name: string): boolean {
+  return MARKERS.test(name);
 }
 
-export function readBitnami(variables: Variables): BitnamiSetup {
+/** Whether a server.properties is mounted. The image then ignores the variables for settings. */
+export function hasBitnamiFile({ files }: Variables): boolean {
+  return files.exists("/bitnami/kafka/config/server.properties");
+}
+
+/** @param isClusterIdOnly For a mounted server.properties, next to which the image derives nothing else. */
+export function readBitnami(
+  variables: Variables,
+  isClusterIdOnly: boolean,
+): BitnamiSetup {
   for (const [source] of variables.rest) {
     const name = FROM_FILE.exec(source)?.[1];
     // jmx.password.file is a setting.
@@ -69,6 +114,7 @@ export function readBitnami(variables: Variables): BitnamiSetup {
   for (const name of WITHOUT_EFFECT) variables.take(name);
   const source = "KAFKA_KRAFT_CLUSTER_ID";
   variables.derive(source, "cluster.id", variables.take(source));
+  if (isClusterIdOnly) return { users: [], zookeeperLogin: null };
   const listeners = listenersOf(variables);
   readTls(variables, listeners);
   return {

@@ -8,6 +8,15 @@ const SECRETS = "/etc/kafka/secrets";
 const JMX = "com.sun.management.jmxremote";
 const JMX_TLS = "listener.name.jmx.ssl.";
 
+/** After `KAFKA_SSL_`: each variable that names a file, with the variable that it replaces. */
+const SECRET_FILES = {
+  KEYSTORE_FILENAME: "KEYSTORE_LOCATION",
+  TRUSTSTORE_FILENAME: "TRUSTSTORE_LOCATION",
+  KEY_CREDENTIALS: "KEY_PASSWORD",
+  KEYSTORE_CREDENTIALS: "KEYSTORE_PASSWORD",
+  TRUSTSTORE_CREDENTIALS: "TRUSTSTORE_PASSWORD",
+};
+
 /** The JVM's own stores, which its JMX agent uses, each with the setting that replaces it. */
 const JVM_STORES = {
   keyStore: "keystore.location",
@@ -18,25 +27,30 @@ const JVM_STORES = {
   trustStorePassword: "truststore.password",
 };
 
-/** Key stores and their passwords, as files in /etc/kafka/secrets. */
+/**
+ * Key stores and their passwords, as files in /etc/kafka/secrets. Where the images read such
+ * a variable, it wins over that of the setting itself. Elsewhere it only fills a gap.
+ */
 export function readSecretFiles(variables: Variables): void {
-  for (const store of ["KEYSTORE", "TRUSTSTORE"]) {
-    const name = variables.take(`KAFKA_SSL_${store}_FILENAME`);
-    if (name === undefined) continue;
-    variables.derive(
-      `KAFKA_SSL_${store}_FILENAME`,
-      `ssl.${store.toLowerCase()}.location`,
-      `${SECRETS}/${name}`,
-    );
-  }
-  for (const store of ["KEY", "KEYSTORE", "TRUSTSTORE"]) {
-    const source = `KAFKA_SSL_${store}_CREDENTIALS`;
+  const readsKeys = /SSL:\/\//.test(
+    variables.get("KAFKA_ADVERTISED_LISTENERS") ?? "",
+  );
+  const readsTrust = readsKeys &&
+    /required|requested/.test(variables.get("KAFKA_SSL_CLIENT_AUTH") ?? "");
+  for (const [suffix, setting] of Object.entries(SECRET_FILES)) {
+    const [source, own] = [`KAFKA_SSL_${suffix}`, `KAFKA_SSL_${setting}`];
     const name = variables.take(source);
     if (name === undefined) continue;
+    const isRead = suffix.startsWith("TRUST") ? readsTrust : readsKeys;
+    if (variables.has(own)) {
+      if (!isRead) continue;
+      variables.ignore(own);
+    }
+    const path = `${SECRETS}/${name}`;
     variables.derive(
       source,
-      `ssl.${store.toLowerCase()}.password`,
-      variables.readFile(source, `${SECRETS}/${name}`),
+      `ssl.${setting.toLowerCase().replace("_", ".")}`,
+      suffix.endsWith("FILENAME") ? path : variables.readFile(source, path),
     );
   }
 }

@@ -1,8 +1,16 @@
-// Translates a container's environment as the start scripts of the common Kafka images do.
+// Translates a container's environment as the start script of the replaced Kafka image does.
 
+import { brokerKeyEffect } from "../broker/broker_checks.ts";
 import { settingsOfVariables } from "../broker/broker_variables.ts";
+import { encodeUtf8 } from "../../base/bytes.ts";
+import { parseProperties } from "../properties.ts";
 import type { Setting } from "../coordinator/coordinator_config_load.ts";
-import { type BitnamiSetup, isBitnami, readBitnami } from "./bitnami.ts";
+import {
+  type BitnamiSetup,
+  hasBitnamiFile,
+  isBitnamiVariable,
+  readBitnami,
+} from "./bitnami.ts";
 import {
   listenersOfAdvertised,
   readJmxProtection,
@@ -11,8 +19,21 @@ import {
 } from "./confluent.ts";
 import { containerDataDirectory } from "./data_directory.ts";
 import { isDebezium, readDebezium } from "./debezium.ts";
+import {
+  deriveApacheDefaults,
+  deriveSampleFile,
+  hasApacheDefaultData,
+} from "./default_files.ts";
 import { dropEmptyVariables } from "./empty_variables.ts";
 import { readListenerMechanisms } from "./listener_mechanisms.ts";
+import {
+  ignoreUnreadVariables,
+  IMAGE_NAMES,
+  type ImageName,
+  type ReplacedImage,
+  replacedImage,
+  REPLACES,
+} from "./replaced_image.ts";
 import { type ContainerFiles, itemsOf, Variables } from "./variables.ts";
 import {
   readCommandValues,
@@ -22,6 +43,10 @@ import {
 
 /** What the environment asks of a node. */
 export interface ContainerSetup extends BitnamiSetup {
+  /** The image whose rules were followed. */
+  readonly image: ReplacedImage;
+  /** The variables that this image does not read. */
+  readonly ignored: readonly Setting[];
   /** The later one wins. */
   readonly settings: readonly Setting[];
   /** Used if no setting has `listeners`. */
@@ -46,17 +71,49 @@ export function containerSetup(
   hasFile = false,
 ): ContainerSetup {
   const variables = new Variables(environment, files);
+  const image = replacedImage(variables, hasFile);
+  const follows = (...names: ImageName[]) => names.includes(image.name);
   dropEmptyVariables(variables);
+  if (!follows("none")) unescapeValues(variables);
+  ignoreUnreadVariables(variables, image.name, hasFile);
   readCommandValues(variables);
-  const bitnami = isBitnami(variables) ? readBitnami(variables) : null;
-  const debeziumId = !bitnami && !hasFile && isDebezium(variables)
+  const isBitnami = follows("bitnami") ||
+    follows("none") && variables.rest.some(([name]) => isBitnamiVariable(name));
+  const bitnami = isBitnami
+    ? readBitnami(
+      variables,
+      follows("bitnami") && hasFile && hasBitnamiFile(variables),
+    )
+    : null;
+  const debeziumId = follows("debezium") ||
+      follows("none") && !isBitnami && !hasFile && isDebezium(variables)
     ? readDebezium(variables)
     : null;
+  const isImage = variables.get("KQ_IMAGE") !== undefined;
+  const hasZookeeper = Boolean(
+    variables.setting("ZOOKEEPER_CONNECT") ??
+      variables.get("ZOOKEEPER_CONNECT"),
+  );
+  if (!hasFile && follows("bitnami", "wurstmeister", "debezium")) {
+    deriveSampleFile(variables, !hasZookeeper);
+  } else if (
+    !hasFile && !hasZookeeper && !variables.setting("PROCESS_ROLES") &&
+    isImage && hasApacheDefaultData(variables)
+  ) deriveApacheDefaults(variables);
   // A file may restrict the mechanisms further than the variables show.
   if (!hasFile) readListenerMechanisms(variables);
-  readSecretFiles(variables);
+  if (follows("apache", "confluent", "none")) readSecretFiles(variables);
   readJmxProtection(variables);
   takeZookeeperSasl(variables);
+  if (
+    !follows("wurstmeister", "none") && variables.take("KAFKA_CREATE_TOPICS")
+  ) {
+    variables.remarks.push(
+      `KAFKA_CREATE_TOPICS: ignored, as in ${
+        IMAGE_NAMES[image.name]
+      }; set ${REPLACES}=none to create the topics`,
+    );
+  }
   const topics = [
     ...readTopics(variables, "KAFKA_CREATE_TOPICS"),
     ...debeziumId === null ? [] : readTopics(variables, "CREATE_TOPICS"),
@@ -64,9 +121,10 @@ export function containerSetup(
   const initialControllers = itemsOf(
     variables.take("KAFKA_INITIAL_CONTROLLERS"),
   );
-  const isImage = variables.get("KQ_IMAGE") !== undefined;
   const hostName = variables.get("HOSTNAME") ?? "";
   return {
+    image,
+    ignored: variables.ignored,
     settings: [...variables.derived, ...settingsOfVariables(variables.rest)],
     // In Bitnami's image the advertised port may be a published one.
     listeners: bitnami
@@ -82,4 +140,25 @@ export function containerSetup(
     initialControllers,
     remarks: variables.remarks,
   };
+}
+
+/** For the log and for `kq doctor`: whose rules apply. */
+export function describeImageRules({ name, isStated }: ReplacedImage): string {
+  return `Reading the variables by the rules of ${IMAGE_NAMES[name]} ` +
+    (isStated
+      ? `(${REPLACES}=${name})`
+      : `(detected; set ${REPLACES} to choose)`);
+}
+
+/** The images write each value to a properties file, in which a backslash is an escape. */
+function unescapeValues(variables: Variables): void {
+  for (const [name, text] of variables.rest) {
+    if (!text.includes("\\")) continue;
+    const [setting] = settingsOfVariables([[name, text]]);
+    if (setting === undefined || brokerKeyEffect(setting.key) === "unknown") {
+      continue;
+    }
+    const { texts } = parseProperties(encodeUtf8(`value=${text}`), name);
+    variables.set(name, texts.get("value")!);
+  }
 }

@@ -7,24 +7,30 @@ import {
 import { loadBrokerConfig } from "../broker/broker_config_load.ts";
 import { parseProperties, propertyLines } from "../properties.ts";
 import { containerSetup } from "./container_setup.ts";
+import { checkIgnoredVariables } from "./ignored_variables.ts";
 
 type Texts = Record<string, string>;
 
-function setup(env: Texts, files: Texts = {}) {
+function setup(env: Texts, files: Texts = {}, file?: string) {
   const result = containerSetup(Object.entries(env), {
     exists: (path) => path in files,
     readText: (path) => {
       if (path in files) return files[path];
       throw new Error(`no file ${path}`);
     },
-  });
+  }, file !== undefined);
   const fallbacks = new Map(
     result.listeners ? [["listeners", result.listeners]] : [],
   );
-  return {
-    ...result,
-    ...loadBrokerConfig({ variables: result.settings, fallbacks }),
-  };
+  const loaded = loadBrokerConfig({
+    file: file === undefined
+      ? file
+      : { name: "file", bytes: new TextEncoder().encode(file) },
+    variables: result.settings,
+    fallbacks,
+  });
+  const warnings = checkIgnoredVariables(result, loaded);
+  return { ...result, ...loaded, warnings };
 }
 
 function expectSettings(
@@ -362,4 +368,160 @@ Deno.test("a listener name with a single underscore may restrict its SASL mechan
     () => setup({ ...env, [name]: "OAUTHBEARER" }),
     /is a security variable/,
   );
+});
+
+const KRAFT = {
+  PROCESS_ROLES: "broker,controller",
+  NODE_ID: "1",
+  CONTROLLER_QUORUM_VOTERS: "1@localhost:9093",
+  CONTROLLER_LISTENER_NAMES: "CONTROLLER",
+  LISTENERS: "PLAINTEXT://:9092,CONTROLLER://:9093",
+};
+const prefixed = (prefix: string): Texts =>
+  Object.fromEntries(
+    Object.entries(KRAFT).map(([name, text]) => [prefix + name, text]),
+  );
+const APACHE = prefixed("KAFKA_");
+const BITNAMI = prefixed("KAFKA_CFG_");
+const ZOOKEEPER = { KAFKA_ZOOKEEPER_CONNECT: "zk" };
+
+Deno.test("the replaced image is the one that starts with the variables", () => {
+  const cases: [string, Texts][] = [
+    ["apache", {
+      ...APACHE,
+      KAFKA_CFG_NUM_PARTITIONS: "2",
+      ALLOW_PLAINTEXT_LISTENER: "yes",
+    }],
+    ["bitnami", { ...BITNAMI, KAFKA_COMPRESSION_TYPE: "lz4" }],
+    ["bitnami", { ...ZOOKEEPER, ALLOW_PLAINTEXT_LISTENER: "yes" }],
+    ["confluent", ZOOKEEPER],
+    ["wurstmeister", { ...ZOOKEEPER, KAFKA_ADVERTISED_HOST_NAME: "h" }],
+    ["debezium", { ZOOKEEPER_CONNECT: "zk", KAFKA_CFG_NUM_PARTITIONS: "2" }],
+    ["none", { KAFKA_NUM_PARTITIONS: "2" }],
+    ["bitnami", { ...ZOOKEEPER, KQ_REPLACES: "bitnami" }],
+  ];
+  for (const [name, env] of cases) strictEqual(setup(env).image.name, name);
+  throws(
+    () => setup({ KQ_REPLACES: "x" }),
+    /KQ_REPLACES expected one of apache,/,
+  );
+});
+
+Deno.test("a leftover about retention, durability or security stops the start until the image is stated", () => {
+  const cases: [Texts, string, string, string | undefined, RegExp][] = [
+    [
+      {
+        ...APACHE,
+        KAFKA_LOG_RETENTION_HOURS: "168",
+        KAFKA_CFG_LOG_RETENTION_HOURS: "1",
+      },
+      "apache",
+      "log.retention.hours",
+      "168",
+      /KAFKA_CFG_LOG_RETENTION_HOURS is "1", .* is "168" \(KAFKA_LOG_RETENTION_HOURS\)/,
+    ],
+    [
+      {
+        ...BITNAMI,
+        KAFKA_LOG_RETENTION_HOURS: "168",
+        KAFKA_CFG_LOG_RETENTION_HOURS: "1",
+      },
+      "bitnami",
+      "log.retention.hours",
+      "168",
+      /bitnami.kafka ignores it/,
+    ],
+    [
+      { ...BITNAMI, KAFKA_LOG_RETENTION_MINUTES: "5" },
+      "bitnami",
+      "log.retention.minutes",
+      undefined,
+      /is "5", .* is not set/,
+    ],
+    [
+      { ...APACHE, KAFKA_CFG_ALLOW_EVERYONE_IF_NO_ACL_FOUND: "true" },
+      "apache",
+      "allow.everyone.if.no.acl.found",
+      undefined,
+      /is "true", .* is "false"/,
+    ],
+    [
+      {
+        ...APACHE,
+        KAFKA_SSL_KEY_PASSWORD: "a",
+        KAFKA_CFG_SSL_KEY_PASSWORD: "b",
+      },
+      "apache",
+      "ssl.key.password",
+      "a",
+      /is hidden, .* is hidden/,
+    ],
+    [
+      { NODE_ID: "2", KAFKA_NODE_ID: "3" },
+      "debezium",
+      "node.id",
+      "2",
+      /KAFKA_NODE_ID is "3"/,
+    ],
+  ];
+  for (const [env, image, key, text, error] of cases) {
+    throws(() => setup(env), error);
+    const { texts, warnings } = setup({ ...env, KQ_REPLACES: image });
+    strictEqual(texts.get(key), text);
+    match(warnings.join(), error);
+  }
+});
+
+Deno.test("other leftovers are ignored with a warning, and kq's own settings apply with either prefix", () => {
+  const { config, warnings, topics } = setup({
+    ...APACHE,
+    KAFKA_CFG_NUM_PARTITIONS: "2",
+    KAFKA_CFG_LOG_RETENTION_HOURS: "168",
+    KAFKA_CREATE_TOPICS: "a:1:1",
+  });
+  deepStrictEqual([config["num.partitions"], warnings.length, topics], [
+    1,
+    1,
+    [],
+  ]);
+  expectSettings({ ...BITNAMI, KAFKA_LOG_FORMAT: "json" }, {}, {
+    "log.format": "json",
+    "offsets.topic.replication.factor": "1",
+  });
+  expectSettings(
+    { ...APACHE, KAFKA_CFG_LOG_RETENTION_HOURS: "1", KQ_REPLACES: "none" },
+    {},
+    {
+      "log.retention.hours": "1",
+      "offsets.topic.replication.factor": undefined,
+    },
+  );
+});
+
+Deno.test("a file that is mounted for Bitnami's image wins over the variables", () => {
+  const files = { "/bitnami/kafka/config/server.properties": "" };
+  const { config } = setup(
+    { KAFKA_CFG_NUM_PARTITIONS: "2" },
+    files,
+    "num.partitions=3",
+  );
+  strictEqual(config["num.partitions"], 3);
+  throws(
+    () => setup({ KAFKA_LOG_RETENTION_HOURS: "1" }, files, ""),
+    /ignores it/,
+  );
+});
+
+Deno.test("a backslash in a value is an escape, as in the file that an image writes", () => {
+  const env = { KAFKA_BROKER_RACK: "a\\\\b \\\n  c" };
+  expectSettings({ ...APACHE, ...env }, {}, { "broker.rack": "a\\b c" });
+  expectSettings(env, {}, { "broker.rack": env.KAFKA_BROKER_RACK });
+});
+
+Deno.test("the data of apache/kafka without variables gets that image's KRaft settings", () => {
+  const files = { "/tmp/kraft-combined-logs/__cluster_metadata-0": "" };
+  expectSettings({ KQ_IMAGE: "1" }, files, {
+    "process.roles": "broker,controller",
+  });
+  expectSettings({ KQ_IMAGE: "1" }, {}, { "process.roles": undefined });
 });

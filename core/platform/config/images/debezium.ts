@@ -31,6 +31,21 @@ export function isDebezium(variables: Variables): boolean {
     Boolean(variables.get("CLUSTER_ID") && hasQuorum(variables));
 }
 
+/** The variables that the image's script sets itself, to another value than they have. */
+export function overwrittenByDebezium(variables: Variables): string[] {
+  const nodeId = variables.get("NODE_ID") ?? variables.get("BROKER_ID") ?? "1";
+  const own = {
+    KAFKA_NODE_ID: nodeId,
+    KAFKA_BROKER_ID: nodeId,
+    KAFKA_ZOOKEEPER_CONNECT: variables.get("ZOOKEEPER_CONNECT"),
+    // That directory exists only in a container.
+    KAFKA_LOG_DIRS: variables.get("KQ_IMAGE") && `/kafka/data/${nodeId}`,
+  };
+  return Object.entries(own)
+    .filter(([name, text]) => text && variables.get(name) !== text)
+    .map(([name]) => name);
+}
+
 /** @returns The node id. */
 export function readDebezium(variables: Variables): string {
   const idSource = variables.get("NODE_ID") ? "NODE_ID" : "BROKER_ID";

@@ -1,6 +1,7 @@
 // A container's environment while the images' conventions are applied to it. Each
 // convention takes the variables that it understands; the rest are plain settings.
 
+import { settingsOfVariables } from "../broker/broker_variables.ts";
 import { ConfigError } from "../config_error.ts";
 import type { Setting } from "../coordinator/coordinator_config_load.ts";
 
@@ -14,6 +15,8 @@ export interface ContainerFiles {
 export class Variables {
   /** Settings that conventions derived. A variable for the setting itself wins. */
   readonly derived: Setting[] = [];
+  /** Variables that the replaced image does not read, as the settings that they name. */
+  readonly ignored: Setting[] = [];
   /** Warnings, one line each. */
   readonly remarks: string[] = [];
   readonly #values: Map<string, string>;
@@ -33,6 +36,17 @@ export class Variables {
   /** As in the images' scripts, an empty variable counts as not set. */
   get(name: string): string | undefined {
     return this.#values.get(name) || undefined;
+  }
+
+  /** Whether a variable is set, even to an empty value. */
+  has(name: string): boolean {
+    return this.#values.has(name);
+  }
+
+  /** Moves a variable to `ignored`. It names the same setting as the variable `like`. */
+  ignore(name: string, like: string = name): void {
+    const [setting] = settingsOfVariables([[like, this.take(name) ?? ""]]);
+    this.ignored.push({ ...setting, source: name });
   }
 
   set(name: string, text: string): void {

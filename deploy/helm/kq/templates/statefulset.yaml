@@ -66,6 +66,8 @@ spec:
               fi
               exec kq broker start --from-env
           env:
+            - name: KQ_REPLACES
+              value: none
             - name: POD_NAME
               valueFrom:
                 fieldRef: { fieldPath: metadata.name }

@@ -1,0 +1,50 @@
+// The settings that an image takes from its own server.properties, where they differ from
+// Kafka's defaults.
+//
+// Source: config/server.properties and docker/server.properties of Apache Kafka.
+
+import type { Variables } from "./variables.ts";
+
+const SOURCE = "the image's server.properties";
+
+const SINGLE_REPLICA = [
+  "offsets.topic.replication.factor",
+  "transaction.state.log.replication.factor",
+  "transaction.state.log.min.isr",
+];
+const SINGLE_REPLICA_KRAFT = [
+  "share.coordinator.state.topic.replication.factor",
+  "share.coordinator.state.topic.min.isr",
+];
+
+const APACHE_NODE = {
+  "process.roles": "broker,controller",
+  "node.id": "1",
+  "controller.quorum.voters": "1@localhost:9093",
+  "controller.listener.names": "CONTROLLER",
+  "listeners": "PLAINTEXT://:9092,CONTROLLER://:9093",
+  "advertised.listeners": "PLAINTEXT://localhost:9092",
+};
+
+/** Bitnami's, wurstmeister's and Debezium's images edit Kafka's sample file. */
+export function deriveSampleFile(variables: Variables, isKraft: boolean): void {
+  for (
+    const key of [...SINGLE_REPLICA, ...isKraft ? SINGLE_REPLICA_KRAFT : []]
+  ) {
+    variables.derive(SOURCE, key, "1");
+  }
+}
+
+/** Whether apache/kafka has run on this volume without variables, as a single KRaft node. */
+export function hasApacheDefaultData({ files }: Variables): boolean {
+  return ["/tmp/kraft-combined-logs", "/tmp/kafka-logs"]
+    .some((directory) => files.exists(`${directory}/__cluster_metadata-0`));
+}
+
+/** What apache/kafka runs with if it has no variables and no file. */
+export function deriveApacheDefaults(variables: Variables): void {
+  for (const [key, text] of Object.entries(APACHE_NODE)) {
+    variables.derive(SOURCE, key, text);
+  }
+  deriveSampleFile(variables, true);
+}

@@ -1,0 +1,181 @@
+// Works out which Kafka image a container's variables were written for, and removes those
+// that this image does not read. Each image ignores the others' variables, so a compose
+// file may carry leftovers for years.
+//
+// Source: the start scripts of the images; `KafkaDockerWrapper` of Apache Kafka.
+
+import { brokerKeyEffect } from "../broker/broker_checks.ts";
+import { settingsOfVariables } from "../broker/broker_variables.ts";
+import {
+  BITNAMI_ALIASES,
+  FORMER_NAMES,
+  hasBitnamiFile,
+  isBitnamiVariable,
+} from "./bitnami.ts";
+import { isDebezium, overwrittenByDebezium } from "./debezium.ts";
+import { variableError, type Variables } from "./variables.ts";
+
+/** The variable that states the image. */
+export const REPLACES = "KQ_REPLACES";
+
+/** The values of `KQ_REPLACES`, each with its name in messages. */
+export const IMAGE_NAMES = {
+  apache: "apache/kafka",
+  confluent: "confluentinc/cp-kafka",
+  bitnami: "bitnami/kafka",
+  wurstmeister: "wurstmeister/kafka",
+  debezium: "debezium/kafka",
+  /** No image is replaced: every convention applies, and `KAFKA_CFG_*` wins. */
+  none: "kq",
+} as const;
+
+export type ImageName = keyof typeof IMAGE_NAMES;
+
+export interface ReplacedImage {
+  readonly name: ImageName;
+  /** Whether `KQ_REPLACES` names it. */
+  readonly isStated: boolean;
+}
+
+const OF_CONFLUENT = /^KAFKA_(CONFLUENT_|SSL_\w+_(FILENAME|CREDENTIALS)$)/;
+const OF_WURSTMEISTER =
+  /^(KAFKA_(CREATE_TOPICS|ADVERTISED_HOST_NAME)|(HOSTNAME|PORT)_VALUE|CUSTOM_INIT_SCRIPT)$/;
+
+/** No image knows these settings, so a variable for one of them is meant for kq. */
+const KQ_SETTINGS =
+  /^(audit\.|cluster\.id|controller\.fast\.|fault\.|http\.|jmx\.|kafka\.defaults\.|listener\.name\.(http|jmx)|log\.(format|level|trash|dir\.stall|dirs\.min)|metadata\.recovery\.|new\.replicas\.|otel\.|remote\.log\.(storage\.url|reader\.cache)|schema\.registry\.|security\.strict|unclean\.recovery\.)/;
+
+/** @throws {ConfigError} If `KQ_REPLACES` names no known image. */
+export function replacedImage(
+  variables: Variables,
+  hasFile: boolean,
+): ReplacedImage {
+  const stated = variables.get(REPLACES);
+  if (stated === undefined) {
+    return { name: detectImage(variables, hasFile), isStated: false };
+  }
+  if (Object.hasOwn(IMAGE_NAMES, stated)) {
+    return { name: stated as ImageName, isStated: true };
+  }
+  throw variableError(
+    REPLACES,
+    `expected one of ${Object.keys(IMAGE_NAMES).join(", ")}, got ${
+      JSON.stringify(stated)
+    }`,
+  );
+}
+
+function detectImage(variables: Variables, hasFile: boolean): ImageName {
+  // The chart of kq 0.1.0 mixes both prefixes and does not set KQ_REPLACES.
+  if (variables.get("KAFKA_CFG_LOG_DIRS") === "/data/kq") return "none";
+  if (hasFile && hasBitnamiFile(variables)) return "bitnami";
+  const other = imageWithoutPrefix(variables, hasFile);
+  const names = variables.rest.map(([name]) => name);
+  const bitnamiCount = names.filter(isBitnamiVariable).length;
+  if (bitnamiCount === 0) return other;
+  // An image is a candidate if it starts a node with these variables.
+  const hasRoles = variables.setting("PROCESS_ROLES") !== undefined;
+  const startsAsBitnami = Boolean(
+    hasRoles
+      ? variables.get("KAFKA_CFG_CONTROLLER_LISTENER_NAMES")
+      : variables.setting("ZOOKEEPER_CONNECT"),
+  );
+  const startsAsOther = other === "debezium" || Boolean(
+    variables.get(
+      hasRoles ? "KAFKA_CONTROLLER_LISTENER_NAMES" : "KAFKA_ZOOKEEPER_CONNECT",
+    ),
+  );
+  if (startsAsBitnami !== startsAsOther) {
+    return startsAsBitnami ? "bitnami" : other;
+  }
+  // Both or neither: the image that leaves fewer variables unread.
+  const plainCount =
+    names.filter((name) =>
+      isUnreadByBitnami(name) && isKafkaSetting(name) || OF_CONFLUENT.test(name)
+    ).length;
+  if (bitnamiCount >= plainCount) return "bitnami";
+  return other === "none" ? "apache" : other;
+}
+
+/** The best match among the images that read `KAFKA_*` without `CFG_`. */
+function imageWithoutPrefix(variables: Variables, hasFile: boolean): ImageName {
+  const has = (pattern: RegExp) =>
+    variables.rest.some(([name]) => pattern.test(name));
+  if (variables.get("KAFKA_PROCESS_ROLES")) {
+    return has(/^KAFKA_CONFLUENT_/) ? "confluent" : "apache";
+  }
+  if (variables.get("KAFKA_ZOOKEEPER_CONNECT")) {
+    // wurstmeister/kafka does not start with advertised listeners alone.
+    const needsListeners = variables.get("KAFKA_ADVERTISED_LISTENERS") &&
+      !variables.get("KAFKA_LISTENERS") &&
+      !variables.get("KAFKA_ADVERTISED_HOST_NAME");
+    return has(OF_WURSTMEISTER) && !has(OF_CONFLUENT) && !needsListeners
+      ? "wurstmeister"
+      : "confluent";
+  }
+  if (hasFile) {
+    const isMounted = variables.files
+      .exists("/mnt/shared/config/server.properties");
+    return isMounted ? "apache" : "none";
+  }
+  return isDebezium(variables) ? "debezium" : "none";
+}
+
+/** Moves the variables for settings that the image does not read to `variables.ignored`. */
+export function ignoreUnreadVariables(
+  variables: Variables,
+  image: ImageName,
+  hasFile: boolean,
+): void {
+  if (image === "none") return;
+  const readsNothing = image === "bitnami" && hasFile &&
+    hasBitnamiFile(variables);
+  const overwritten = image === "debezium"
+    ? overwrittenByDebezium(variables)
+    : [];
+  for (const [name] of variables.rest) {
+    const isUnread = readsNothing || overwritten.includes(name) ||
+      (image === "bitnami"
+        ? isUnreadByBitnami(name)
+        : name.startsWith("KAFKA_CFG_"));
+    if ((isUnread || isMisspelledFor(image, name)) && isKafkaSetting(name)) {
+      variables.ignore(name);
+    }
+  }
+  if (image !== "bitnami") return;
+  // In Bitnami's image the plain name wins over a former name, and both over KAFKA_CFG_*.
+  for (const suffix of BITNAMI_ALIASES) {
+    const prefixed = `KAFKA_CFG_${suffix}`;
+    const former = Object.keys(FORMER_NAMES)
+      .filter((name) => FORMER_NAMES[name] === prefixed);
+    const given = [`KAFKA_${suffix}`, ...former, prefixed]
+      .filter((name) => variables.has(name));
+    for (const name of given.slice(readsNothing ? 0 : 1)) {
+      variables.ignore(name, prefixed);
+    }
+  }
+}
+
+function isUnreadByBitnami(name: string): boolean {
+  return /^KAFKA_(?!CFG_)/.test(name) &&
+    !BITNAMI_ALIASES.includes(name.slice("KAFKA_".length));
+}
+
+/** The images differ in how a variable spells `_` and `-` of a listener's setting. */
+function isMisspelledFor(image: ImageName, name: string): boolean {
+  const isSingleUnderscore =
+    /_LISTENER_NAME_SASL_(SSL|PLAINTEXT)_/.test(name) &&
+    /^listener\.name\.sasl_/.test(keyOf(name));
+  if (image === "apache" || image === "confluent") return isSingleUnderscore;
+  return name.includes("__") || image !== "bitnami" && isSingleUnderscore;
+}
+
+function isKafkaSetting(name: string): boolean {
+  const key = keyOf(name);
+  return key.startsWith("config.providers") ||
+    brokerKeyEffect(key) !== "unknown" && !KQ_SETTINGS.test(key);
+}
+
+function keyOf(name: string): string {
+  return settingsOfVariables([[name, ""]])[0]?.key ?? "";
+}
