@@ -375,6 +375,11 @@ export const commands: CommandTable = [
     load: () => import("./cluster/restart_order.ts"),
   },
   {
+    name: "cluster verify",
+    summary: "Compare the replicas, and rebuild corrupt ones",
+    load: () => import("./cluster/verify.ts"),
+  },
+  {
     name: "cluster recover",
     summary: "Rebuild lost coordinator metadata from the brokers",
     load: () => import("./cluster/recover.ts"),

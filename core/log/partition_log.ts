@@ -69,9 +69,17 @@ import { RemotePart } from "./remote/remote_part.ts";
 import type { SegmentList } from "./segment/segment_list.ts";
 import { NO_TIMESTAMP } from "./index/time_index.ts";
 import type { DirectoryWriter } from "./writer/directory_writer.ts";
+import type { FreeSpace } from "./directories/free_space.ts";
+import {
+  type ChecksumRange,
+  type LogChecksums,
+  readChecksums,
+} from "./batch_checksums.ts";
 import { stalledError } from "./directories/log_directory_state.ts";
 
 const CLOCK_LEAD_MAX_MS = 60_000;
+/** For the index, for the batches, and once more if the segment has changed. */
+const COLD_READS_MAX = 3;
 
 /** The log of one partition. */
 export class PartitionLog {
@@ -155,6 +163,11 @@ export class PartitionLog {
    */
   get written(): Promise<void> | null {
     return this.#storage.unwritten.written;
+  }
+
+  /** The free space of the log directory, if it is tracked. */
+  get room(): FreeSpace | null {
+    return this.#environment.room ?? null;
   }
 
   /** The queue of the log directory's disk calls, if it has one. */
@@ -475,6 +488,20 @@ export class PartitionLog {
       const { done, value: loaded } = this.#onDisk(() => steps.next());
       if (done) return;
       if (loaded) await loaded;
+    }
+  }
+
+  /**
+   * The checksums of a range's first batches, to compare with another replica.
+   *
+   * @throws {KafkaError} KAFKA_STORAGE_ERROR, NOT_LEADER_OR_FOLLOWER.
+   */
+  async checksums(range: ChecksumRange): Promise<LogChecksums> {
+    for (let mayWait = COLD_READS_MAX;; mayWait--) {
+      this.#assertUsable();
+      const read = this.#onDisk(() => readChecksums(this, range, mayWait > 0));
+      if (!("loaded" in read)) return read;
+      await read.loaded;
     }
   }
 

@@ -333,6 +333,23 @@ export const newerRequests: readonly AccessRequest[] = [
   request("DescribeReplicaLogs", 0, {
     partitions: each((topic) => ({ topic, partitionIndex: 0 })),
   }),
+  ...each((topic) =>
+    request("ReadBatchChecksums", 0, {
+      topic,
+      partitionIndex: 0,
+      startOffset: 0,
+      endOffset: 0,
+      verifiesRecords: false,
+    })
+  ),
+  request("ReportBadReplica", 0, {
+    topic: "missing",
+    partitionIndex: 0,
+    currentLeaderEpoch: 0,
+    offset: 0,
+    kind: "corrupt",
+    goodReplicas: [],
+  }),
   request("DescribeQuorum", 2, {
     topics: [{
       topicName: "__cluster_metadata",

@@ -26,6 +26,7 @@ import type { MetadataQuorum } from "../common/metadata_quorum.ts";
 import type { Monitoring } from "../common/monitoring.ts";
 import type { Partition } from "../../replication/replicas/partition.ts";
 import type { Partitions } from "../../replication/replicas/partitions.ts";
+import type { PeerHeartbeats } from "../../replication/replicas/peer_heartbeats.ts";
 import type { PeerBrokers } from "../../replication/replicas/peer_brokers.ts";
 import type { ProducerIds } from "../transactions/producer_ids.ts";
 import type { Purgatory } from "../../replication/replicas/purgatory.ts";
@@ -45,12 +46,14 @@ import type { MbeanRow } from "../../platform/monitor/mbean.ts";
 
 export type { Logger };
 
-/** What the controller has a broker do with its replicas. */
+/** What a broker can be asked to do with one of its replicas. */
 export interface ReplicaOrders {
   /** Deletes one, and its log. */
   delete(partition: Partition): void;
   /** Stops replicating it until its next metadata update. */
   pause(partition: Partition): void;
+  /** Takes it out of the ISR, sets its log aside, and replicates it again from the leader. */
+  rebuild(partition: Partition): void;
 }
 
 /** Serves an HTTP request; returns `null` if its path belongs to another feature. */
@@ -102,6 +105,8 @@ export interface Broker {
   readonly fetchSessions: FetchSessions;
   /** The followers that fetch from this broker. */
   readonly followerReads: FollowerReads;
+  /** Which brokers reach each other. */
+  readonly heartbeats: PeerHeartbeats;
   readonly replicas: ReplicaOrders;
   readonly autoCreation: AutoCreation;
   readonly producerIds: ProducerIds;

@@ -10,15 +10,20 @@ import {
   topicNameProblem,
 } from "../../replication/metadata/topic_name.ts";
 import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
+import type { LogDirs } from "../../log/directories/log_dirs.ts";
 import type { TopicMaker } from "./internal_topic.ts";
+
+interface AutoCreator extends TopicMaker {
+  readonly logDirs: Pick<LogDirs, "ignoresCase">;
+}
 
 /** Creates missing topics for one broker. */
 export class AutoCreation {
-  readonly #broker: TopicMaker;
+  readonly #broker: AutoCreator;
   /** Names that are being created now: clients ask many times meanwhile. */
   readonly #creating = new Set<string>();
 
-  constructor(broker: TopicMaker) {
+  constructor(broker: AutoCreator) {
     this.#broker = broker;
   }
 
@@ -32,7 +37,7 @@ export class AutoCreation {
     if (topicNameProblem(name) !== null) {
       return ErrorCode.INVALID_TOPIC_EXCEPTION;
     }
-    const { config, cluster } = this.#broker;
+    const { config, cluster, logDirs } = this.#broker;
     const isOn = config["auto.create.topics.enable"];
     if (!mayCreate || !isOn || isInternalTopic(name)) {
       return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
@@ -40,7 +45,8 @@ export class AutoCreation {
     if (cluster.image.brokers.size < config["default.replication.factor"]) {
       return ErrorCode.INVALID_REPLICATION_FACTOR;
     }
-    if (collidingNames(name, cluster.image.topics.keys()).length > 0) {
+    const names = [...cluster.image.topics.keys(), ...this.#creating];
+    if (collidingNames(name, names, logDirs.ignoresCase).length > 0) {
       return ErrorCode.INVALID_TOPIC_EXCEPTION;
     }
     if (!this.#creating.has(name)) {

@@ -9,6 +9,7 @@ import {
 } from "./console/feature.ts";
 import { faultsFeature, type FaultsOptions } from "./faults/feature.ts";
 import { mirrorTopicsFeature } from "./mirror_topics/feature.ts";
+import { replicaChecksFeature } from "./replica_checks/feature.ts";
 import { tieredFeature, type TieredOptions } from "./tiered/feature.ts";
 import { trashFeature } from "./trash/feature.ts";
 import { validationFeature } from "./validation/feature.ts";
@@ -23,6 +24,7 @@ export function builtInFeatures(options: FeatureOptions = {}): BrokerFeature[] {
     mirrorTopicsFeature,
     validationFeature,
     tieredFeature(options),
+    replicaChecksFeature,
     consoleFeature(options),
     faultsFeature(options),
   ];

@@ -156,8 +156,9 @@ function checkName(
   { broker }: RequestContext,
   taken: Set<string>,
 ): void {
-  checkNewTopicName(name, broker.cluster.image);
-  const collisions = collidingNames(name, taken);
+  const { ignoresCase } = broker.logDirs;
+  checkNewTopicName(name, broker.cluster.image, ignoresCase);
+  const collisions = collidingNames(name, taken, ignoresCase);
   if (collisions.length > 0) {
     throw new KafkaError(
       "INVALID_TOPIC_EXCEPTION",

@@ -105,6 +105,7 @@ export class BrokerServices {
       config,
       security: links,
       metrics: metrics.replication,
+      isDiskFull: () => logDirs.isAnyFull,
       onSilent: (brokerId) => this.peers.disconnect(brokerId),
       logger: loggerOf("replication"),
     });
@@ -231,11 +232,18 @@ export class BrokerServices {
       purgatory,
       workers: newRecordWorkers(host, config, logger),
       followerReads,
+      heartbeats: replication.heartbeats,
       producerIds,
       delegationTokens,
       replicas: {
         delete: (partition: Partition) => follower.deleteReplica(partition),
         pause: (partition: Partition) => replication.pause(partition),
+        rebuild: ({ log }: Partition) => {
+          if (log === null) return;
+          logDirs.withhold(log);
+          this.refresh();
+          cluster.replicasLost();
+        },
       },
       groups,
       shares,

@@ -119,6 +119,8 @@ export async function joinCluster(
       recovered?.isOffline(topic, index) === true ||
       instance.serving?.broker.partitions.find(topic, index)
           ?.isSteppingAside === true,
+    cannotReach: (fromId, toId) =>
+      instance.serving?.broker.heartbeats.cannotReach(fromId, toId) === true,
     endedEpoch: () =>
       endedRegistration(
         host.disk,

@@ -16,6 +16,7 @@ import {
   type TopicImage,
   topicsDelta,
 } from "../../replication/metadata/cluster_image.ts";
+import { isElectable } from "../../replication/metadata/eligible_replicas.ts";
 import { hasStaleBrokerEpoch } from "../../replication/metadata/broker_epoch.ts";
 import type { Clock } from "../../platform/host/host.ts";
 import { JobTurn } from "../../platform/host/job_turns.ts";
@@ -31,6 +32,7 @@ import {
   Partition,
 } from "../../replication/replicas/partition.ts";
 import type { Partitions } from "../../replication/replicas/partitions.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { LogTurns } from "./log_turns.ts";
 import type { DeletedTopics } from "../deleted_topics/deleted_topics.ts";
 
@@ -465,7 +467,9 @@ export class MetadataPublisher {
       return logDirs.restore(retired, wanted);
     } catch (error) {
       logger(
-        `No log for ${topic.name}-${image.index}: ${stackOf(error)}`,
+        `No log for ${topic.name}-${image.index}: ${
+          error instanceof KafkaError ? error.message : stackOf(error)
+        }`,
         ERROR,
       );
       this.#retryLater();
@@ -473,13 +477,16 @@ export class MetadataPublisher {
     }
   }
 
-  /** Makes room for a whole copy, once another broker leads and this one is not in sync. */
+  /** Sets a withheld log aside, once another broker leads and this one cannot be elected. */
   #replaceCorrupt({ name }: TopicImage, image: PartitionImage): void {
-    const { cluster: { brokerId }, logDirs, logger } = this.#options;
+    const { cluster, logDirs, logger } = this.#options;
+    const { brokerId } = cluster;
     const damaged = logDirs.withheld(name, image.index);
     const isFollower = image.leader >= 0 && image.leader !== brokerId &&
       !image.isr.includes(brokerId);
     if (damaged === undefined || !isFollower) return;
+    const self = cluster.image.brokers.get(brokerId);
+    if (self !== undefined && isElectable(image, self)) return;
     try {
       const path = logDirs.setAside(damaged);
       logger(
@@ -487,6 +494,8 @@ export class MetadataPublisher {
           `corrupt log is kept in "${path}": remove it when it is no longer ` +
           "needed",
       );
+      // Otherwise the controller would keep the new replica out of the ISR.
+      cluster.replicasLost();
     } catch (error) {
       logger(`Cannot rename ${damaged.name}: ${stackOf(error)}`);
     }

@@ -23,6 +23,7 @@ import { networkRows } from "./network_mbeans.ts";
 import { quotaRows } from "./quota_mbeans.ts";
 import { replicaRows } from "./replica_mbeans.ts";
 import { requestRows } from "./request_mbeans.ts";
+import { availabilityRows } from "./availability_mbeans.ts";
 import { dataLossRows } from "./data_loss_mbeans.ts";
 
 /** Kafka's numbers. */
@@ -41,6 +42,7 @@ function allRows(broker: Broker): MbeanRow[] {
   return [
     ...replicaRows(broker),
     ...dataLossRows(broker),
+    ...availabilityRows(broker),
     ...requestRows(broker),
     ...networkRows(broker),
     ...logRows(broker),

@@ -1,7 +1,7 @@
 // Tracks a log directory's free space and whether it is enough to accept records from
 // clients. When those are rejected, there must still be space for the broker's own
 // writes: offset commits, checkpoints, compaction, and the operations that eventually
-// free space.
+// free space. Replication may use the first half of that reserve, and never the second.
 //
 // The file system is queried once a second, and also whenever half of the space above
 // the limit has been appended. An append itself only increments a counter.
@@ -20,6 +20,8 @@ const TIGHT_MAX_BYTES = 10_240 * MIB;
 const MARGIN = 1 / 8;
 /** Less than this between two looks would be looking all the time. */
 const LOOK_MIN_BYTES = MIB;
+/** With less room than this, even small batches soon do not fit. */
+const EXHAUSTED_BYTES = 4096;
 /** About a minute. */
 const CAUTIOUS_LOOKS = 60;
 /** Batches that were in flight behind a rejected one arrive within this time. */
@@ -41,6 +43,8 @@ export class FreeSpace {
   #rejection: string | null = null;
   #appendedBytes = 0;
   #isTight = false;
+  /** Free bytes above half of the limit, at the last look. */
+  #replicaBytes = Infinity;
   #cautiousLooks = 0;
   #rejectedMs = -Infinity;
   /** Appended bytes after which to look again. */
@@ -53,6 +57,16 @@ export class FreeSpace {
   /** Whether clients' records are rejected. */
   get isLow(): boolean {
     return this.#rejection !== null;
+  }
+
+  /** Whether half of the reserved space is used up. */
+  get isExhausted(): boolean {
+    return this.#replicaBytes < EXHAUSTED_BYTES;
+  }
+
+  /** Whether a follower may append this much. */
+  hasRoomToReplicate(sizeBytes: number): boolean {
+    return this.#appendedBytes + sizeBytes <= this.#replicaBytes;
   }
 
   /** Whether the disk is close enough to the limit that the trash has to give way. */
@@ -109,9 +123,12 @@ export class FreeSpace {
     this.#isTight = freeBytes <
       2 * limitBytes + Math.min(TIGHT_MAX_BYTES, totalBytes * DEFAULT_SHARE);
     this.#lookAfterBytes = Math.max(
-      LOOK_MIN_BYTES,
+      Math.min(LOOK_MIN_BYTES, limitBytes / 4 || Infinity),
       (freeBytes - limitBytes) / 2,
     );
+    this.#replicaBytes = limitBytes === 0
+      ? Infinity
+      : freeBytes - limitBytes / 2;
     const wasLow = this.isLow;
     if (freeBytes < (wasLow ? limitBytes * (1 + MARGIN) : limitBytes)) {
       this.#rejection =

@@ -75,6 +75,7 @@ import {
 } from "./retired_logs.ts";
 import { SharedSync } from "../shared_sync.ts";
 import { TimeSlices } from "../time_slices.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { Logger } from "../../platform/base/logger.ts";
 import type { DirectoryWriter } from "../writer/directory_writer.ts";
 import { writerOf } from "../writer/queued_disk.ts";
@@ -139,6 +140,7 @@ export class LogDirectory {
   #wasKilled = false;
   #wasUnused = false;
   #previousBrokerEpoch: number | null = null;
+  #ignoresCase = false;
 
   constructor(options: LogDirectoryOptions) {
     this.#options = options;
@@ -179,6 +181,11 @@ export class LogDirectory {
     return this.#wasUnused;
   }
 
+  /** Whether names that differ only in case are the same file here. */
+  get ignoresCase(): boolean {
+    return this.#ignoresCase;
+  }
+
   /** The broker epoch of the previous run, if it shut down cleanly; otherwise `null`. */
   get previousBrokerEpoch(): number | null {
     return this.#previousBrokerEpoch;
@@ -200,6 +207,8 @@ export class LogDirectory {
       const found = readMetaProperties(disk, this.path);
       if (found !== null) checkMetaProperties(this.path, found, identity);
       this.#wasUnused = found === null;
+      this.#ignoresCase =
+        disk.stat(`${this.path}/${LOCK_FILE.toUpperCase()}`) !== null;
       const marker = readCleanShutdown(disk, this.path);
       this.#wasClean = marker !== null;
       this.#previousBrokerEpoch = marker?.brokerEpoch ?? null;
@@ -232,6 +241,7 @@ export class LogDirectory {
   /** Makes the log of a new partition. @throws {KafkaError} KAFKA_STORAGE_ERROR. */
   create(options: NewLog): PartitionLog {
     const name = partitionName(options.topic, options.partition);
+    this.#checkUnused(name);
     const log = this.state.guard(() =>
       createLog(
         this.#environment(),
@@ -246,7 +256,28 @@ export class LogDirectory {
 
   /** Makes the log that another directory's is moved into. @throws {KafkaError} KAFKA_STORAGE_ERROR. */
   createFuture(options: NewLog): PartitionLog {
+    this.#checkUnused(partitionName(options.topic, options.partition));
     return this.state.guard(() => this.futures.create(options));
+  }
+
+  /** A new log never reuses a folder. @throws {KafkaError} KAFKA_STORAGE_ERROR. */
+  #checkUnused(name: string): void {
+    const { disk } = this.#options.host;
+    const path = `${this.path}/${name}`;
+    const isUsed = this.state.guard(() =>
+      disk.stat(path)?.isDirectory === true && disk.list(path).length > 0
+    );
+    if (!isUsed) return;
+    const other = this.logs.keys().find((each) =>
+      each.toLowerCase() === name.toLowerCase()
+    );
+    throw new KafkaError(
+      "KAFKA_STORAGE_ERROR",
+      `Cannot create the log of ${name}: the folder "${path}" exists already; ` +
+        (other === undefined
+          ? "move it out of the log directory, or restart the broker to load it."
+          : `it holds ${other}, because this file system ignores case. Use another topic name.`),
+    );
   }
 
   /**
@@ -376,6 +407,7 @@ export class LogDirectory {
     const { host: { disk }, report } = this.#options;
     const name = partitionName(wanted.topic, wanted.partition);
     const path = `${this.path}/${name}`;
+    this.#checkUnused(name);
     this.#closeRetired(retired);
     const log = this.state.guardWhole(() => {
       this.#removeIfThere(`${retired.place.path}/${RENEWED_LOG}`);

@@ -1,6 +1,7 @@
 // All log directories of a broker, and the logs in them: looked up by topic and
 // partition, created, deleted, checkpointed in the background, and closed.
 
+import type { Logger } from "../../platform/base/logger.ts";
 import { ConfigError } from "../../platform/config/config_error.ts";
 import { dataDirectories } from "../../platform/config/broker/broker_checks.ts";
 import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
@@ -43,7 +44,7 @@ export interface LogDirsOptions {
   readonly topicId?: (topic: string) => string | undefined;
   readonly onLoading?: LogDirectoryOptions["onLoading"];
   /** Called with what recovery found and did, in one line each. */
-  readonly report?: (text: string) => void;
+  readonly report?: Logger;
   /** Called when a log has taken the place of another, in another directory. */
   readonly onLogMoved?: (log: PartitionLog) => void;
   /** Called once for each directory that fails. */
@@ -174,6 +175,18 @@ export class LogDirs {
   /** Whether all directories were closed cleanly before this start. */
   get wasClean(): boolean {
     return this.#directories.every((directory) => directory.wasClean);
+  }
+
+  /** Whether some directory is at `log.dirs.min.free.bytes`. */
+  get isAnyFull(): boolean {
+    return this.#directories.some(({ state, room }) =>
+      state.isOnline && room.isLow
+    );
+  }
+
+  /** Whether the file system of some directory ignores case, as macOS does by default. */
+  get ignoresCase(): boolean {
+    return this.#directories.some((directory) => directory.ignoresCase);
   }
 
   log(topic: string, partition: number): PartitionLog | undefined {

@@ -61,6 +61,8 @@ export const apiPurposes: { readonly [name in ApiName]?: string } = {
   CompactPartitions: "compact partitions on demand",
   DescribeCompaction: "describe the state of compaction",
   DescribeReplicaLogs: "describe the logs of its replicas",
+  ReadBatchChecksums: "compare replicas",
+  ReportBadReplica: "rebuild a replica",
   ListDeletedTopics: "list deleted topics",
   UndeleteTopic: "undelete topics",
   PurgeDeletedTopics: "purge deleted topics",

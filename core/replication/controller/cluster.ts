@@ -85,6 +85,8 @@ export interface ClusterOptions {
    * if omitted.
    */
   readonly isReplicaLost?: (topic: string, index: number) => boolean;
+  /** Whether one broker has reported that it cannot reach another; never if omitted. */
+  readonly cannotReach?: (fromId: number, toId: number) => boolean;
   /** What to report when registering. Without it, this broker's partitions have no ELR. */
   readonly storage?: {
     /** Called after `beforeJoining`. */

@@ -126,6 +126,7 @@ class ClusterMember implements ClusterMembership {
       image: () => this.#follower.stored,
       uncleanElectionDefault: options.uncleanElectionDefault ?? (() => false),
       isReplicaLost: options.isReplicaLost ?? (() => false),
+      cannotReach: options.cannotReach ?? (() => false),
       balance: options.balance ?? (() => NO_BALANCE),
       onEnded: (topicIds) => this.#topicsEnded(topicIds),
       links: this.#controlLinks(ids.brokerId),

@@ -62,7 +62,8 @@ import {
 } from "../metadata/znode_layout.ts";
 import { assert } from "../../platform/base/assert.ts";
 import type { Logger } from "../../platform/base/logger.ts";
-import { effectiveMinIsr } from "../metadata/eligible_replicas.ts";
+import { effectiveMinIsr, isElectable } from "../metadata/eligible_replicas.ts";
+import { isLeaderUnreachable } from "./election/unreachable_leader.ts";
 import { assertNextState } from "./election/state_invariants.ts";
 import {
   type RecoveryOptions,
@@ -90,6 +91,8 @@ interface ControllerOptions {
   readonly uncleanElectionDefault: () => boolean;
   /** Whether this broker has lost its replica of a partition with a log directory. */
   readonly isReplicaLost: (topic: string, index: number) => boolean;
+  /** See `ClusterOptions`. */
+  readonly cannotReach: (fromId: number, toId: number) => boolean;
   readonly balance: () => BalanceSettings;
   /** Called with topics whose deletion waits for a broker: they are no longer in use. */
   readonly onEnded: (topicIds: readonly string[]) => void;
@@ -427,6 +430,10 @@ export class Controller {
       };
       const clean = decideChanges(image, {
         ...rules,
+        lostBy: (topic, index) => [
+          ...rules.lostBy(topic, index),
+          ...this.#unreachableLeader(image, topic, index),
+        ],
         topics,
         isLeftAlone,
         leaving,
@@ -487,6 +494,31 @@ export class Controller {
     const { isReplicaLost, brokerId, links } = this.#options;
     const others = links?.lostBy(topics.get(topic)!, index) ?? [];
     return isReplicaLost(topic, index) ? [...others, brokerId] : others;
+  }
+
+  /** The partition's leader, if its followers cannot reach it. */
+  #unreachableLeader(
+    image: ClusterImage,
+    name: string,
+    index: number,
+  ): number[] {
+    const { cannotReach } = this.#options;
+    const topic = image.topics.get(name)!;
+    const partition = topic.partitions[index];
+    const { leader, replicas } = partition;
+    if (!replicas.some((id) => cannotReach(id, leader))) return [];
+    const minIsr = effectiveMinIsr(image, topic, partition) ?? 1;
+    const isLive = (id: number) => image.brokers.has(id);
+    const mayLead = (id: number) =>
+      isElectable(partition, image.brokers.get(id)!);
+    return isLeaderUnreachable(partition, {
+        minIsr,
+        isLive,
+        mayLead,
+        cannotReach,
+      })
+      ? [leader]
+      : [];
   }
 
   async #askThoseWithoutDirectories(): Promise<void> {

@@ -44,15 +44,24 @@ function mayCollide(name: string): boolean {
   return name.includes(".") || name.includes("_");
 }
 
-/** Names that differ from one only in `.` and `_`. */
+/**
+ * Names that differ from one only in `.` and `_`.
+ *
+ * @param ignoresCase Whether the file system does: names that differ only in case then collide too.
+ */
 export function collidingNames(
   name: string,
   existing: Iterable<string>,
+  ignoresCase = false,
 ): string[] {
-  if (!mayCollide(name)) return [];
+  if (!ignoresCase && !mayCollide(name)) return [];
+  const folded = name.toLowerCase();
   const colliding: string[] = [];
   for (const other of existing) {
-    if (other !== name && collides(name, other)) colliding.push(other);
+    const isSameFolder = ignoresCase && other.toLowerCase() === folded;
+    if (other !== name && (isSameFolder || collides(name, other))) {
+      colliding.push(other);
+    }
   }
   return colliding;
 }

@@ -40,8 +40,12 @@ export interface LeaderContext {
   /** `replica.lag.time.max.ms`. */
   readonly lagMaxMs: () => number;
   readonly isLive: (brokerId: number) => boolean;
-  /** Whether a registered broker has stopped responding to heartbeats. */
+  /** Whether a registered broker has stopped responding to heartbeats, or cannot reach this one. */
   readonly isSilent: (brokerId: number) => boolean;
+  /** Whether a broker has reported a full log directory. */
+  readonly isDiskFull: (brokerId: number) => boolean;
+  /** Whether this broker's disk has been full for so long that the others know it. */
+  readonly hasAnnouncedFullDisk: () => boolean;
   /** Whether this broker was just paused for so long that it may have been replaced. */
   readonly wasPaused: () => boolean;
   /** The time on another broker's clock; `null` if it is not known. */
@@ -115,6 +119,7 @@ export class Partition {
   readonly #waitingAcks = new Set<(error: unknown) => void>();
   /** The leader epoch in which this replica's disk last stalled; -1 if it never has. */
   #stalledEpoch = -1;
+  #isCompared = false;
   #isHandingOver = false;
   #isWakingReaders = false;
   readonly #leaderWallMs = () =>
@@ -177,6 +182,11 @@ export class Partition {
     const isNews = state.leaderEpoch !== before.leaderEpoch ||
       state.leaderId !== before.leaderId || log !== this.#log;
     this.#leadership = state;
+    // Two members of an ISR have one history, because the later one was compared when it joined.
+    this.#isCompared = this.isLeader ||
+      (this.#isCompared && log === this.#log &&
+        (!isNews || state.isr.includes(this.#brokerId))) ||
+      (log !== null && log.logStartOffset === log.logEndOffset);
     if (log !== this.#log || !this.isLeader) this.#leaderState = null;
     this.#log = log;
     if (log !== null) {
@@ -198,6 +208,16 @@ export class Partition {
     if (!isNews) return;
     this.#surroundings.tellFollowers(this, true);
     this.#wakeAll();
+  }
+
+  /** Whether this replica is known to have the same history as the leader's. */
+  get isCompared(): boolean {
+    return this.#isCompared;
+  }
+
+  /** A comparison with the current leader's log has found no difference. */
+  markCompared(): void {
+    this.#isCompared = true;
   }
 
   /** Records below were acknowledged to a producer, as far as this replica knows. */
@@ -487,7 +507,10 @@ export class Partition {
     );
   }
 
-  /** Proposes a follower that could not join when it last fetched: with nothing new, it does not say again where it is. */
+  /**
+   * Proposes a follower that could not join when it last fetched, and is still fetching.
+   * With nothing new to report, its requests do not name this partition.
+   */
   maybeExpandIsr(): void {
     if (
       this.#leaderState === null || this.#log === null || !this.#hasFollowers
@@ -495,8 +518,11 @@ export class Partition {
       return;
     }
     const { highWatermark } = this.#log;
+    const { isLive, isFollowing } = this.#surroundings;
     this.#proposeIsr(
-      this.#leaderState.proposeAnyExpand(highWatermark, this.#surroundings),
+      this.#leaderState.proposeAnyExpand(highWatermark, {
+        isLive: (id) => isLive(id) && isFollowing(this, id),
+      }),
     );
   }
 
@@ -516,10 +542,13 @@ export class Partition {
    * @throws {KafkaError} As `leaderLog`.
    */
   lowWatermark(): number {
+    const { isLive, isDiskFull } = this.#surroundings;
     return lowWatermark(
       this.leaderLog(-1).earliestOffset,
       this.#leaderState?.followers.values() ?? [],
-      this.#surroundings.isLive,
+      // A follower on a full disk deletes too, but sends no fetch that would show it.
+      (id) =>
+        isLive(id) && (!isDiskFull(id) || this.#leadership.isr.includes(id)),
     );
   }
 
@@ -652,10 +681,28 @@ export class Partition {
   }
 
   /**
-   * Whether this replica's disk has stalled, and another in-sync replica can do without
-   * it. The controller then treats the replica as offline.
+   * Whether this replica's disk is full, and another in-sync replica has space. Internal
+   * topics may use half of the reserved space first.
+   */
+  get isOutOfSpace(): boolean {
+    const room = this.#log?.room;
+    if (!room?.isLow) return false;
+    const { isLive, isDiskFull } = this.#surroundings;
+    return (room.isExhausted || !isInternalTopic(this.topic)) &&
+      this.#leadership.isr.some((id) =>
+        id !== this.#brokerId && isLive(id) && !isDiskFull(id)
+      );
+  }
+
+  /**
+   * Whether this replica's disk has stalled or is full, and another in-sync replica can do
+   * without it. The controller then treats the replica as offline.
    */
   get isSteppingAside(): boolean {
+    // Of disks that fill at the same time, the last one must know of the others, and stay.
+    if (this.isOutOfSpace && this.#surroundings.hasAnnouncedFullDisk()) {
+      return true;
+    }
     return this.#log?.writer?.isStalled === true &&
       this.#leadership.isr.some((id) =>
         id !== this.#brokerId && this.#surroundings.isLive(id)

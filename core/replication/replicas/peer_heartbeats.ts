@@ -1,5 +1,9 @@
 // Detects brokers that have gone silent (paused, unreachable, powered off) long before
-// their sessions expire. Also learns the time on the other brokers' clocks.
+// their sessions expire. A response also carries the time on the broker's clock, the
+// brokers that it cannot reach, and whether its disk is full.
+//
+// Only a response shows that a broker can be reached. Its own requests do not: its port
+// may be blocked while its outgoing connections work.
 //
 // A wrong guess costs a leader election and no committed record, because the successor
 // comes from the ISR. Three rules keep wrong guesses rare:
@@ -34,12 +38,15 @@ interface PeerHeartbeatsOptions {
   readonly timeoutMs: () => number;
   /** `controller.fast.failover.enable`. */
   readonly isEnabled: () => boolean;
-  /** When a broker last fetched as a follower, which also shows that it is alive. */
-  readonly fetchedMs: (brokerId: number) => number;
+  /** When a broker last responded to a fetch of this one. */
+  readonly respondedMs: (brokerId: number) => number;
+  /** Called when the brokers that another one cannot reach have changed. */
+  readonly onReport: () => void;
   readonly onSilent: (brokerId: number, brokerEpoch: number) => void;
   readonly onReturned: (brokerId: number) => void;
-  /** Called on every tick on which some broker is silent. */
-  readonly whileSilent: () => void;
+  /** Called on every tick on which `isCut` holds for some broker. */
+  readonly whileCut: () => void;
+  readonly onTick: () => void;
   readonly logger: Logger;
 }
 
@@ -51,6 +58,11 @@ interface Peer {
   isSilent: boolean;
   /** Its wall clock minus this broker's monotonic clock. */
   clockOffsetMs: number | null;
+  /** The brokers that it cannot reach, by its last response. */
+  silentBrokers: readonly number[];
+  /** Ticks since it first reported that it cannot reach this broker. */
+  blockedTicks: number;
+  isDiskFull: boolean;
   /** When it recently came back after being taken for silent. */
   falseAlarmsMs: number[];
 }
@@ -85,6 +97,9 @@ export class PeerHeartbeats {
         isInFlight: false,
         isSilent: false,
         clockOffsetMs: null,
+        silentBrokers: [],
+        blockedTicks: 0,
+        isDiskFull: false,
         falseAlarmsMs: [],
       });
     }
@@ -93,6 +108,32 @@ export class PeerHeartbeats {
 
   isSilent(brokerId: number): boolean {
     return this.#peers.get(brokerId)?.isSilent === true;
+  }
+
+  get silentBrokers(): number[] {
+    return [...this.#peers.keys()].filter((id) => this.isSilent(id));
+  }
+
+  /**
+   * Whether a broker is silent, or cannot reach this one. The second counts one timeout
+   * later, so that the controller can first replace a leader that nobody reaches.
+   */
+  isCut(brokerId: number): boolean {
+    const peer = this.#peers.get(brokerId);
+    return peer !== undefined &&
+      (peer.isSilent || peer.blockedTicks > TICKS_PER_TIMEOUT);
+  }
+
+  /** Whether one broker, which may be this one, has reported that it cannot reach another. */
+  cannotReach(fromId: number, toId: number): boolean {
+    if (fromId === this.#options.cluster.brokerId) return this.isSilent(toId);
+    const peer = this.#peers.get(fromId);
+    return peer !== undefined && !peer.isSilent &&
+      peer.silentBrokers.includes(toId);
+  }
+
+  isDiskFull(brokerId: number): boolean {
+    return this.#peers.get(brokerId)?.isDiskFull === true;
   }
 
   /** Whether this broker was just paused for so long that others may have replaced it. */
@@ -130,21 +171,24 @@ export class PeerHeartbeats {
   }
 
   #tick(): void {
-    const { clock, cluster, fetchedMs, isEnabled, whileSilent } = this.#options;
+    const { clock, cluster, respondedMs, isEnabled, whileCut, onTick } =
+      this.#options;
     const nowMs = clock.monotonicMs();
     if (this.#isLate(nowMs)) this.#pausedUntilMs = nowMs + CATCH_UP_MS;
     let heardCount = cluster.image.brokers.size;
     for (const [id, peer] of this.#peers) {
       if (!peer.isInFlight) void this.#send(id, peer);
       if (peer.missedTicks === null) continue;
-      if (fetchedMs(id) > this.#tickedMs) this.#heard(id, peer);
+      if (respondedMs(id) > this.#tickedMs) this.#heard(id, peer);
+      if (peer.silentBrokers.includes(cluster.brokerId)) peer.blockedTicks++;
       if (++peer.missedTicks > TICKS_PER_TIMEOUT / 2) heardCount--;
     }
     if (isEnabled() && 2 * heardCount >= cluster.image.brokers.size) {
       for (const [id, peer] of this.#peers) this.#judge(id, peer, nowMs);
     }
     this.#scheduleTick();
-    if (this.#peers.values().some(({ isSilent }) => isSilent)) whileSilent();
+    if (this.#peers.keys().some((id) => this.isCut(id))) whileCut();
+    onTick();
   }
 
   #judge(brokerId: number, peer: Peer, nowMs: number): void {
@@ -166,7 +210,7 @@ export class PeerHeartbeats {
   }
 
   async #send(brokerId: number, peer: Peer): Promise<void> {
-    const { clock, peers } = this.#options;
+    const { clock, cluster, peers, onReport, onReturned } = this.#options;
     peer.isInFlight = true;
     const response = await peers.ask(brokerId, PEER_HEARTBEAT, {})
       .catch(() => null);
@@ -177,7 +221,15 @@ export class PeerHeartbeats {
     if (response.timeMs >= 0) {
       peer.clockOffsetMs = response.timeMs - clock.monotonicMs();
     }
+    const wasCut = this.isCut(brokerId);
+    const isChanged =
+      response.silentBrokers.join() !== peer.silentBrokers.join();
+    peer.silentBrokers = response.silentBrokers;
+    peer.isDiskFull = response.isDiskFull;
+    if (!peer.silentBrokers.includes(cluster.brokerId)) peer.blockedTicks = 0;
+    if (wasCut && !this.isCut(brokerId)) onReturned(brokerId);
     this.#heard(brokerId, peer);
+    if (isChanged) onReport();
   }
 
   #heard(brokerId: number, peer: Peer): void {

@@ -17,6 +17,7 @@ import { PeerBrokers } from "./peer_brokers.ts";
 import { ReplicaFetcherManager } from "./follower/replica_fetcher_manager.ts";
 import { ReplicationThrottle } from "./throttle/replication_throttle.ts";
 import type { Logger } from "../../platform/base/logger.ts";
+import { FullDiskReporter } from "./full_disk.ts";
 import { PeerHeartbeats } from "./peer_heartbeats.ts";
 
 interface ReplicaManagerOptions {
@@ -28,6 +29,8 @@ interface ReplicaManagerOptions {
   /** What connections to other brokers begin with. */
   readonly security: LinkSecurity;
   readonly metrics: ReplicationMetrics;
+  /** Whether some log directory is at `log.dirs.min.free.bytes`. */
+  readonly isDiskFull: () => boolean;
   /** Called when another broker has stopped responding. */
   readonly onSilent: (brokerId: number) => void;
   readonly logger: Logger;
@@ -36,12 +39,13 @@ interface ReplicaManagerOptions {
 export class ReplicaManager {
   /** What the partitions that this broker leads are given. */
   readonly surroundings: LeaderContext;
+  readonly heartbeats: PeerHeartbeats;
   readonly #options: ReplicaManagerOptions;
+  readonly #lookups: PeerBrokers;
   readonly #controller: PeerBrokers;
   readonly #fetchers: ReplicaFetcherManager;
   readonly #reports: AlterPartitionManager;
   readonly #heartbeatPeers: PeerBrokers;
-  readonly #heartbeats: PeerHeartbeats;
   readonly #stopFollowing: () => void;
   #cancelLook: () => void = () => {};
   #isClosed = false;
@@ -56,8 +60,18 @@ export class ReplicaManager {
       security,
       timeoutMs: () => config()["controller.socket.timeout.ms"],
     });
+    this.#lookups = new PeerBrokers({ host, cluster, config, security });
+    const respondedMs = new Map<number, number>();
+    const fullDisk = new FullDiskReporter({
+      cluster,
+      partitions: options.partitions,
+      isFull: options.isDiskFull,
+    });
     this.#fetchers = new ReplicaFetcherManager({
       host,
+      lookups: this.#lookups,
+      onResponse: (leaderId) =>
+        respondedMs.set(leaderId, host.clock.monotonicMs()),
       config,
       brokerId: cluster.brokerId,
       brokerEpoch: () => cluster.brokerEpoch,
@@ -94,22 +108,27 @@ export class ReplicaManager {
       security,
       timeoutMs: () => 2 * timeoutMs(),
     });
-    const heartbeats = this.#heartbeats = new PeerHeartbeats({
+    const heartbeats = this.heartbeats = new PeerHeartbeats({
       clock: host.clock,
       cluster,
       peers: this.#heartbeatPeers,
       timeoutMs,
       isEnabled: () => config()["controller.fast.failover.enable"],
-      fetchedMs: (brokerId) => followerReads.heardMs(brokerId),
+      respondedMs: (brokerId) => respondedMs.get(brokerId) ?? -Infinity,
+      onReport: () => {
+        if (cluster.isController) cluster.replicasLost();
+      },
+      onTick: () => fullDisk.tick(),
       onSilent: (brokerId, epoch) => {
         cluster.brokerEnded(brokerId, epoch);
+        this.#lookups.disconnect(brokerId);
         options.onSilent(brokerId);
       },
       onReturned: (brokerId) => {
         cluster.brokerReturned(brokerId);
         for (const partition of options.partitions) partition.maybeExpandIsr();
       },
-      whileSilent: () => {
+      whileCut: () => {
         for (const partition of options.partitions) partition.maybeShrinkIsr();
       },
       logger,
@@ -118,8 +137,10 @@ export class ReplicaManager {
       monotonicMs: () => host.clock.monotonicMs(),
       lagMaxMs: () => config()["replica.lag.time.max.ms"],
       isLive: (brokerId) =>
-        cluster.image.brokers.has(brokerId) && !heartbeats.isSilent(brokerId),
-      isSilent: (brokerId) => heartbeats.isSilent(brokerId),
+        cluster.image.brokers.has(brokerId) && !heartbeats.isCut(brokerId),
+      isSilent: (brokerId) => heartbeats.isCut(brokerId),
+      isDiskFull: (brokerId) => heartbeats.isDiskFull(brokerId),
+      hasAnnouncedFullDisk: () => fullDisk.isAnnounced,
       wasPaused: () => heartbeats.wasPaused,
       wallMsOf: (brokerId) => heartbeats.wallMsOf(brokerId),
       isCutOff: () => cluster.isCutOff,
@@ -173,7 +194,8 @@ export class ReplicaManager {
     this.#stopFollowing();
     this.#fetchers.close();
     this.#reports.close();
-    this.#heartbeats.close();
+    this.heartbeats.close();
+    this.#lookups.close();
     this.#heartbeatPeers.close();
     this.#controller.close();
   }
@@ -185,7 +207,10 @@ export class ReplicaManager {
       config()["replica.lag.time.max.ms"] / 2,
       () => {
         if (this.#isClosed) return;
-        for (const partition of partitions) partition.maybeShrinkIsr();
+        for (const partition of partitions) {
+          partition.maybeShrinkIsr();
+          partition.maybeExpandIsr();
+        }
         this.#scheduleIsrCheck();
       },
     );

@@ -13,6 +13,8 @@ interface Truncation {
   readonly offset: number;
   /** Completes the log message. */
   readonly reason: string;
+  /** Whether the leader has other records under the same leader epoch: both may be acknowledged. */
+  readonly isEpochReused?: boolean;
   /** Checked again just before the records are dropped. */
   readonly isWanted: () => boolean;
 }
@@ -30,14 +32,21 @@ export class ReplicaTruncator {
   }
 
   /** Whether the records from an offset on may be the last copy of acknowledged ones. */
-  mustKeep(partition: Partition, log: PartitionLog, offset: number): boolean {
+  mustKeep(
+    partition: Partition,
+    log: PartitionLog,
+    { offset, isEpochReused = false }: Pick<
+      Truncation,
+      "offset" | "isEpochReused"
+    >,
+  ): boolean {
     // The leader of a mirror topic keeps what it truncates.
     if (offset >= log.logEndOffset || log.config["mirror.state"] === "copy") {
       return false;
     }
     // The high watermark is only a lower bound, and after a crash it is seconds old.
     const { recoveryEpoch = -1, elrElectionEpoch = -1 } = partition.leadership;
-    return offset < partition.acknowledgedEndOffset ||
+    return isEpochReused || offset < partition.acknowledgedEndOffset ||
       log.leaderEpochs.epochOf(offset) <
         Math.max(recoveryEpoch, elrElectionEpoch);
   }
@@ -46,16 +55,15 @@ export class ReplicaTruncator {
   async truncate(
     partition: Partition,
     log: PartitionLog,
-    { offset, reason, isWanted }: Truncation,
+    truncation: Truncation,
   ): Promise<void> {
+    const { offset, reason, isWanted, isEpochReused } = truncation;
     const { logEndOffset } = log;
-    const acknowledgedEnd = Math.min(
-      partition.acknowledgedEndOffset,
-      logEndOffset,
-    );
+    const knownEnd = Math.min(partition.acknowledgedEndOffset, logEndOffset);
+    const acknowledgedEnd = isEpochReused ? logEndOffset : knownEnd;
     const summary =
       `Truncated ${log.name} from offset ${logEndOffset} to ${offset}: ${reason}`;
-    const path = this.mustKeep(partition, log, offset)
+    const path = this.mustKeep(partition, log, truncation)
       ? await keepTruncated(this.#host, log, { offset, note: summary })
       : null;
     if (isWanted()) await log.truncate(offset, isWanted);
@@ -73,9 +81,9 @@ export class ReplicaTruncator {
         WARN,
       );
     }
-    const message = `${summary}. Offsets ${offset} to ${
-      acknowledgedEnd - 1
-    } were acknowledged. ${kept}`;
+    const message = `${summary}. Offsets ${offset} to ${acknowledgedEnd - 1} ${
+      acknowledgedEnd > knownEnd ? "may have been" : "were"
+    } acknowledged. ${kept}`;
     this.#logger(message, ERROR);
     this.#losses.add({
       topic: log.topic,

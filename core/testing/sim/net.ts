@@ -53,6 +53,8 @@ export class SimNet {
   #connections: SimConnection[] = [];
   /** Directions that let nothing through, as `from>to`. */
   readonly #blocked = new Set<string>();
+  /** Ports that a node cannot reach, as `from>to:port`. */
+  readonly #blockedPorts = new Set<string>();
   /** Directions in which no connection is accepted, as `from>to`. */
   readonly #refusedConnections = new Set<string>();
   /** Added to what passes a direction, in milliseconds, as `from>to`. */
@@ -95,6 +97,11 @@ export class SimNet {
     if (!isOneWay) this.#blocked.add(`${to}>${from}`);
   }
 
+  /** Drops the traffic of one node's connections to one port of another, as a firewall does. */
+  blockPort(from: string, to: string, port: number): void {
+    this.#blockedPorts.add(`${from}>${to}:${port}`);
+  }
+
   /**
    * Breaks connections that one node has made to another, and refuses new ones, as
    * something between them may do: it looks as if nobody listened there.
@@ -112,6 +119,7 @@ export class SimNet {
   /** Ends all partitions, refusals and slowness; what was held up goes on its way. */
   heal(): void {
     this.#blocked.clear();
+    this.#blockedPorts.clear();
     this.#refusedConnections.clear();
     this.#slowMs.clear();
     for (const end of this.#connections) end.outgoing.pump();
@@ -215,7 +223,8 @@ export class SimNet {
         if (isSettled || life.isOver) return;
         if (
           !this.#isUp(target) || this.#isBlocked(node, target) ||
-          this.#isBlocked(target, node)
+          this.#isBlocked(target, node) ||
+          this.#blockedPorts.has(`${node}>${target}:${address.port}`)
         ) {
           this.loop.schedule(CONNECT_RETRY_MS, knock);
           return;
@@ -252,6 +261,7 @@ export class SimNet {
     },
   ): SimConnection {
     const isLocal = node === target;
+    const route = `${node}>${target}:${address.port}`;
     const clientAddress = `${isLocal ? "127.0.0.1" : node}:${this.#nextPort++}`;
     const serverAddress = `${isLocal ? "127.0.0.1" : target}:${address.port}`;
     const client = new SimConnection({
@@ -260,7 +270,7 @@ export class SimNet {
       peer: serverAddress,
       local: clientAddress,
       life,
-      link: this.#link(node, target),
+      link: this.#link(node, target, route),
       isNodeUp: () => this.#isUp(node),
     });
     const server = new SimConnection({
@@ -268,7 +278,7 @@ export class SimNet {
       peer: clientAddress,
       local: serverAddress,
       life: listening.life,
-      link: this.#link(target, node),
+      link: this.#link(target, node, route),
       isNodeUp: () => this.#isUp(target),
     });
     SimConnection.join(client, server);
@@ -285,7 +295,7 @@ export class SimNet {
     return client;
   }
 
-  #link(from: string, to: string): SimLink {
+  #link(from: string, to: string, route: string): SimLink {
     return {
       loop: this.loop,
       random: this.#random,
@@ -293,7 +303,8 @@ export class SimNet {
       segmentMaxBytes: this.segmentMaxBytes,
       latencyMs: () =>
         this.#latency() + (this.#slowMs.get(`${from}>${to}`) ?? 0),
-      isBlocked: () => this.#isBlocked(from, to),
+      isBlocked: () =>
+        this.#isBlocked(from, to) || this.#blockedPorts.has(route),
       splitProbability: this.splitProbability,
     };
   }

@@ -10,6 +10,8 @@ export const DATA_HEALTH_MBEANS: readonly string[] = [
   "kq:type=DataLoss,*",
   "kq:type=Recovery",
   "kq:type=LogDirectory,*",
+  "kq:type=Availability",
+  "kq:type=BadReplica,*",
 ];
 
 interface DataHealth {
@@ -65,7 +67,25 @@ export function judgeDataHealth(brokers: readonly BrokerReport[]): DataHealth {
         );
       } else if (Number(attributes.Full)) {
         problems.push(
-          `broker ${id}: the disk of "${attributes.Path}" is nearly full, and producers get errors (free some space)`,
+          `broker ${id}: the disk of "${attributes.Path}" is nearly full, and takes no more records (free some space)`,
+        );
+      }
+    }
+    for (const { attributes } of called(mbeans, "Availability")) {
+      const { SilentBrokers: silent, StalledFollowers: stalled } = attributes;
+      if (silent) {
+        problems.push(
+          `broker ${id} cannot reach broker ${silent} (check the network and the firewall)`,
+        );
+      }
+      if (stalled) {
+        problems.push(
+          `broker ${id} gets no fetch from its in-sync follower ${stalled}: writes with acks=all wait`,
+        );
+      }
+      if (Number(attributes.UnloadedOffsetsPartitionCount)) {
+        problems.push(
+          `broker ${id} has not loaded ${attributes.UnloadedOffsetsPartitionCount} of its partitions of __consumer_offsets: offset commits fail (see the broker's log)`,
         );
       }
     }
@@ -87,7 +107,12 @@ export function judgeDataHealth(brokers: readonly BrokerReport[]): DataHealth {
           "(see the broker's log; kq cluster recover restores missing topics)",
       );
     }
-    for (const { attributes } of called(mbeans, "DataLoss")) {
+    for (
+      const { attributes } of [
+        ...called(mbeans, "DataLoss"),
+        ...called(mbeans, "BadReplica"),
+      ]
+    ) {
       dataProblems.push(`broker ${id}: ${attributes.Message}`);
     }
   }

@@ -16,6 +16,8 @@ export const peerHeartbeat = serve(
     handle: (_request, { broker }) => ({
       errorCode: ErrorCode.NONE,
       timeMs: Math.floor(broker.host.clock.wallMs()),
+      silentBrokers: broker.heartbeats.silentBrokers,
+      isDiskFull: broker.logDirs.isAnyFull,
     }),
     failure: topLevelFailure,
   },

@@ -12,6 +12,7 @@ import { brokerRowsAccess } from "./broker_config_access.ts";
 import { brokerRowsKraft } from "./broker_config_kraft.ts";
 import { brokerRowsEnsemble } from "./broker_config_ensemble.ts";
 import { brokerRowsGroups } from "./broker_config_groups.ts";
+import { brokerRowsRepair } from "./broker_config_repair.ts";
 import { brokerRowsTiered } from "./broker_config_tiered.ts";
 import { brokerRowsShare } from "./broker_config_share.ts";
 import { brokerRowsUnused } from "./broker_config_unused.ts";
@@ -1341,6 +1342,7 @@ export const brokerConfig = configTable({
   ...brokerRowsKraft,
   ...brokerRowsAccess,
   ...brokerRowsGroups,
+  ...brokerRowsRepair,
   ...brokerRowsTiered,
   ...brokerRowsShare,
   ...brokerRowsMonitor,

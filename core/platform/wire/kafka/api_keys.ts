@@ -627,6 +627,18 @@ export const apiRows = {
     versions: [0, 0],
     versions39: null,
   },
+  ReadBatchChecksums: {
+    key: 15025,
+    flexibleSince: 0,
+    versions: [0, 0],
+    versions39: null,
+  },
+  ReportBadReplica: {
+    key: 15026,
+    flexibleSince: 0,
+    versions: [0, 0],
+    versions39: null,
+  },
   InjectFault: {
     key: 15030,
     flexibleSince: 0,

@@ -396,6 +396,12 @@ import {
   peerHeartbeatResponse,
 } from "./messages/peer_heartbeat.ts";
 import {
+  readBatchChecksumsRequest,
+  readBatchChecksumsResponse,
+  reportBadReplicaRequest,
+  reportBadReplicaResponse,
+} from "./messages/replica_checks.ts";
+import {
   describeReplicaLogsRequest,
   describeReplicaLogsResponse,
 } from "./messages/describe_replica_logs.ts";
@@ -935,6 +941,16 @@ const messages: readonly {
     name: "ReconcileLogs",
     request: reconcileLogsRequest,
     response: reconcileLogsResponse,
+  },
+  {
+    name: "ReadBatchChecksums",
+    request: readBatchChecksumsRequest,
+    response: readBatchChecksumsResponse,
+  },
+  {
+    name: "ReportBadReplica",
+    request: reportBadReplicaRequest,
+    response: reportBadReplicaResponse,
   },
   {
     name: "InjectFault",

@@ -16,7 +16,11 @@ import { collidingNames, topicNameProblem } from "../../metadata/topic_name.ts";
 export type Assignments = readonly (readonly number[])[];
 
 /** @throws {KafkaError} INVALID_TOPIC_EXCEPTION, TOPIC_ALREADY_EXISTS. */
-export function checkNewTopicName(name: string, image: ClusterImage): void {
+export function checkNewTopicName(
+  name: string,
+  image: ClusterImage,
+  ignoresCase = false,
+): void {
   const problem = topicNameProblem(name);
   if (problem !== null) {
     throw new KafkaError("INVALID_TOPIC_EXCEPTION", problem);
@@ -34,11 +38,14 @@ export function checkNewTopicName(name: string, image: ClusterImage): void {
       `Topic '${name}' already exists.`,
     );
   }
-  const colliding = collidingNames(name, image.topics.keys());
+  const colliding = collidingNames(name, image.topics.keys(), ignoresCase);
   if (colliding.length > 0) {
     throw new KafkaError(
       "INVALID_TOPIC_EXCEPTION",
-      `Topic '${name}' collides with existing topics: ${colliding.join(", ")}`,
+      `Topic '${name}' collides with existing topics: ${colliding.join(", ")}` +
+        (collidingNames(name, colliding).length === 0
+          ? " (the file system of log.dirs ignores case)"
+          : ""),
     );
   }
 }

@@ -1,11 +1,13 @@
 // Replicates partitions from one leader, with a single long poll for all of them.
 //
-//   follow ─► asks from the end of its log, with the last epoch that it has
-//     records          appended as they are; high watermark and start follow
-//     logs have parted ─► cut where they did ─► asks again
-//     out of range     ─► asks where the leader's log is ─► cut, or begun anew there
+//   follow ─► compares its last batches with the leader's, if it joins
+//          ─► fetches from its log end offset, with its last leader epoch
+//     records          ─► appended as they are; high watermark and log start offset follow
+//     logs diverge     ─► truncates there, and fetches again
+//     out of range     ─► looks up the leader's offsets ─► truncates, or restarts there
 //     moved to tiered storage ─► restarts at the leader's local start
-//     other errors     ─► a pause, unless a newer leader epoch is known meanwhile
+//     other errors     ─► backs off, unless a newer leader epoch is known meanwhile
+//   disk full ─► does not fetch, and only follows the log start offset
 //
 // A response is applied only to partitions that are still at the same offset and leader
 // epoch as when the request was sent.
@@ -50,6 +52,10 @@ import { requestSeed } from "./replica_seed.ts";
 import { WriteBehind } from "./write_behind.ts";
 import { assert } from "../../../platform/base/assert.ts";
 import { ReplicaTruncator } from "../truncate_replica.ts";
+import { type Divergence, findDivergence } from "../compare/find_divergence.ts";
+import { type BrokerCalls, remoteChecksums } from "../compare/requests.ts";
+import { Serial } from "../../../platform/base/serial.ts";
+import { isUnsupported } from "../../../client/client_error.ts";
 
 const FETCH = exchange(fetchRequest, fetchResponse);
 const LIST_OFFSETS = exchange(listOffsetsRequest, listOffsetsResponse);
@@ -68,7 +74,11 @@ export interface ReplicaFetcherOptions {
   readonly brokerId: number;
   readonly brokerEpoch: () => number;
   readonly peers: Pick<PeerBrokers, "ask" | "askInVersion" | "memory">;
+  /** Connections on which no long poll delays a request. */
+  readonly lookups: BrokerCalls;
   readonly throttle: ReplicationThrottle;
+  /** Called for each fetch response, which shows that the leader can be reached. */
+  readonly onResponse: (leaderId: number) => void;
   /** Of all leaders. */
   readonly holds: PausedPartitions;
   readonly metrics: ReplicationMetrics;
@@ -86,6 +96,9 @@ export class ReplicaFetcher {
   readonly #upToDate = new WeakSet<Partition>();
   /** On logs of partitions that are left out meanwhile. */
   readonly #works = new Set<Promise<void>>();
+  /** Bound the comparisons in flight: at a start, every partition needs one. */
+  readonly #lanes = Array.from({ length: COMPARISONS_MAX }, () => new Serial());
+  #comparisonCount = 0;
   readonly #behind: WriteBehind;
   readonly #truncator: ReplicaTruncator;
   #isClosed = false;
@@ -138,11 +151,98 @@ export class ReplicaFetcher {
     // The leader takes it that all before the offset is as safe as the topic asks for.
     const durable = log.settle();
     if (durable !== null) return this.#work(partition, durable);
+    if (!partition.isCompared) return this.#compare(partition, log);
+    if (partition.isOutOfSpace) return this.#waitForSpace(partition, log);
     const waitMs = this.#options.throttle.waitMs(partition);
     if (waitMs > 0 && !this.#upToDate.has(partition)) {
       return this.#pause(partition, waitMs);
     }
     this.#session.want(partition, positionOf(log, leadership.leaderEpoch));
+  }
+
+  /** Compares the log with the leader's before the first fetch, which could put it into the ISR. */
+  #compare(partition: Partition, log: PartitionLog): void {
+    const { holds } = this.#options;
+    const { logEndOffset } = log;
+    const isSameEpoch = this.#sameLeaderEpoch(partition);
+    const isWanted = () =>
+      !this.#isClosed && this.has(partition) && isSameEpoch() &&
+      !partition.isCompared &&
+      partition.log === log && log.logEndOffset === logEndOffset &&
+      !holds.isBusy(partition);
+    const compare = async () => {
+      if (!isWanted()) return;
+      const divergence = await this.#findDivergence(partition, log);
+      if (!isWanted()) return;
+      if (divergence === null) return partition.markCompared();
+      const reason = divergence.isEpochReused
+        ? `leader ${this.leaderId} has other records there under the same leader epoch, as after a restore from snapshots`
+        : this.#divergesFromLeader(partition);
+      this.#truncate(
+        partition,
+        log,
+        divergence.offset,
+        reason,
+        divergence.isEpochReused,
+      );
+    };
+    const lane = this.#lanes[this.#comparisonCount++ % COMPARISONS_MAX];
+    this.#session.leave(partition);
+    holds.pause(
+      partition,
+      lane.run(compare).catch((error) =>
+        // The leader is unreachable, or does not know yet that it leads.
+        (error instanceof KafkaError || error instanceof HostError) &&
+          !isLoginFailure(error)
+          ? this.#backoff(RETRY_MS)
+          : this.#rest(partition, error)
+      ),
+    );
+  }
+
+  async #findDivergence(
+    partition: Partition,
+    log: PartitionLog,
+  ): Promise<Divergence | null> {
+    const { topic, partition: partitionIndex, leadership: { leaderEpoch } } =
+      partition;
+    const compared = { topic, partitionIndex, currentLeaderEpoch: leaderEpoch };
+    try {
+      return await findDivergence(log, {
+        epoch: leaderEpoch,
+        checksums: (range) =>
+          remoteChecksums(this.#options.lookups, this.leaderId, {
+            ...compared,
+            ...range,
+          }),
+      });
+    } catch (error) {
+      // With Apache Kafka or an older kq as leader, the leader epochs alone decide.
+      if (isUnsupported(error)) return null;
+      throw error;
+    }
+  }
+
+  #divergesFromLeader({ leadership }: Partition): string {
+    return `it diverges from the log of leader ${this.leaderId} in leader epoch ${leadership.leaderEpoch}`;
+  }
+
+  /** Fetches nothing, but deletes what the leader has deleted: that may free the space. */
+  #waitForSpace(partition: Partition, log: PartitionLog): void {
+    const { host, holds } = this.#options;
+    const isSameEpoch = this.#sameLeaderEpoch(partition);
+    const wait = async () => {
+      const earliest = await this.#offsetAt(partition, EARLIEST).catch(() => 0);
+      if (isSameEpoch() && partition.log === log && !holds.isBusy(partition)) {
+        log.followStart(earliest);
+      }
+      await sleep(host.clock, SPACE_CHECK_MS);
+    };
+    this.#session.leave(partition);
+    holds.pause(
+      partition,
+      wait().catch((error) => this.#rest(partition, error)),
+    );
   }
 
   #run(): void {
@@ -240,6 +340,7 @@ export class ReplicaFetcher {
     }
     this.#session.onResponse(response.sessionId);
     this.#options.metrics.fetched(this.leaderId);
+    this.#options.onResponse(this.leaderId);
     const { clock } = this.#options.host;
     let turnEndMs = clock.monotonicMs() + TURN_MS;
     let copied: Uint8Array | null = null;
@@ -282,9 +383,15 @@ export class ReplicaFetcher {
         partition,
         log,
         offset,
-        `it diverges from the log of leader ${this.leaderId} in leader epoch ${leadership.leaderEpoch}`,
+        this.#divergesFromLeader(partition),
       );
       return;
+    }
+    if (
+      data.records?.length &&
+      log.room?.hasRoomToReplicate(data.records.length) === false
+    ) {
+      return this.#waitForSpace(partition, log);
     }
     try {
       this.#append(partition, log, data);
@@ -428,7 +535,7 @@ export class ReplicaFetcher {
   /** @throws {KafkaError} What the leader says. */
   async #offsetAt(partition: Partition, timestamp: number): Promise<number> {
     const { topic, partition: partitionIndex, leadership } = partition;
-    const { topics } = await this.#options.peers.ask(
+    const { topics } = await this.#options.lookups.ask(
       this.leaderId,
       LIST_OFFSETS,
       {
@@ -458,6 +565,7 @@ export class ReplicaFetcher {
     log: PartitionLog,
     offset: number,
     reason: string,
+    isEpochReused = false,
   ): void {
     assert(
       partition.leaderState === null,
@@ -472,12 +580,9 @@ export class ReplicaFetcher {
       );
     }
     const isWanted = this.#sameLeaderEpoch(partition);
-    const isKept = this.#truncator.mustKeep(partition, log, offset);
-    const done = this.#truncator.truncate(partition, log, {
-      offset,
-      reason,
-      isWanted,
-    });
+    const truncation = { offset, reason, isWanted, isEpochReused };
+    const isKept = this.#truncator.mustKeep(partition, log, truncation);
+    const done = this.#truncator.truncate(partition, log, truncation);
     if (!isKept) return this.#work(partition, done);
     // Keeping the records may take long, so the other partitions do not wait for it.
     this.#session.leave(partition);
@@ -530,6 +635,11 @@ const WORK_WAIT_MS = 100;
 
 /** How soon a leader that cannot be reached is retried. */
 const RETRY_MS = 100;
+
+/** How often a replica on a full disk checks for free space. */
+const SPACE_CHECK_MS = 2000;
+
+const COMPARISONS_MAX = 32;
 
 function keyOf({ topicId, partition }: Partition): string {
   return `${partition} ${topicId}`;

@@ -92,10 +92,13 @@ function withFollower(
       holds,
       logger: () => {},
       peers: peers as unknown as PeerBrokers,
+      lookups: peers as unknown as PeerBrokers,
+      onResponse: () => {},
     });
     const hear = (leaderEpoch: number) => {
       const state = { ...FOLLOWING, leaderEpoch, partitionEpoch: leaderEpoch };
       partition.update(state, log);
+      partition.markCompared();
       fetcher.follow(partition);
     };
     hear(1);

@@ -139,6 +139,8 @@ export class FollowerReads {
     this.#heardMs.set(follower.brokerId, nowMs);
     const open = this.#openFor(follower, request, apiVersion);
     if (typeof open === "number") return open;
+    // A follower that was gone may have left ISRs, and rejoins only by fetching.
+    if (nowMs > open.dueMs) open.session.markAll();
     open.askedMs = nowMs;
     // A request that this broker finds after a pause of its own may be as old as that:
     // it proves that the follower followed when it was answered last.

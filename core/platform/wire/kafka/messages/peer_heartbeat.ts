@@ -1,5 +1,5 @@
 // PeerHeartbeat (key 15021, kq's own): brokers send it to each other to detect a silent
-// broker, and to learn the time on its clock.
+// broker, and to learn the time on its clock and what keeps it from replicating.
 
 import { message } from "../schema.ts";
 
@@ -20,5 +20,9 @@ export const peerHeartbeatResponse = message({
     errorCode: "int16",
     /** The broker's wall clock, in milliseconds since 1970. */
     timeMs: { type: "int64", default: -1 },
+    /** The brokers that do not respond to this one. */
+    silentBrokers: { array: "int32", tag: 0 },
+    /** Whether a log directory is at `log.dirs.min.free.bytes`. */
+    isDiskFull: { type: "bool", tag: 1 },
   },
 });

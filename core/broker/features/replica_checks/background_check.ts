@@ -1,0 +1,114 @@
+// Compares the in-sync replicas of the partitions that this broker leads, one partition
+// after another, at a limited rate.
+
+import { stackOf } from "../../../platform/base/logger.ts";
+import { MINUTE_MS } from "../../../platform/base/units.ts";
+import { HostError } from "../../../platform/host/host.ts";
+import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
+import { checkReplicas } from "../../../replication/replicas/compare/check_replicas.ts";
+import {
+  type BrokerCalls,
+  remoteChecksums,
+  reportFaults,
+} from "../../../replication/replicas/compare/requests.ts";
+import type { Partition } from "../../../replication/replicas/partition.ts";
+import type { Broker } from "../../api/broker.ts";
+
+/** Also the delay after a start, and before the retry of a partition that could not be checked. */
+const POLL_MAX_MS = 10 * MINUTE_MS;
+/** A read of a few bytes still costs a request and a seek. */
+const READ_COST_MIN_BYTES = 16 * 1024;
+
+export class BackgroundCheck {
+  /** Both count from the broker's start. */
+  checkedBytes = 0;
+  checkedPartitionCount = 0;
+  readonly #broker: Broker;
+  readonly #peers: BrokerCalls;
+  /** When each partition was last found to be good, or beyond repair. */
+  readonly #checkedMs = new WeakMap<Partition, number>();
+  #cancelTimer: () => void = () => {};
+  #isStopped = false;
+
+  constructor(broker: Broker, peers: BrokerCalls) {
+    this.#broker = broker;
+    this.#peers = peers;
+    void this.#run();
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#cancelTimer();
+  }
+
+  get #intervalMs(): number {
+    return Number(this.#broker.config["replica.check.interval.ms"]) || Infinity;
+  }
+
+  async #run(): Promise<void> {
+    const { host, partitions, logger } = this.#broker;
+    for (;;) {
+      await this.#sleep(Math.min(this.#intervalMs, POLL_MAX_MS));
+      const all = [...partitions];
+      // A broker that restarts often must not check the same partitions every time.
+      const first = Math.floor(host.random() * all.length);
+      for (const partition of [...all.slice(first), ...all.slice(0, first)]) {
+        const ageMs = host.clock.monotonicMs() -
+          (this.#checkedMs.get(partition) ?? -Infinity);
+        if (partition.leaderState === null || ageMs <= this.#intervalMs) {
+          continue;
+        }
+        await this.#check(partition).catch((error) => {
+          // A replica is offline or the leader has changed, which is reported elsewhere.
+          if (error instanceof KafkaError || error instanceof HostError) return;
+          logger(
+            `Cannot compare the replicas of ${partition.topic}-${partition.partition}: ${
+              stackOf(error)
+            }`,
+          );
+        });
+      }
+    }
+  }
+
+  async #check(partition: Partition): Promise<void> {
+    const { host, brokerId } = this.#broker;
+    const {
+      topic,
+      partition: partitionIndex,
+      leadership: { leaderEpoch, isr },
+    } = partition;
+    const compared = { topic, partitionIndex, currentLeaderEpoch: leaderEpoch };
+    const result = await checkReplicas({
+      replicas: [...new Set([brokerId, ...isr])],
+      read: async (id, range) =>
+        id === brokerId
+          ? await partition.replicaLog(leaderEpoch).checksums(range)
+          : await remoteChecksums(this.#peers, id, { ...compared, ...range }),
+      pace: (readBytes) => {
+        this.checkedBytes += readBytes;
+        const rate = Number(
+          this.#broker.config["replica.check.bytes.per.second"],
+        );
+        return this.#sleep(
+          1000 * Math.max(readBytes, READ_COST_MIN_BYTES) / rate,
+        );
+      },
+    });
+    const obstacles = await reportFaults(this.#peers, compared, result);
+    this.checkedPartitionCount++;
+    // After a rebuild, the next poll checks the new replica, and goes on with the next bad one.
+    if (!obstacles.includes(null)) {
+      this.#checkedMs.set(partition, host.clock.monotonicMs());
+    }
+  }
+
+  /** Never resolves after `stop`. */
+  #sleep(durationMs: number): Promise<void> {
+    return new Promise((resolve) => {
+      if (!this.#isStopped) {
+        this.#cancelTimer = this.#broker.host.clock.after(durationMs, resolve);
+      }
+    });
+  }
+}

@@ -1,0 +1,98 @@
+// This broker's replicas that a comparison has found to be wrong. Each is rebuilt from the
+// leader if that is safe, and is listed until then.
+
+import { ERROR } from "../../../platform/base/logger.ts";
+import type { PartitionLog } from "../../../log/partition_log.ts";
+import {
+  describeFault,
+  type ReplicaFault,
+} from "../../../replication/replicas/compare/check_replicas.ts";
+import type { Partition } from "../../../replication/replicas/partition.ts";
+import type { Broker } from "../../api/broker.ts";
+
+export interface BadReplica {
+  readonly topic: string;
+  readonly partition: number;
+  readonly offset: number;
+  readonly message: string;
+}
+
+export class BadReplicas {
+  /** Both count from the broker's start. */
+  faultCount = 0;
+  rebuildCount = 0;
+  readonly #broker: Broker;
+  readonly #remaining = new Map<PartitionLog, BadReplica>();
+
+  constructor(broker: Broker) {
+    this.#broker = broker;
+  }
+
+  /** Those that are not rebuilt, and whose fault retention has not deleted. */
+  all(): BadReplica[] {
+    for (const [log, { offset }] of this.#remaining) {
+      if (!log.isOpen || log.logStartOffset > offset) {
+        this.#remaining.delete(log);
+      }
+    }
+    return [...this.#remaining.values()];
+  }
+
+  /** @returns Why the replica is not rebuilt; `null` if it is. */
+  report(
+    partition: Partition,
+    log: PartitionLog,
+    fault: Omit<ReplicaFault, "brokerId">,
+    goodReplicas: readonly number[],
+  ): string | null {
+    const { host, replicas, metrics, logger } = this.#broker;
+    const obstacle = this.#whyNotRebuild(partition, log, goodReplicas);
+    const message = `The replica of ${log.name} ${describeFault(fault)}; ` +
+      (obstacle === null
+        ? "it is set aside in a -stray folder and rebuilt from another replica"
+        : `it is not rebuilt: ${obstacle}`);
+    logger(message, ERROR);
+    if (!this.#remaining.has(log)) this.faultCount++;
+    const found = { topic: log.topic, partition: log.partition, message };
+    if (obstacle !== null) {
+      this.#remaining.set(log, { ...found, offset: fault.offset });
+      return obstacle;
+    }
+    this.#remaining.delete(log);
+    this.rebuildCount++;
+    // Only this replica had those records, and they may have been acknowledged.
+    if (fault.kind === "different") {
+      metrics.replication.losses.add({
+        ...found,
+        kind: "truncated",
+        recordCount: 0,
+        timeMs: host.clock.wallMs(),
+      });
+    }
+    replicas.rebuild(partition);
+    return null;
+  }
+
+  #whyNotRebuild(
+    { leadership: { isr, leaderId } }: Partition,
+    log: PartitionLog,
+    goodReplicas: readonly number[],
+  ): string | null {
+    const { brokerId } = this.#broker;
+    const others = isr.filter((id) => id !== brokerId);
+    // Any other member of the ISR may succeed this broker as leader.
+    const sources = leaderId === brokerId ? others : [leaderId];
+    if (others.length === 0) {
+      return "no other replica is in sync (see kq log verify)";
+    }
+    if (!sources.every((id) => goodReplicas.includes(id))) {
+      return "the replica that it would be copied from is not known to be good";
+    }
+    if (others.length < log.config["min.insync.replicas"]) {
+      return "the ISR would fall below min.insync.replicas";
+    }
+    return log.room?.hasRoomToReplicate(log.sizeBytes) === false
+      ? `"${log.directoryPath}" has no space for a second copy`
+      : null;
+  }
+}

@@ -1,0 +1,228 @@
+import { deepEqual, equal, match, ok } from "node:assert/strict";
+import { createAdmin } from "../../../client/admin.ts";
+import { sleep } from "../../../platform/host/host.ts";
+import {
+  setBaseOffset,
+  setPartitionLeaderEpoch,
+} from "../../../platform/record/batch_header.ts";
+import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
+import {
+  batchOf,
+  produceOne,
+} from "../../../testing/fixtures/broker_fixture.ts";
+import {
+  type BrokerWorld,
+  withBrokers,
+} from "../../../testing/fixtures/broker_world.ts";
+import { loadLazyModules } from "../../../testing/lazy_modules.ts";
+import { segmentValues } from "../../../testing/segment_values.ts";
+import { clusterHealth } from "../../../tools/admin/cluster_health.ts";
+import { verifyReplicas } from "../../../tools/admin/verify_replicas.ts";
+
+await loadLazyModules();
+
+const LOG = "/data/logs/t-0/00000000000000000000.log";
+const RECORD_COUNT = 200;
+const valueOf = (offset: number, prefix = "a"): string =>
+  prefix + String(offset).padStart(3, "0");
+const VALUES = Array.from(
+  { length: RECORD_COUNT },
+  (_, offset) => valueOf(offset),
+);
+const BATCH_BYTES = batchOf([VALUES[0]], { key: "k" }).length;
+
+interface Scene {
+  readonly world: BrokerWorld;
+  readonly verify: (repairs?: boolean) => ReturnType<typeof verifyReplicas>;
+  readonly dataProblems: () => Promise<string>;
+}
+
+/** Broker 1 leads t-0, which has one batch for each of `VALUES`. */
+function withRecords(
+  test: (scene: Scene) => Promise<void>,
+  config: { readonly [key: string]: string | number } = {},
+): Promise<void> {
+  return withBrokers(3, async (world) => {
+    await world.broker(1).broker.cluster.createTopic({
+      name: "t",
+      assignments: new Map([[0, [1, 2, 3]]]),
+    });
+    const client = await world.broker(1).connect();
+    for (const value of VALUES) {
+      const { errorCode } = await produceOne(
+        client,
+        "t",
+        batchOf([value], { key: "k" }),
+      );
+      equal(errorCode, ErrorCode.NONE);
+    }
+    await sleep(world.zk.host.clock, 1000);
+    const admin = createAdmin(world.zk.host, {
+      "bootstrap.servers": world.bootstrap,
+    });
+    await test({
+      world,
+      verify: async (repairs = false) => {
+        const [{ partitions: [partition] }] = await admin.describeTopics(["t"]);
+        return await verifyReplicas(admin, partition, {
+          bytesPerSecond: null,
+          repairs,
+        });
+      },
+      dataProblems: async () =>
+        (await clusterHealth(admin)).dataProblems.join("\n"),
+    });
+    admin.close();
+  }, {
+    overridesOf: () => ({
+      "min.insync.replicas": 2,
+      "log.retention.ms": -1,
+      ...config,
+    }),
+  });
+}
+
+/** Puts other valid batches, of the same leader epoch, into a replica's file. */
+function replaceBatches(
+  world: BrokerWorld,
+  id: number,
+  from: number,
+  to: number,
+): void {
+  const file = world.host(id).disk.open(LOG, "write");
+  for (let offset = from; offset < to; offset++) {
+    const batch = batchOf([valueOf(offset, "b")], { key: "k" });
+    setBaseOffset(batch, 0, offset);
+    setPartitionLeaderEpoch(batch, 0, 0);
+    file.writeAt(batch, offset * BATCH_BYTES);
+  }
+  file.close();
+}
+
+function corrupt(world: BrokerWorld, id: number, offset: number): void {
+  world.machines[id - 1].disk.flipBit(LOG, (offset + 1) * BATCH_BYTES - 2, 3);
+}
+
+function strayValues(world: BrokerWorld, id: number): string[] {
+  const { disk } = world.machines[id - 1];
+  return disk.paths().filter((path) => /-stray\/\d+\.log$/.test(path)).flatMap((
+    path,
+  ) => segmentValues(disk.readFile(path)));
+}
+
+async function expectRepaired(world: BrokerWorld, id: number): Promise<void> {
+  const { disk } = world.machines[id - 1];
+  await world.untilAll(({ broker }) =>
+    disk.paths().some((path) => path.includes("-stray/")) &&
+    broker.partitions.get("t", 0).leadership.isr.length === 3
+  );
+  await sleep(world.zk.host.clock, 3000);
+  equal(
+    world.broker(id).broker.partitions.get("t", 0).leadership.isr.length,
+    3,
+  );
+  for (const { disk } of world.machines) {
+    deepEqual(segmentValues(disk.readFile(LOG)), VALUES);
+  }
+}
+
+for (const from of [0, 37, RECORD_COUNT - 1]) {
+  Deno.test(`a follower that joins with other records from offset ${from} on, under the same epoch, sets them aside`, () =>
+    withRecords(async ({ world, dataProblems }) => {
+      await world.broker(3).stop();
+      replaceBatches(world, 3, from, RECORD_COUNT);
+      await world.start(3);
+      await expectRepaired(world, 3);
+      deepEqual(
+        strayValues(world, 3),
+        VALUES.slice(from).map((value) => value.replace("a", "b")),
+      );
+      match(
+        await dataProblems(),
+        new RegExp(
+          `broker 3: Truncated t-0 from offset 200 to ${from}: .* same leader epoch`,
+        ),
+      );
+    }));
+}
+
+for (const id of [1, 2]) {
+  const role = id === 1 ? "leader" : "follower";
+
+  Deno.test(`the background check rebuilds a corrupt ${role}`, () =>
+    withRecords(async ({ world, dataProblems }) => {
+      corrupt(world, id, 50);
+      await expectRepaired(world, id);
+      ok(
+        world.broker(id).lines.some((line) =>
+          line.includes("t-0 is corrupt at offset 50")
+        ),
+      );
+      equal(await dataProblems(), "");
+    }, { "replica.check.interval.ms": 5000 }));
+
+  Deno.test(`a ${role} that differs from the majority is found on demand, and rebuilt only on request`, () =>
+    withRecords(async ({ world, verify, dataProblems }) => {
+      deepEqual(await verify(), {
+        state: "equal",
+        readBytes: 3 * RECORD_COUNT * BATCH_BYTES,
+        findings: [],
+      });
+      replaceBatches(world, id, 20, 22);
+      const { state, findings } = await verify();
+      equal(state, "bad");
+      match(
+        findings.join(),
+        new RegExp(
+          `^the replica on broker ${id} differs .* at offset 20 [^,]*$`,
+        ),
+      );
+      deepEqual(strayValues(world, id), []);
+      equal((await verify(true)).state, "rebuilding");
+      await expectRepaired(world, id);
+      ok(strayValues(world, id).includes("b020"));
+      match(await dataProblems(), /differs .* at offset 20/);
+    }));
+}
+
+Deno.test("without a good replica nothing is set aside, and health names the corrupt ones", () =>
+  withRecords(async ({ world, dataProblems }) => {
+    for (const id of [1, 2, 3]) corrupt(world, id, 10 * id);
+    await sleep(world.zk.host.clock, 12_000);
+    const lines = (await dataProblems()).split("\n");
+    deepEqual(
+      lines.map((line) =>
+        /corrupt at offset (\d+); it is not rebuilt/.exec(line)?.[1]
+      ),
+      ["10", "20", "30"],
+    );
+    for (const id of [1, 2, 3]) deepEqual(strayValues(world, id), []);
+  }, { "replica.check.interval.ms": 5000 }));
+
+Deno.test("a rebuild never takes the ISR below min.insync.replicas", () =>
+  withRecords(async ({ world, verify }) => {
+    corrupt(world, 2, 5);
+    match(
+      (await verify(true)).findings.join(),
+      /would fall below min.insync.replicas/,
+    );
+  }, { "min.insync.replicas": 3 }));
+
+Deno.test("replicas that have compacted to different degrees are equal", () =>
+  withRecords(async ({ world, verify }) => {
+    await world.broker(1).broker.cluster.setTopicConfig(
+      "t",
+      new Map([["cleanup.policy", "compact"]]),
+    );
+    const client = await world.broker(1).connect();
+    await produceOne(client, "t", batchOf(["x", "y", "z"], { key: "k" }));
+    await sleep(world.zk.host.clock, 1000);
+    const log = world.broker(2).broker.partitions.get("t", 0).log!;
+    log.roll();
+    await world.untilAll(() => log.sizeBytes < 2 * BATCH_BYTES);
+    equal(
+      world.broker(1).broker.partitions.get("t", 0).log!.cleanedOffset,
+      null,
+    );
+    equal((await verify()).state, "equal");
+  }, { "log.cleaner.backoff.ms": 500 }));

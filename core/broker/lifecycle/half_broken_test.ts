@@ -1,0 +1,155 @@
+// A broker that is alive, but cannot do its work: others take over, and health says so.
+
+import { deepEqual, equal, match, ok } from "node:assert/strict";
+import { createAdmin } from "../../client/admin.ts";
+import { MIB } from "../../platform/base/units.ts";
+import { sleep } from "../../platform/host/host.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
+import { batchOf, produceOne } from "../../testing/fixtures/broker_fixture.ts";
+import {
+  type BrokerWorld,
+  withBrokers,
+} from "../../testing/fixtures/broker_world.ts";
+import { loadLazyModules } from "../../testing/lazy_modules.ts";
+import { clusterHealth } from "../../tools/admin/cluster_health.ts";
+
+await loadLazyModules();
+
+const RESERVE_BYTES = MIB;
+
+interface Scene {
+  readonly world: BrokerWorld;
+  /** The replicas of t-0; the first leads. */
+  readonly ids: readonly number[];
+  readonly state: () => { leader: number; isr: readonly number[] };
+  /** Writes to the leader with acks=all. */
+  readonly write: (sizeBytes?: number) => Promise<number>;
+  readonly problems: () => Promise<string>;
+  readonly wait: (durationMs: number) => Promise<void>;
+  readonly fill: (id: number, freeBytes: number) => void;
+}
+
+/** In a cluster of more than three brokers, the controller has no replica. */
+function withScene(
+  test: (scene: Scene) => Promise<void>,
+  { count = 3, ...config }: { readonly [key: string]: string | number } = {},
+): Promise<void> {
+  return withBrokers(Number(count), async (world) => {
+    const { controllerId } = world.broker(1).broker.cluster.image;
+    const { cluster } = world.broker(controllerId).broker;
+    const ids = [1, 2, 3].map((step) =>
+      (controllerId + step - 1) % Number(count) + 1
+    );
+    await cluster.createTopic({ name: "t", assignments: new Map([[0, ids]]) });
+    const state = () => cluster.image.topics.get("t")!.partitions[0];
+    const wait = (durationMs: number) => sleep(world.zk.host.clock, durationMs);
+    const admin = createAdmin(world.zk.host, {
+      "bootstrap.servers": world.bootstrap,
+    });
+    await wait(2000);
+    await test({
+      world,
+      ids,
+      state,
+      wait,
+      write: async (sizeBytes = 1) => {
+        const client = await world.broker(state().leader).connect();
+        return (await produceOne(client, "t", batchOf(["x".repeat(sizeBytes)])))
+          .errorCode;
+      },
+      problems: async () => (await clusterHealth(admin)).problems.join("\n"),
+      fill: (id, freeBytes) => {
+        const { disk } = world.machines[id - 1];
+        disk.capacityBytes = disk.usedBytes + freeBytes;
+      },
+    });
+    world.zk.net.heal();
+    for (const { disk } of world.machines) disk.capacityBytes = Infinity;
+    await world.untilAll(() => state().isr.length === 3);
+    await wait(8000);
+    equal(state().isr.length, 3, "the ISR stays complete");
+    deepEqual((await clusterHealth(admin)).problems, []);
+    admin.close();
+  }, {
+    overridesOf: () => ({
+      "min.insync.replicas": 2,
+      "log.dirs.min.free.bytes": RESERVE_BYTES,
+      ...config,
+    }),
+  });
+}
+
+function blockFollowers({ world, ids: [leader, ...followers] }: Scene): void {
+  for (const id of followers) {
+    world.zk.net.blockPort(`b${id}`, `b${leader}`, 9092);
+  }
+}
+
+Deno.test("a follower rejoins the ISR only by fetching", () =>
+  withScene(async (scene) => {
+    blockFollowers(scene);
+    await scene.wait(5000);
+    match(await scene.problems(), /gets no fetch from its in-sync follower/);
+    await scene.write();
+    await scene.wait(4000);
+    const before = scene.state();
+    await scene.wait(10_000);
+    equal(scene.state(), before);
+    deepEqual(before.isr, [scene.ids[0]]);
+    equal(await scene.write(), ErrorCode.NOT_ENOUGH_REPLICAS);
+  }, {
+    "controller.fast.failover.enable": "false",
+    "replica.lag.time.max.ms": 4000,
+  }));
+
+for (const count of [3, 5]) {
+  Deno.test(`a leader that its followers cannot reach is replaced (${count} brokers)`, () =>
+    withScene(async (scene) => {
+      blockFollowers(scene);
+      await scene.wait(4500);
+      ok(scene.state().leader !== scene.ids[0]);
+      equal(await scene.write(), ErrorCode.NONE);
+      match(
+        await scene.problems(),
+        new RegExp(`cannot reach broker ${scene.ids[0]}`),
+      );
+    }, { count }));
+}
+
+Deno.test("one follower that cannot reach its leader leaves the ISR long before replica.lag.time.max.ms", () =>
+  withScene(async ({ world, ids, state, wait, write }) => {
+    world.zk.net.blockPort(`b${ids[1]}`, `b${ids[0]}`, 9092);
+    await wait(8000);
+    deepEqual(state().isr, [ids[0], ids[2]]);
+    equal(await write(), ErrorCode.NONE);
+  }, { count: 5 }));
+
+Deno.test("a leader on a full disk hands over", () =>
+  withScene(async ({ ids, state, wait, write, fill, problems }) => {
+    fill(ids[0], RESERVE_BYTES * 0.8);
+    await wait(3000);
+    deepEqual(state().isr, ids.slice(1));
+    equal(await write(), ErrorCode.NONE);
+    match(await problems(), /nearly full/);
+  }));
+
+Deno.test("a follower leaves the reserved space free, and deletes what its leader deletes", () =>
+  withScene(async ({ world, ids, state, write, fill, wait }) => {
+    const { disk } = world.machines[ids[1] - 1];
+    fill(ids[1], 2 * RESERVE_BYTES);
+    await wait(1100);
+    for (let i = 0; i < 30; i++) equal(await write(100_000), ErrorCode.NONE);
+    ok(disk.capacityBytes - disk.usedBytes > RESERVE_BYTES / 2);
+    deepEqual(state().isr, [ids[0], ids[2]]);
+    world.broker(ids[0]).broker.partitions.get("t", 0).deleteRecordsBefore(29);
+    await world.untilAll(() => state().isr.length === 3);
+  }, { "log.segment.bytes": 300_000, "log.segment.delete.delay.ms": 100 }));
+
+Deno.test("if all disks are full, the partition keeps its leader and its ISR", () =>
+  withScene(async ({ ids, state, wait, write, fill }) => {
+    const before = state();
+    for (const id of ids) fill(id, RESERVE_BYTES * 0.8);
+    await wait(10_000);
+    equal(state(), before);
+    equal(await write(), ErrorCode.KAFKA_STORAGE_ERROR);
+  }));

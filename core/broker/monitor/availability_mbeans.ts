@@ -1,0 +1,43 @@
+// An MBean for what makes writes fail while the metadata looks healthy.
+
+import {
+  type MbeanRow,
+  only,
+  Rows,
+  sumOf,
+} from "../../platform/monitor/mbean.ts";
+import type { Broker } from "../api/broker.ts";
+
+export function availabilityRows(broker: Broker): MbeanRow[] {
+  return [
+    ...new Rows("kq:type=Availability", only(null)).plain({
+      string: {
+        SilentBrokers: () => broker.heartbeats.silentBrokers.join(", "),
+        StalledFollowers: () => stalledFollowers(broker).join(", "),
+      },
+      int: {
+        UnloadedOffsetsPartitionCount: () =>
+          sumOf(broker.groups.shards(), ({ isActive }) => Number(!isActive)),
+      },
+    }),
+  ];
+}
+
+/** In-sync followers that have stopped fetching. An idle partition keeps them in its ISR. */
+function stalledFollowers(
+  { host, config, partitions, followerReads }: Broker,
+): number[] {
+  const limitMs = host.clock.monotonicMs() -
+    config["controller.fast.failover.timeout.ms"] -
+    config["replica.fetch.wait.max.ms"];
+  const stalled = new Set<number>();
+  for (const { leaderState, leadership: { isr } } of partitions) {
+    for (
+      const { brokerId, caughtUpMs } of leaderState?.followers.values() ?? []
+    ) {
+      const heardMs = Math.max(caughtUpMs, followerReads.heardMs(brokerId));
+      if (heardMs < limitMs && isr.includes(brokerId)) stalled.add(brokerId);
+    }
+  }
+  return [...stalled].sort((a, b) => a - b);
+}

@@ -1,0 +1,197 @@
+// Lists the checksums of a log's batches, so that replicas can be compared without
+// sending their records.
+
+import { readInt32 } from "../platform/base/big_endian.ts";
+import {
+  batchAttributes,
+  batchLastOffsetDelta,
+  batchRecordCount,
+  CRC_POSITION,
+  DELETE_HORIZON_FLAG,
+  LOG_OVERHEAD_BYTES,
+} from "../platform/record/batch_header.ts";
+import { CorruptFileError } from "./corrupt_file_error.ts";
+import { HEADER_CHUNK_BYTES } from "./segment/batch_scan.ts";
+import {
+  type BatchSummary,
+  checksumIsValid,
+  summaryBytes,
+} from "./segment/batch_summary.ts";
+import type { Segment } from "./segment/segment.ts";
+import type { SegmentList } from "./segment/segment_list.ts";
+import { type ColdRead, prefetchRead } from "./segment/segment_prefetch.ts";
+
+/** One call reads no more than this, apart from its first batch. */
+const READ_BYTES_MAX = 512 * 1024;
+const BATCH_COUNT_MAX = 2048;
+
+export interface ChecksumRange {
+  readonly startOffset: number;
+  /** Exclusive. */
+  readonly endOffset: number;
+  /** Reads whole batches and checks them against their checksums; otherwise only headers. */
+  readonly verifiesRecords: boolean;
+}
+
+export interface BatchChecksum {
+  readonly baseOffset: number;
+  readonly lastOffset: number;
+  /** -1 in message formats 0 and 1. */
+  readonly leaderEpoch: number;
+  readonly crc: number;
+  /** Whether compaction may have changed it, and so its checksum. */
+  readonly isRewritten: boolean;
+}
+
+export interface LogChecksums {
+  /** The local log start offset. */
+  readonly logStartOffset: number;
+  readonly logEndOffset: number;
+  readonly highWatermark: number;
+  /** Whether compaction may have removed batches. */
+  readonly isCompacted: boolean;
+  /** `batches` has all that the log holds from the requested offset up to this one. */
+  readonly endOffset: number;
+  /** Whether the log is corrupt at `endOffset`. */
+  readonly isCorrupt: boolean;
+  readonly readBytes: number;
+  readonly batches: readonly BatchChecksum[];
+}
+
+interface ChecksummedLog {
+  readonly segments: SegmentList;
+  readonly logStartOffset: number;
+  readonly logEndOffset: number;
+  readonly writtenEndOffset: number;
+  readonly highWatermark: number;
+  readonly cleanedOffset: number | null;
+  readonly config: { readonly "cleanup.policy": readonly string[] };
+}
+
+/**
+ * Reads from one segment.
+ *
+ * @param mayWait Returns a `ColdRead` instead of blocking on the device.
+ */
+export function readChecksums(
+  log: ChecksummedLog,
+  range: ChecksumRange,
+  mayWait: boolean,
+): LogChecksums | ColdRead {
+  const {
+    segments,
+    logStartOffset,
+    highWatermark,
+    writtenEndOffset: logEndOffset,
+  } = log;
+  const isCompacted = log.cleanedOffset !== null ||
+    log.config["cleanup.policy"].includes("compact");
+  const facts = { logStartOffset, logEndOffset, highWatermark, isCompacted };
+  const startOffset = Math.max(range.startOffset, logStartOffset);
+  const limit = Math.min(range.endOffset, logEndOffset);
+  if (startOffset >= limit) {
+    return {
+      ...facts,
+      endOffset: limit,
+      isCorrupt: false,
+      readBytes: 0,
+      batches: [],
+    };
+  }
+  const index = Math.max(0, segments.floorIndex(startOffset));
+  const segment = segments.at(index)!;
+  const { verifiesRecords } = range;
+  const cold = mayWait &&
+    prefetchRead(segment, startOffset, verifiesRecords ? READ_BYTES_MAX : 0);
+  if (cold) return cold;
+  const segmentEnd = segments.endOffset(index, log.logEndOffset);
+  const endOffset = Math.min(limit, segmentEnd);
+  return {
+    ...facts,
+    ...readSegment(segment, { startOffset, endOffset, verifiesRecords }, {
+      segmentEnd,
+      isCompacted,
+    }),
+  };
+}
+
+function readSegment(
+  segment: Segment,
+  { startOffset, endOffset, verifiesRecords }: ChecksumRange,
+  { segmentEnd, isCompacted }: {
+    readonly segmentEnd: number;
+    readonly isCompacted: boolean;
+  },
+): Pick<LogChecksums, "endOffset" | "isCorrupt" | "readBytes" | "batches"> {
+  const batches: BatchChecksum[] = [];
+  let readBytes = 0;
+  let nextOffset = startOffset;
+  const result = (endOffset: number, isCorrupt: boolean) => ({
+    endOffset,
+    isCorrupt,
+    readBytes,
+    batches,
+  });
+  let position: number;
+  try {
+    position = segment.find(startOffset)?.position ?? segment.sizeBytes;
+  } catch (error) {
+    if (!(error instanceof CorruptFileError)) throw error;
+    return result(startOffset, true);
+  }
+  const scan = segment.scan(
+    position,
+    verifiesRecords ? READ_BYTES_MAX : HEADER_CHUNK_BYTES,
+    { reusesMemory: true },
+  );
+  while (nextOffset < endOffset) {
+    if (readBytes >= READ_BYTES_MAX || batches.length >= BATCH_COUNT_MAX) {
+      return result(nextOffset, false);
+    }
+    // A scan skips these ranges.
+    if (
+      segment.corruptRanges.some((each) =>
+        each.startOffset <= nextOffset && nextOffset < each.endOffset
+      )
+    ) {
+      return result(nextOffset, true);
+    }
+    const batch = scan.next();
+    if (batch === null) {
+      return scan.fault === null
+        ? result(endOffset, false)
+        : result(nextOffset, true);
+    }
+    const sizeBytes = verifiesRecords
+      ? batch.sizeBytes
+      : summaryBytes(batch.magic);
+    const bytes = scan.bytes({ ...batch, sizeBytes });
+    // The checksum does not cover the base offset.
+    const isValid = bytes !== null && batch.lastOffset < segmentEnd &&
+      batch.baseOffset >= (batches.length === 0 ? 0 : nextOffset) &&
+      (!verifiesRecords || checksumIsValid(bytes, 0));
+    if (!isValid) return result(nextOffset, true);
+    if (batch.baseOffset >= endOffset) break;
+    batches.push(checksumOf(batch, bytes, isCompacted));
+    readBytes += sizeBytes;
+    nextOffset = batch.lastOffset + 1;
+  }
+  return result(endOffset, false);
+}
+
+function checksumOf(
+  { baseOffset, lastOffset, partitionLeaderEpoch, magic }: BatchSummary,
+  header: Uint8Array,
+  isCompacted: boolean,
+): BatchChecksum {
+  return {
+    baseOffset,
+    lastOffset,
+    leaderEpoch: partitionLeaderEpoch,
+    crc: readInt32(header, magic < 2 ? LOG_OVERHEAD_BYTES : CRC_POSITION),
+    isRewritten: magic < 2
+      ? isCompacted
+      : batchRecordCount(header) <= batchLastOffsetDelta(header) ||
+        (batchAttributes(header) & DELETE_HORIZON_FLAG) !== 0,
+  };
+}

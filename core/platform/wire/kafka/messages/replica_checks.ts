@@ -1,0 +1,81 @@
+// ReadBatchChecksums (key 15025) and ReportBadReplica (key 15026), kq's own: replicas are
+// compared with the first, and the one that is wrong is notified with the second.
+
+import { message } from "../schema.ts";
+
+export const readBatchChecksumsRequest = message({
+  key: 15025,
+  name: "ReadBatchChecksumsRequest",
+  versions: [0, 0],
+  flexibleSince: 0,
+  fields: {
+    topic: "string",
+    partitionIndex: "int32",
+    /** The replica must be in this leader epoch; -1 for any. */
+    currentLeaderEpoch: { type: "int32", default: -1 },
+    startOffset: "int64",
+    endOffset: "int64",
+    verifiesRecords: "bool",
+  },
+});
+
+/** The fields are those of `LogChecksums`. */
+export const readBatchChecksumsResponse = message({
+  key: 15025,
+  name: "ReadBatchChecksumsResponse",
+  versions: [0, 0],
+  flexibleSince: 0,
+  fields: {
+    throttleTimeMs: "int32",
+    errorCode: "int16",
+    errorMessage: { type: "string", nullableSince: 0 },
+    logStartOffset: "int64",
+    logEndOffset: "int64",
+    highWatermark: "int64",
+    isCompacted: "bool",
+    endOffset: "int64",
+    isCorrupt: "bool",
+    readBytes: "int32",
+    batches: {
+      array: {
+        baseOffset: "int64",
+        lastOffset: "int64",
+        leaderEpoch: "int32",
+        crc: "int32",
+        isRewritten: "bool",
+      },
+    },
+  },
+});
+
+export const reportBadReplicaRequest = message({
+  key: 15026,
+  name: "ReportBadReplicaRequest",
+  versions: [0, 0],
+  flexibleSince: 0,
+  fields: {
+    topic: "string",
+    partitionIndex: "int32",
+    /** The leader epoch in which the replicas were compared. */
+    currentLeaderEpoch: "int32",
+    /** The first offset at which this broker's replica is wrong. */
+    offset: "int64",
+    /** `corrupt`, `incomplete` or `different`. */
+    kind: "string",
+    /** The in-sync replicas in which the comparison found no fault. */
+    goodReplicas: { array: "int32" },
+  },
+});
+
+export const reportBadReplicaResponse = message({
+  key: 15026,
+  name: "ReportBadReplicaResponse",
+  versions: [0, 0],
+  flexibleSince: 0,
+  fields: {
+    throttleTimeMs: "int32",
+    /** NOT_ENOUGH_REPLICAS if the replica is not rebuilt now; the message says why. */
+    errorCode: "int16",
+    errorMessage: { type: "string", nullableSince: 0 },
+  },
+});

@@ -1,0 +1,51 @@
+// Finds where two replicas of a partition differ. Pure.
+//
+// Replicas compact at their own pace. Compaction removes batches and changes their
+// checksums, but it keeps the offsets and the leader epoch of a batch that remains.
+
+import type {
+  BatchChecksum,
+  LogChecksums,
+} from "../../../log/batch_checksums.ts";
+
+/** Two batches that share an offset, and cannot be the same batch. */
+export interface Conflict {
+  readonly own: BatchChecksum;
+  readonly other: BatchChecksum;
+}
+
+/** The first conflict between two lists of batches; `null` if there is none. */
+export function firstConflict(
+  owns: readonly BatchChecksum[],
+  others: readonly BatchChecksum[],
+): Conflict | null {
+  let at = 0;
+  for (const own of owns) {
+    while (at < others.length && others[at].lastOffset < own.baseOffset) at++;
+    const other = others[at];
+    if (other === undefined) break;
+    if (other.baseOffset <= own.lastOffset && !mayBeSame(own, other)) {
+      return { own, other };
+    }
+  }
+  return null;
+}
+
+function mayBeSame(a: BatchChecksum, b: BatchChecksum): boolean {
+  return a.baseOffset === b.baseOffset && a.lastOffset === b.lastOffset &&
+    a.leaderEpoch === b.leaderEpoch &&
+    (a.crc === b.crc || a.isRewritten || b.isRewritten);
+}
+
+/** The first offset that `other` has and `own` lacks, unless retention or compaction explains it. */
+export function firstMissing(
+  own: LogChecksums,
+  other: LogChecksums,
+): number | null {
+  if (own.isCompacted || other.isCompacted) return null;
+  const held = new Set(own.batches.map(({ lastOffset }) => lastOffset));
+  return other.batches.find(({ baseOffset, lastOffset }) =>
+    baseOffset >= own.logStartOffset && lastOffset < own.endOffset &&
+    !held.has(lastOffset)
+  )?.baseOffset ?? null;
+}

@@ -1,0 +1,127 @@
+// Compares all committed batches of a partition's in-sync replicas, and decides which
+// replicas are wrong. The background check and `kq cluster verify` both use it.
+
+import type {
+  ChecksumRange,
+  LogChecksums,
+} from "../../../log/batch_checksums.ts";
+import { isUnsupported } from "../../../client/client_error.ts";
+import { firstConflict, firstMissing } from "./batch_differences.ts";
+
+export const FAULT_KINDS = ["corrupt", "incomplete", "different"] as const;
+
+export interface ReplicaFault {
+  readonly brokerId: number;
+  /** The first offset that is wrong. */
+  readonly offset: number;
+  readonly kind: typeof FAULT_KINDS[number];
+}
+
+export interface CheckResult {
+  readonly faults: readonly ReplicaFault[];
+  /** The replicas in which no fault was found. */
+  readonly goodReplicas: readonly number[];
+  /** Those on Apache Kafka or an older kq, which cannot be compared. */
+  readonly skippedReplicas: readonly number[];
+  /** Of all replicas together. */
+  readonly readBytes: number;
+}
+
+export interface CheckOptions {
+  /** The leader first: it wins if there is no majority. */
+  readonly replicas: readonly number[];
+  readonly read: (
+    brokerId: number,
+    range: ChecksumRange,
+  ) => Promise<LogChecksums>;
+  /** Called after each round of reads with the most that one replica has read. It may wait. */
+  readonly pace: (readBytes: number) => Promise<void>;
+}
+
+/** Such as `is corrupt at offset 7`. */
+export function describeFault(
+  { kind, offset }: Omit<ReplicaFault, "brokerId">,
+): string {
+  switch (kind) {
+    case "corrupt":
+      return `is corrupt at offset ${offset}`;
+    case "incomplete":
+      return `lacks offset ${offset}, which another replica has`;
+    case "different":
+      return `differs from another in-sync replica at offset ${offset}`;
+  }
+}
+
+/** Checks up to the lowest high watermark at the start. @throws As `read`. */
+export async function checkReplicas(
+  { replicas, read, pace }: CheckOptions,
+): Promise<CheckResult> {
+  const faults: ReplicaFault[] = [];
+  let good = replicas;
+  let readBytes = 0;
+  const readAll = async (
+    range: ChecksumRange,
+  ): Promise<Map<number, LogChecksums>> => {
+    const logs = await Promise.all(good.map((id) => read(id, range)));
+    for (const log of logs) readBytes += log.readBytes;
+    await pace(Math.max(...logs.map((log) => log.readBytes)));
+    return new Map(good.map((id, index) => [id, logs[index]]));
+  };
+  const offered = await Promise.all(
+    replicas.map((id) =>
+      read(id, { startOffset: 0, endOffset: 0, verifiesRecords: false }).catch(
+        (error) => {
+          if (isUnsupported(error)) return null;
+          throw error;
+        },
+      )
+    ),
+  );
+  const bounds = offered.filter((log) => log !== null);
+  const skippedReplicas = replicas.filter((_, index) =>
+    offered[index] === null
+  );
+  good = replicas.filter((id) => !skippedReplicas.includes(id));
+  await pace(0);
+  const endOffset = Math.min(...bounds.map((log) => log.highWatermark));
+  let startOffset = Math.min(...bounds.map((log) => log.logStartOffset));
+  while (startOffset < endOffset && good.length > 0) {
+    const range = { startOffset, endOffset, verifiesRecords: true };
+    let logs = await readAll(range);
+    // The replicas are not read at the same moment, and a mirror topic may be truncated in between.
+    if (judge(logs).length > 0) logs = await readAll(range);
+    faults.push(...judge(logs));
+    good = good.filter((id) => !faults.some(({ brokerId }) => brokerId === id));
+    const nextOffset = Math.min(...good.map((id) => logs.get(id)!.endOffset));
+    if (nextOffset <= startOffset) break;
+    startOffset = nextOffset;
+  }
+  return { faults, goodReplicas: good, skippedReplicas, readBytes };
+}
+
+/** The faults within one range. Of replicas that differ, the one that most others agree with wins. */
+function judge(logs: ReadonlyMap<number, LogChecksums>): ReplicaFault[] {
+  const readable = [...logs.values()].filter(({ isCorrupt }) => !isCorrupt);
+  const agreeing = (log: LogChecksums): LogChecksums[] =>
+    readable.filter((other) =>
+      other === log || firstConflict(log.batches, other.batches) === null
+    );
+  const [winner] = readable.toSorted((a, b) =>
+    agreeing(b).length - agreeing(a).length
+  );
+  return [...logs].flatMap(([brokerId, log]): ReplicaFault[] => {
+    if (log.isCorrupt) {
+      return [{ brokerId, offset: log.endOffset, kind: "corrupt" }];
+    }
+    const conflict = firstConflict(log.batches, winner.batches);
+    if (conflict !== null) {
+      return [{ brokerId, offset: conflict.own.baseOffset, kind: "different" }];
+    }
+    const [offset] = agreeing(log).flatMap((other) =>
+      other === log ? [] : firstMissing(log, other) ?? []
+    );
+    return offset === undefined
+      ? []
+      : [{ brokerId, offset, kind: "incomplete" }];
+  });
+}
