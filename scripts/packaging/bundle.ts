@@ -1,5 +1,7 @@
 // Makes one file of a program and all that it imports.
 
+import { crc32OfText } from "../../core/platform/base/crc32.ts";
+import { VERSION } from "../../core/platform/base/version.ts";
 import { builtPage } from "../../core/platform/host/deno/page.ts";
 
 /** Runs a command; its output, trimmed. */
@@ -134,9 +136,29 @@ async function otherCommands(): Promise<string[]> {
 }
 
 async function buildOf(kind: string): Promise<object> {
-  const commit = await run("git", ["describe", "--always", "--dirty"])
-    .catch(() => "unknown");
-  return { kind, commit, deno: Deno.version.deno };
+  const git = (...args: string[]) => run("git", args).catch(() => "");
+  const commit = await git("describe", "--always", "--dirty") || "unknown";
+  const version = buildVersion({
+    hash: await git("rev-parse", "--short=8", "HEAD"),
+    tags: (await git("tag", "--points-at", "HEAD")).split("\n"),
+    changes: await git("diff", "HEAD"),
+  });
+  return { version, kind, commit, deno: Deno.version.deno };
+}
+
+interface Checkout {
+  /** `""` outside a Git repository. */
+  readonly hash: string;
+  readonly tags: readonly string[];
+  /** The uncommitted changes, as a diff. */
+  readonly changes: string;
+}
+
+/** A version that tells the build of this checkout from those of others. */
+export function buildVersion({ hash, tags, changes }: Checkout): string {
+  if (changes === "" && tags.includes(`v${VERSION}`)) return VERSION;
+  const changed = changes === "" ? "" : `.${crc32OfText(changes).toString(16)}`;
+  return `${VERSION}+${hash || "unknown"}${changed}`;
 }
 
 /** Rewrites a bundle for a fast start, with global variables in front. */

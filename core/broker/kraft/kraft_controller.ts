@@ -6,7 +6,7 @@
 // leader, initialize a new quorum, load the ACLs. Brokers are admitted after that.
 
 import { stackOf, WARN } from "../../platform/base/logger.ts";
-import { VERSION } from "../../platform/base/version.ts";
+import { BUILD_VERSION } from "../../platform/base/version.ts";
 import type { Access } from "../auth/authorizer.ts";
 import { ScramCredentials } from "../auth/scram_credentials.ts";
 import { lastingZnodes } from "../../client/zookeeper/lasting_znodes.ts";
@@ -156,7 +156,7 @@ export class KraftController implements ControllerState {
         members,
         joiner: isDynamic ? memberOf(await this.listeners.self()) : undefined,
       },
-      release: VERSION,
+      release: BUILD_VERSION,
       program,
       logger,
     });

@@ -42,7 +42,10 @@ const PROTOCOL_BUILT = "02/12/2024 22:16 UTC";
 
 /** `3.8.4-kq0.1.0, built on MM/DD/YYYY HH:MM TZ`. */
 export function versionLine({ release }: ServerView): string {
-  return `${PROTOCOL_RELEASE}-kq${release}, built on ${PROTOCOL_BUILT}`;
+  // Parsers of this line expect only letters, digits, dots and dashes.
+  return `${PROTOCOL_RELEASE}-kq${
+    release.replace("+", "-")
+  }, built on ${PROTOCOL_BUILT}`;
 }
 
 /** What a server serves as; `null` while it does not. */

@@ -1,7 +1,7 @@
 // How this program was built. A bundle sets `globalThis.KQ_BUILD` before its
 // first line; without it, the program runs from source.
 
-import { VERSION } from "../../platform/base/version.ts";
+import { BUILD_VERSION } from "../../platform/base/version.ts";
 
 interface BuildInfo {
   readonly version: string;
@@ -15,7 +15,7 @@ interface BuildInfo {
 export function buildInfo(): BuildInfo {
   const build = (globalThis as { KQ_BUILD?: Partial<BuildInfo> }).KQ_BUILD;
   return {
-    version: VERSION,
+    version: BUILD_VERSION,
     kind: build?.kind ?? "source",
     commit: build?.commit ?? "",
   };
