@@ -110,9 +110,7 @@ export function operationOf(
     );
   }
   for (const { type } of resources) {
-    const valid: readonly Operation[] = type === "Group"
-      ? [...operationsOf.Group, "DescribeConfigs", "AlterConfigs"]
-      : operationsOf[type];
+    const valid = operationsOf[type];
     if (operation === "All" || valid.includes(operation)) continue;
     throw new UsageError(
       `operation ${inWords(operation)} does not apply to a ${inWords(type)}; ` +

@@ -65,6 +65,12 @@ public class SettingCases {
       "max.connections.per.ip.overrides", List.of("a:1", "127.0.0.1:0, [::1]:5", "a:-1", "a:+1", "a:2147483647", "a: 1"),
       "inter.broker.listener.name", List.of("PLAINTEXT", "plaintext"));
 
+  /** A broker in ZooKeeper mode. The test has the same. */
+  static final Map<String, String> ZOOKEEPER_NODE = Map.of("zookeeper.connect", "localhost:2181", "broker.id", "1");
+  static final List<String> VERSIONS = List.of("2.8.1", "3.9.1", "3.0.x", "1.0.", "0.10.2.1", "0.11.0.3", "2.8-IV1.5");
+  static final List<String> CONNECT_STRINGS = List.of(
+      "a", "a:2181,b:2181/kafka", "a:2181, b:2181", "[::1]:2181", "a:2181/", "a:2181/x/y", "a_b:2181", "a:2181,");
+
   /** The names in a validator's description, such as "[compact, delete]". */
   static final Pattern WORD = Pattern.compile("-?\\w[\\w.-]*");
 
@@ -72,6 +78,13 @@ public class SettingCases {
     print("broker", KafkaConfig.configDef().configKeys(), (key, text) -> {
       Properties properties = new Properties();
       properties.putAll(NODE);
+      properties.put(key.name, text);
+      return KafkaConfig.fromProps(properties, false).values().get(key.name);
+    });
+    // Kafka 4 accepts none of these.
+    print("zookeeper-broker", KafkaConfig.configDef().configKeys(), (key, text) -> {
+      Properties properties = new Properties();
+      properties.putAll(ZOOKEEPER_NODE);
       properties.put(key.name, text);
       return KafkaConfig.fromProps(properties, false).values().get(key.name);
     });
@@ -133,6 +146,8 @@ public class SettingCases {
       default -> TEXTS;
     });
     texts.addAll(SPECIAL.getOrDefault(key.name, List.of()));
+    if (key.name.endsWith(".version")) texts.addAll(VERSIONS);
+    if (key.name.equals("zookeeper.connect")) texts.addAll(CONNECT_STRINGS);
     if (key.hasDefault() && key.defaultValue != null && key.type != ConfigDef.Type.PASSWORD) {
       texts.add(ConfigDef.convertToString(key.defaultValue, key.type));
     }

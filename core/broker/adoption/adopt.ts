@@ -41,6 +41,8 @@ import { comparePositions } from "../../log/metadata_log/snapshot_file.ts";
 import { sealPassword } from "../../platform/security/stored_passwords.ts";
 import { isZkError } from "../../platform/wire/zookeeper/errors.ts";
 import { adoptionOperations } from "./adopted_znodes.ts";
+import { adoptionChanges } from "./changes.ts";
+import { METADATA_VERSION } from "../../log/metadata_log/feature_levels.ts";
 import { chooseSource, type VoterReport } from "./choose_source.ts";
 import { describeImage, inspectNode, type KafkaData } from "./inspect_node.ts";
 import {
@@ -80,10 +82,22 @@ export function prepareAdoption(options: AdoptionOptions): Adoption {
   if (data !== null) {
     rejectProblems(data);
     requireStoppedKafka(disk, node);
+    logChanges(options, data);
   }
   const hasServed = marker?.state === "adopted" ||
     node.directories.some((path) => disk.stat(`${path}/${METADATA_COPY}`));
   return new Adoption(options, data, hasServed && data === null);
+}
+
+function logChanges(
+  { host, node, texts, logger }: AdoptionOptions,
+  { log, warnings }: KafkaData,
+): void {
+  if (log === null) return;
+  const { losses, notes } = adoptionChanges(host, node, texts, log.image);
+  for (const { what, fix } of losses) logger(`Adoption: ${what}; ${fix}`, WARN);
+  for (const line of warnings) logger(`Adoption: ${line}`, WARN);
+  for (const line of notes) logger(`Adoption: ${line}`, INFO);
 }
 
 function requireStoppedKafka(disk: Disk, node: LocalNode): void {
@@ -112,6 +126,8 @@ function rejectProblems({ problems, clusterId }: KafkaData): void {
 interface AdoptionOptions {
   readonly host: Host;
   readonly node: LocalNode;
+  /** The static settings as they were given. */
+  readonly texts: ReadonlyMap<string, string>;
   readonly logger: Logger;
 }
 
@@ -271,7 +287,6 @@ class Adoption implements NodeAdoption {
       if (isZkError(error, "NODE_EXISTS")) return;
       throw error;
     }
-    for (const line of data.warnings) logger(line, WARN);
     logger(
       `Adopted KRaft cluster ${data.clusterId} at metadata offset ${position.endOffset}: ${
         describeImage(data.log)
@@ -294,7 +309,11 @@ class Adoption implements NodeAdoption {
           "Its topics are unchanged; correct log.dirs and metadata.log.dir of the voters (see docs/migrating.md)",
       );
     }
-    await this.#mark({ state: "adopted", epoch: origin.position.epoch });
+    await this.#mark({
+      state: "adopted",
+      epoch: origin.position.epoch,
+      metadataVersion: origin.features[METADATA_VERSION],
+    });
   }
 
   async #mark(marker: Marker): Promise<void> {

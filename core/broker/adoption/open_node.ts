@@ -14,8 +14,13 @@ import { localNode } from "./local_node.ts";
  * @throws {HostError} `locked` if Kafka is still running.
  */
 export async function openNode(context: NodeContext): Promise<KraftNode> {
-  const { host, config, logger } = context;
-  const adoption = prepareAdoption({ host, node: localNode(config)!, logger });
+  const { host, config, texts, logger } = context;
+  const adoption = prepareAdoption({
+    host,
+    node: localNode(config)!,
+    texts,
+    logger,
+  });
   return await KraftNode.open({ ...context, adoption });
 }
 

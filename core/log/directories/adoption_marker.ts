@@ -19,8 +19,12 @@ import {
 export type Marker =
   /** This node has not served yet, so Kafka's files are still current. */
   | { readonly state: "adopting" }
-  /** `epoch` is the last one of the adopted metadata log; missing if the cluster began on kq. */
-  | { readonly state: "adopted"; readonly epoch?: number }
+  /** The last epoch and `metadata.version` of the adopted log; missing if the cluster began on kq. */
+  | {
+    readonly state: "adopted";
+    readonly epoch?: number;
+    readonly metadataVersion?: number;
+  }
   /** The export is decided. `snapshot` is the file to keep; `null` on a broker-only node. */
   | { readonly state: "exporting"; readonly snapshot: string | null };
 

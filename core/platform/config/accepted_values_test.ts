@@ -37,10 +37,10 @@ function rowParser(table: { row(key: string): ConfigRow | undefined }) {
   };
 }
 
-const loaded = new Set<string>();
-
-const parsers: Record<string, (key: string, text: string) => unknown> = {
-  broker: (key, text) => {
+/** @param node The other settings. */
+function brokerParser(node: readonly string[]) {
+  const loaded = new Set<string>();
+  return (key: string, text: string) => {
     const row = brokerConfig.row(key);
     if (row === undefined) {
       // `config.providers` is read before the table.
@@ -51,11 +51,19 @@ const parsers: Record<string, (key: string, text: string) => unknown> = {
     // Loading is slow, so the checks between settings see each value once.
     const id = `${key}=${value}`;
     if (row.effect !== "none" && !loaded.has(id)) {
-      loadBrokerConfig({ overrides: [...NODE, `${key}=${text}`] });
+      loadBrokerConfig({ overrides: [...node, `${key}=${text}`] });
       loaded.add(id);
     }
     return value;
-  },
+  };
+}
+
+const parsers: Record<string, (key: string, text: string) => unknown> = {
+  broker: brokerParser(NODE),
+  "zookeeper-broker": brokerParser([
+    "zookeeper.connect=localhost:2181",
+    "broker.id=1",
+  ]),
   // The text is the widest scope in which Kafka changes the setting at run time.
   dynamic: (key, scope) => {
     const { dynamic = "no" } = brokerConfig.row(key) ?? {};
@@ -96,8 +104,9 @@ function problemOf(
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
     // A protection that kq lacks must stop the start.
-    if (scope === "broker" && key in brokerProtections) return null;
-    return STRICTER.get(`${scope} ${key}`)?.test(text) ? null : error.message;
+    const kind = scope.replace("zookeeper-", "");
+    if (kind === "broker" && key in brokerProtections) return null;
+    return STRICTER.get(`${kind} ${key}`)?.test(text) ? null : error.message;
   }
 }
 

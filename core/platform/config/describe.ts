@@ -14,7 +14,7 @@ import {
   groupConfig,
   KQ_GROUP_SETTINGS,
 } from "./group/group_config.ts";
-import { defaultValue } from "./table.ts";
+import { defaultText } from "./broker/release_defaults.ts";
 import type { ConfigRow, ConfigType, ConfigValue } from "./row.ts";
 import { topicConfig } from "./topic/topic_config.ts";
 import { configuredTopic } from "./topic/topic_defaults.ts";
@@ -249,7 +249,7 @@ function brokerSynonyms(
   }
   for (const name of names) {
     const row = brokerConfig.row(name);
-    const value = row && formatValue(row, defaultValue(row));
+    const value = row && defaultText(name, row, layers.fixed);
     if (value !== undefined && value !== null) {
       found.push({ name, value, source: ConfigSource.DEFAULT_CONFIG });
     }

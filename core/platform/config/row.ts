@@ -48,6 +48,8 @@ export interface ConfigRow {
   readonly orElse?: number;
   /** The only texts allowed; for a list, the only items. */
   readonly oneOf?: readonly string[];
+  /** The part of a text that `oneOf` compares, if not all of it. */
+  readonly compared?: (text: string) => string;
   /** `oneOf` compares without regard to case. */
   readonly ignoreCase?: boolean;
   /** Rejects an empty text. */

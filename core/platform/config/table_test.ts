@@ -71,6 +71,7 @@ const NOT_SHOWN_THERE = [
   "jmx.password.file",
   "jmx.port",
   "jmx.ssl",
+  "kafka.defaults.version",
   "log.format",
   "log.level",
   "otel.sample.every",

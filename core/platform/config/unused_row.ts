@@ -7,6 +7,7 @@ type Limits = Pick<
   | "min"
   | "max"
   | "orElse"
+  | "compared"
   | "oneOf"
   | "ignoreCase"
   | "nonEmpty"

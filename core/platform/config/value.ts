@@ -116,7 +116,7 @@ function parseText(row: ConfigRow, key: string, text: string): string {
 
 function isAllowed(row: ConfigRow, text: string): boolean {
   if (row.oneOf === undefined) return true;
-  if (!row.ignoreCase) return row.oneOf.includes(text);
+  if (!row.ignoreCase) return row.oneOf.includes(row.compared?.(text) ?? text);
   const lower = text.toLowerCase();
   return row.oneOf.some((allowed) => allowed.toLowerCase() === lower);
 }

@@ -15,6 +15,9 @@ import {
 } from "../../platform/config/images/container_setup.ts";
 import { checkIgnoredVariables } from "../../platform/config/images/ignored_variables.ts";
 import { agentWarnings } from "../../platform/config/broker/java_plugins.ts";
+import { DEFAULTS_VERSION } from "../../platform/config/broker/release_defaults.ts";
+import { hasKafka3Data } from "../../broker/adoption/changes.ts";
+import { localNode } from "../../broker/adoption/local_node.ts";
 import { type Host, HostError } from "../../platform/host/host.ts";
 import { provisionsOf, textOf } from "../cli/read_text.ts";
 
@@ -90,6 +93,14 @@ export function namedBrokerConfig(
     container?.dataDirectory && loaded.texts.get("log.dirs") === DEFAULT_DATA
   ) {
     fallbacks.set("log.dirs", container.dataDirectory());
+    loaded = load();
+  }
+  const node = localNode(loaded.config);
+  if (
+    node && !loaded.texts.has(DEFAULTS_VERSION) &&
+    hasKafka3Data(host.disk, node)
+  ) {
+    fallbacks.set(DEFAULTS_VERSION, "3");
     loaded = load();
   }
   const doubts = [

@@ -4,26 +4,27 @@ import {
   describeImage,
   inspectNode,
 } from "../../broker/adoption/inspect_node.ts";
+import { adoptionChanges } from "../../broker/adoption/changes.ts";
 import { type LocalNode, localNode } from "../../broker/adoption/local_node.ts";
 import { dataDirectories } from "../../platform/config/broker/broker_checks.ts";
-import type { Disk } from "../../platform/host/host.ts";
 import { readMarker } from "../../log/directories/adoption_marker.ts";
 import { readCleanShutdown } from "../../log/log_recovery/clean_shutdown.ts";
 import {
   METADATA_VERSION,
   releaseOf,
 } from "../../log/metadata_log/feature_levels.ts";
-import type { Check, Findings } from "./check.ts";
+import type { Check, ExaminedFile, Findings } from "./check.ts";
 
 export const adoptionCheck: Check = {
   name: "adoption",
-  ofFile: ({ host: { disk }, config }) => {
-    const node = localNode(config);
-    return node === null ? [] : findingsOf(disk, node);
+  ofFile: (file) => {
+    const node = localNode(file.config);
+    return node === null ? [] : findingsOf(file, node);
   },
 };
 
-function findingsOf(disk: Disk, node: LocalNode): Findings {
+function findingsOf({ host, texts }: ExaminedFile, node: LocalNode): Findings {
+  const { disk } = host;
   if (readMarker(disk, node.metadataDirectory)?.state === "exporting") {
     return [{
       what: "an export to Apache Kafka was interrupted",
@@ -48,7 +49,13 @@ function findingsOf(disk: Disk, node: LocalNode): Findings {
   const voterCount = log?.voters?.length ?? node.voterCount;
   const isUnclean = node.settings.isBroker &&
     dataDirectories(node.config).some((path) => !readCleanShutdown(disk, path));
-  return [
+  const changes = log && adoptionChanges(host, node, texts, log.image);
+  const losses = (changes?.losses ?? []).map(({ what, fix }) => ({
+    what,
+    why: "its application fails on kq",
+    mend: fix,
+  }));
+  const notes = [
     `kq will adopt KRaft cluster ${clusterId} ${content}; Kafka then starts on this node only after kq kraft export`,
     ...voterCount === 1 ? [] : [
       `the adoption waits until ${
@@ -61,5 +68,7 @@ function findingsOf(disk: Disk, node: LocalNode): Findings {
       ]
       : [],
     ...warnings,
-  ].map((note) => ({ note }));
+    ...changes?.notes ?? [],
+  ];
+  return [...notes.map((note) => ({ note })), ...losses];
 }

@@ -2,6 +2,7 @@
 // configurations differ.
 
 import { ConfigSource } from "../../client/admin.ts";
+import { describeImageRules } from "../../platform/config/images/container_setup.ts";
 import { releaseServing } from "../../platform/wire/kafka/releases.ts";
 import { configRemarks } from "../admin/config_warnings.ts";
 import { type Check, type Findings, ofEach } from "./check.ts";
@@ -16,7 +17,12 @@ const OWN_KEYS = [
 
 export const configChecks: readonly Check[] = [{
   name: "keys",
-  ofFile: (file) => ofRemarks(file.path, configRemarks(file)),
+  ofFile: (file) => [
+    ...file.container
+      ? [{ note: describeImageRules(file.container.image) }]
+      : [],
+    ...ofRemarks(file.path, configRemarks(file)),
+  ],
   ofZooCfg: (file) =>
     ofRemarks(file.path, configRemarks({ ...file, unknown: [] })),
 }, {
@@ -78,7 +84,7 @@ async function differingVersions(cluster: ExaminedCluster): Promise<Findings> {
       const ranges = new Map(apis.map((api) => [api.key, api]));
       const value = beans === null
         ? `Kafka ${releaseServing(ranges)}`
-        : `kq ${beans[0]?.attributes.Version}`;
+        : `kq ${buildName(beans[0]?.attributes)}`;
       reported.push({ id, value });
       return [];
     },
@@ -89,6 +95,14 @@ async function differingVersions(cluster: ExaminedCluster): Promise<Findings> {
     why: "a rolling upgrade is incomplete",
     mend: "restart the others, in the order of kq cluster restart-order",
   }];
+}
+
+/** Several builds report 0.1.0, and differ only in their commit. */
+function buildName(appInfo: Readonly<Record<string, unknown>> = {}): string {
+  const { Version: version, CommitId: commit } = appInfo;
+  return !commit || String(version).includes("+")
+    ? `${version}`
+    : `${version} (${commit})`;
 }
 
 function ofRemarks(path: string, remarks: readonly string[]): Findings {

@@ -71,6 +71,11 @@ export function configTarget(
       return brokerTarget(broker, resourceName);
     case ResourceType.GROUP:
       return groupTarget(resourceName);
+    case ResourceType.CLIENT_METRICS:
+      throw new KafkaError(
+        "INVALID_REQUEST",
+        "kq does not support client telemetry (KIP-714), so it has no client metrics subscriptions.",
+      );
     default:
       throw new KafkaError(
         "INVALID_REQUEST",

@@ -1,6 +1,6 @@
 // Groups of the newer protocol on whole brokers, over the wire.
 
-import { deepEqual, equal, notEqual } from "node:assert/strict";
+import { deepEqual, equal } from "node:assert/strict";
 import { type Host, sleep } from "../../../platform/host/host.ts";
 import {
   TestBroker,
@@ -165,7 +165,8 @@ onBroker(
     );
     deepEqual(group.members[0].assignment, group.members[0].targetAssignment);
     deepEqual(group.members[0].subscribedTopicRegex, "t.*");
-    notEqual(group.authorizedOperations, -2147483648);
+    // READ, DELETE, DESCRIBE, DESCRIBE_CONFIGS and ALTER_CONFIGS.
+    equal(group.authorizedOperations, 3400);
     const listed = await client.call(LIST, 5, {
       statesFilter: [],
       typesFilter: ["consumer"],

@@ -16,7 +16,7 @@ import { brokerRowsRepair } from "./broker_config_repair.ts";
 import { brokerRowsTiered } from "./broker_config_tiered.ts";
 import { brokerRowsShare } from "./broker_config_share.ts";
 import { brokerRowsUnused } from "./broker_config_unused.ts";
-import { METADATA_VERSIONS } from "./metadata_versions.ts";
+import { METADATA_VERSIONS, withoutPatchNumber } from "./metadata_versions.ts";
 import { brokerRowsMonitor } from "../monitor_rows.ts";
 import { configTable, type Values } from "../table.ts";
 import { type ConfigRows, INT_MAX, LONG_MAX } from "../row.ts";
@@ -311,6 +311,7 @@ export const brokerRowsUsed = {
     type: "string",
     default: "3.9-IV0",
     oneOf: METADATA_VERSIONS,
+    compared: withoutPatchNumber,
     importance: "medium",
     doc: "Inter-broker protocol version; kq uses 3.9.",
     effect: "none",

@@ -19,6 +19,15 @@ export const brokerRowsKraft = {
     doc: "The id of a new cluster, in place of formatting the storage. " +
       "Storage that already has an id keeps it.",
   },
+  "kafka.defaults.version": {
+    type: "string",
+    default: "3",
+    oneOf: ["3", "4"],
+    importance: "low",
+    doc:
+      "The major version of Apache Kafka whose defaults apply. With process.roles it is 4, " +
+      "unless the node has adopted the data of Kafka 3. Version 4 rejects timestamps more than an hour ahead.",
+  },
   "controller.listener.names": {
     type: "string",
     default: null,

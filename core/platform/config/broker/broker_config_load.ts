@@ -25,7 +25,7 @@ import { topicConfig } from "../topic/topic_config.ts";
 import { type BrokerConfig, brokerConfig } from "./broker_config.ts";
 import { ConfigError, type ConfigPosition } from "../config_error.ts";
 import { parseProperties, type Properties } from "../properties.ts";
-import { readConfig } from "../table.ts";
+import { readBrokerConfig } from "./release_defaults.ts";
 import { provideValues, type Provisions } from "../providers.ts";
 import { configOfListener } from "./listener_keys.ts";
 import { pluginWarnings } from "./java_plugins.ts";
@@ -97,7 +97,7 @@ export function loadBrokerConfig(
     if (variable) unknownVariables.push(variable);
     else unknown.push(key);
   }
-  const given = readConfig(brokerConfig, texts, { positions });
+  const given = readBrokerConfig(texts, { positions });
   rejectMissingProtection({
     protections: brokerProtections,
     texts,
@@ -122,7 +122,7 @@ export function loadBrokerConfig(
   }
   unknown.sort();
   const isNamedTwice = nameTwice(texts);
-  const config = isNamedTwice ? readConfig(brokerConfig, texts) : given;
+  const config = isNamedTwice ? readBrokerConfig(texts) : given;
   doubts.push(
     ...unknown.flatMap(topicKeyDoubt),
     ...jaasDoubt(texts),

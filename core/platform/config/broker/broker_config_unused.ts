@@ -6,7 +6,7 @@
 // Source: Kafka documentation, "Configuration: Broker Configs".
 
 import { DAY_MS, GIB, HOUR_MS, MIB, MINUTE_MS } from "../../base/units.ts";
-import { METADATA_VERSIONS } from "./metadata_versions.ts";
+import { METADATA_VERSIONS, withoutPatchNumber } from "./metadata_versions.ts";
 import { type ConfigRows } from "../row.ts";
 import { sharedRows } from "../shared_rows.ts";
 import { unused } from "../unused_row.ts";
@@ -58,6 +58,7 @@ export const brokerRowsUnused = {
   "log.dir.failure.timeout.ms": unused("long", 30_000, "low", { min: 1 }),
   "log.message.format.version": unused("string", "3.0-IV1", "medium", {
     oneOf: METADATA_VERSIONS,
+    compared: withoutPatchNumber,
   }),
   "metadata.log.max.record.bytes.between.snapshots": unused(
     "long",

@@ -5,7 +5,7 @@
 
 import { type BrokerConfig, brokerConfig } from "./broker_config.ts";
 import { ConfigError, ConfigValueError } from "../config_error.ts";
-import { readConfig } from "../table.ts";
+import { readBrokerConfig } from "./release_defaults.ts";
 import { parseValue } from "../value.ts";
 
 /** Texts by key, as each place holds them. */
@@ -39,7 +39,7 @@ function merged(layers: BrokerConfigLayers): BrokerConfig {
       if (isUsable(key, text)) texts.set(key, text);
     }
   }
-  return readConfig(brokerConfig, texts);
+  return readBrokerConfig(texts);
 }
 
 function isUsable(key: string, text: string): boolean {

@@ -73,3 +73,10 @@ export const METADATA_VERSIONS: readonly string[] = [
     ...FULL_NAMES,
   ]),
 ];
+
+/** Kafka reads only the first two numbers of a version, or three before 1.0. */
+export function withoutPatchNumber(version: string): string {
+  return version.split(".").slice(0, version.startsWith("0.") ? 3 : 2).join(
+    ".",
+  );
+}

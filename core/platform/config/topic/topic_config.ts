@@ -5,7 +5,10 @@
 // compared with testdata/config/.
 
 import { DAY_MS, GIB, MIB, MINUTE_MS } from "../../base/units.ts";
-import { METADATA_VERSIONS } from "../broker/metadata_versions.ts";
+import {
+  METADATA_VERSIONS,
+  withoutPatchNumber,
+} from "../broker/metadata_versions.ts";
 import { configTable, type Values } from "../table.ts";
 import { LONG_MAX } from "../row.ts";
 import { unused } from "../unused_row.ts";
@@ -208,6 +211,7 @@ export const topicConfig = configTable({
   },
   "message.format.version": unused("string", "3.0-IV1", "medium", {
     oneOf: METADATA_VERSIONS,
+    compared: withoutPatchNumber,
     dynamic: "cluster-wide",
     synonyms: ["log.message.format.version"],
   }),

@@ -46,7 +46,11 @@ function inForce(broker: BrokerConfig, overrides: Overrides): TopicConfig {
   const differenceMs = config["message.timestamp.difference.max.ms"];
   const limitMs = (key: "before" | "after") => {
     const ms = config[`message.timestamp.${key}.max.ms`];
-    return ms === LONG_MAX ? differenceMs : ms;
+    // The older setting also wins over the default of Kafka 4.
+    const isDefault = key === "after" && ms === HOUR_MS &&
+      broker["kafka.defaults.version"] === "4" && differenceMs !== LONG_MAX &&
+      !overrides.has("message.timestamp.after.max.ms");
+    return ms === LONG_MAX || isDefault ? differenceMs : ms;
   };
   return {
     ...config,

@@ -85,7 +85,7 @@ export const operationsOf: Readonly<
     "DescribeConfigs",
     "AlterConfigs",
   ],
-  Group: ["Read", "Delete", "Describe"],
+  Group: ["Read", "Delete", "Describe", "DescribeConfigs", "AlterConfigs"],
   Cluster: [
     "Create",
     "Alter",

@@ -1,0 +1,79 @@
+// Defaults follow the Kafka release that kq replaces. The rows have those of Kafka 3.9, the
+// last release with ZooKeeper. A KRaft-style configuration gets those of 4.x.
+//
+// Source: `AbstractKafkaConfig` of Apache Kafka 3.9.1 and 4.4.0.
+
+import type { ConfigRow } from "../row.ts";
+import { defaultValue, readConfig, type ReadOptions } from "../table.ts";
+import { formatValue } from "../value.ts";
+import { type BrokerConfig, brokerConfig } from "./broker_config.ts";
+
+type Texts = ReadonlyMap<string, string>;
+
+export const DEFAULTS_VERSION = "kafka.defaults.version";
+
+const KAFKA_4: Texts = new Map([
+  [DEFAULTS_VERSION, "4"],
+  ["group.consumer.assignors", "uniform,range"],
+  ["group.coordinator.append.linger.ms", "-1"],
+  ["group.coordinator.threads", "4"],
+  ["log.message.timestamp.after.max.ms", "3600000"],
+  ["metric.reporters", "org.apache.kafka.common.metrics.JmxReporter"],
+  ["num.recovery.threads.per.data.dir", "2"],
+  ["remote.log.manager.copier.thread.pool.size", "10"],
+  ["remote.log.manager.expiration.thread.pool.size", "10"],
+  ["remote.log.manager.thread.pool.size", "2"],
+]);
+
+/** Kafka's defaults where kq's are others, because it serves other group protocols. */
+const DIFFERING: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+  "3": {
+    "group.consumer.migration.policy": "disabled",
+    "group.coordinator.rebalance.protocols": "classic",
+    "group.share.partition.max.record.locks": "200",
+  },
+  "4": { "group.coordinator.rebalance.protocols": "classic,consumer,streams" },
+};
+
+/** Reads a broker's settings. @throws {ConfigError} If a value is invalid. */
+export function readBrokerConfig(
+  texts: Texts,
+  options: ReadOptions = {},
+): BrokerConfig {
+  const all = hasKafka4Defaults(texts)
+    ? new Map([...KAFKA_4, ...texts])
+    : texts;
+  return readConfig(brokerConfig, all, options);
+}
+
+/** A setting's default under these static settings, as DescribeConfigs shows it. */
+export function defaultText(
+  key: string,
+  row: ConfigRow,
+  texts: Texts,
+): string | null {
+  return KAFKA_4.has(key) && hasKafka4Defaults(texts)
+    ? KAFKA_4.get(key)!
+    : formatValue(row, defaultValue(row));
+}
+
+/** One line for each setting that is not set and has another default than in Kafka. */
+export function differingDefaults(
+  config: BrokerConfig,
+  texts: Texts,
+): string[] {
+  const version = config[DEFAULTS_VERSION];
+  return Object.entries(DIFFERING[version]).filter(([key]) => !texts.has(key))
+    .map(([key, text]) =>
+      `${key} defaults to ${
+        defaultText(key, brokerConfig.row(key)!, texts)
+      } in kq, and to ${text} in Kafka ${version}.x`
+    );
+}
+
+function hasKafka4Defaults(texts: Texts): boolean {
+  const isSet = (key: string) => Boolean(texts.get(key)?.trim());
+  return isSet(DEFAULTS_VERSION)
+    ? texts.get(DEFAULTS_VERSION)!.trim() === "4"
+    : isSet("process.roles") && !isSet("zookeeper.connect");
+}
