@@ -78,6 +78,7 @@ export type {
   ProducerRecord,
   RecordMetadata,
 } from "./core/client/producer/producer_record.ts";
+import { parseHttpUrls } from "./core/platform/base/http_urls.ts";
 
 /** Manages the topics, configs, groups and transactions of a cluster. */
 export type Admin = Omit<admins.Admin, "cluster">;
@@ -255,15 +256,17 @@ export function createStreams(
  * const order = await orders.deserialize(record.value);
  * ```
  *
- * @param url `http://HOST:PORT` or `https://USER:PASSWORD@HOST:PORT`.
+ * @param url `http://HOST:PORT` or `https://USER:PASSWORD@HOST:PORT`. Several URLs of one registry,
+ * in an array or separated by commas, are tried in turn.
  * @param config The `ssl.` settings of a client, for HTTPS.
  * @throws {TypeError} If `url` is not such a URL.
  */
 export function createSchemaRegistry(
-  url: string | URL,
+  url: string | URL | readonly (string | URL)[],
   config: ConfigTexts = {},
 ): SchemaRegistry {
-  if (!/^https?:\/\//i.test(`${url}`) || !URL.canParse(url)) {
+  const urls = parseHttpUrls(String(url));
+  if (urls === null) {
     throw new TypeError(
       "url: expected http://HOST:PORT or https://USER:PASSWORD@HOST:PORT",
     );
@@ -273,7 +276,7 @@ export function createSchemaRegistry(
   const ssl = readClientConfig(adminConfig, config);
   return schemaRegistry(
     new HttpRegistry(
-      new URL(url),
+      urls,
       async (request) =>
         await httpClient(host.net, await tlsClientOf(ssl, host))(request),
       host.clock,

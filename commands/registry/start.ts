@@ -12,6 +12,7 @@ import { serveRegistry } from "../../core/processing/schemas/registry/registry_s
 import { TopicRegistry } from "../../core/processing/sql/registry/topic_registry.ts";
 import { SqlTopics } from "../../core/tools/sql_shell/topics.ts";
 import { listenAddress, loginsOf, servedTls } from "../shared/rest_server.ts";
+import { printable } from "../../core/tools/cli/formats/rows.ts";
 
 export default command({
   details:
@@ -64,6 +65,7 @@ export default command({
         topics,
         context.host.clock,
         "BACKWARD",
+        (line) => context.note(printable(line)),
       );
       await untilInterrupted(context, registry.withState(() => {}));
       const server = await serveRegistry({

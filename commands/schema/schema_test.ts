@@ -131,7 +131,7 @@ Deno.test("an incompatible version is rejected with the field's name, in every f
       });
     await register("number");
     await rejects(register("string"), {
-      code: 40900,
+      code: 40901,
       message: /field (M\.)?a: /,
     });
     await api(`PUT /config/${schemaType}`, { compatibility: "NONE" });

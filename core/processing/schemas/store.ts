@@ -15,6 +15,17 @@ export interface RegisteredSchema {
 
 export const NO_REFERENCES: ReadonlyMap<string, string> = new Map();
 
+export function isSameSource(
+  a: RegisteredSchema,
+  b: RegisteredSchema,
+): boolean {
+  return a.kind === b.kind && a.text === b.text &&
+    a.references.size === b.references.size &&
+    a.references.entries().every(([name, text]) =>
+      b.references.get(name) === text
+    );
+}
+
 export class SchemaStore {
   readonly #byId = new Map<number, RegisteredSchema>();
   readonly #latest = new Map<string, RegisteredSchema>();

@@ -13,6 +13,7 @@ import { readerChecks } from "./consumer_checks.ts";
 import { securityChecks } from "./security_checks.ts";
 import { tieredCheck } from "./tiered_check.ts";
 import { topicChecks } from "./topic_checks.ts";
+import { schemasCheck } from "./schemas_check.ts";
 
 export const CHECKS: readonly Check[] = [
   ...networkChecks,
@@ -21,6 +22,7 @@ export const CHECKS: readonly Check[] = [
   ...topicChecks,
   ...dataChecks,
   adoptionCheck,
+  schemasCheck,
   diskCheck,
   tieredCheck,
   ...machineChecks,

@@ -310,6 +310,17 @@ const BREAKAGES: Record<string, Breakage> = {
     Deno.removeSync(store);
     await waitUntil(async () => await found() === "", "no finding");
   },
+  schemas: async (scene, found) => {
+    await scene.broker();
+    await scene.kq(`schema register a-value ${scene.file("a.avsc", '"int"')}`);
+    strictEqual(await found(), "");
+    await scene.kq(
+      `produce _schemas -k | ${
+        scene.file("records", '{"keytype":"ASSOC"}|{}')
+      }`,
+    );
+    match(await found(), /ASSOC.* does not support its keytype/);
+  },
   clocks: async (scene, found) => {
     await scene.broker([], ahead(60_500));
     match(await found(), /broker \d+ is [56]\d\.\d s ahead of this machine/);

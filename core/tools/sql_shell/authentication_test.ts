@@ -76,7 +76,7 @@ function securedServer() {
 /** A path that the pattern of a route matches. */
 function pathOf(pattern: RegExp): string {
   const path = pattern.source.slice(1, -1).replaceAll("\\/", "/")
-    .replace(/^\(\?:\/contexts.*?\)\)\?/, "")
+    .replace(/^\(\?:\/contexts.*?\)\?/, "")
     .replace("(?:/|$)([^/]*)", "/1").replaceAll("([^/]+)", "1");
   ok(pattern.test(path), path);
   return path;

@@ -73,6 +73,10 @@ export class SqlTopics implements UserCluster {
     return this.#lookUp(() => this.admin.listTopics({ includeInternal: true }));
   }
 
+  async clusterId(): Promise<string | null> {
+    return (await this.#lookUp(() => this.admin.describeCluster())).clusterId;
+  }
+
   async topicId(topic: string): Promise<string | null> {
     const [{ error, topicId }] = await this.#lookUp(() =>
       this.admin.describeTopics([topic])

@@ -38,23 +38,28 @@ import { validateRecords } from "./validate_records.ts";
 import type { Served } from "../../api/feature.ts";
 import type { RecordsToReview } from "../../append/admission.ts";
 import { waysIn } from "../console/broker_listeners.ts";
-
-/** What belongs to one incarnation of `_schemas`. */
-interface Stored {
-  topicId: string | undefined;
-  readonly topic: SchemasTopic;
-  readonly registry: LogRegistry;
-  readonly validators: SubjectValidators;
-}
+import { parseHttpUrls } from "../../../platform/base/http_urls.ts";
 
 export class BrokerRegistry {
   readonly #users: HttpUsers;
-  #stored: Stored | null = null;
+  readonly #topic: SchemasTopic;
+  readonly registry: LogRegistry;
+  /** The parsed schemas of one incarnation of `_schemas`. */
+  #cache:
+    | { readonly topicId: string; readonly validators: SubjectValidators }
+    | null = null;
 
   constructor(
     private readonly served: Served,
   ) {
     const { broker } = served;
+    this.#topic = new SchemasTopic(served);
+    this.registry = new LogRegistry(
+      this.#topic,
+      broker.host.clock,
+      "BACKWARD",
+      (line) => broker.logger(line),
+    );
     this.#users = new HttpUsers({
       host: broker.host,
       ways: loginWays(served),
@@ -64,14 +69,10 @@ export class BrokerRegistry {
     });
   }
 
-  get registry(): LogRegistry {
-    return this.#current().registry;
-  }
-
   /** @returns The error to reject the records with, or `null` if they are valid. */
   validate(records: RecordsToReview): Promise<unknown> {
     const { clock } = this.served.broker.host;
-    return validateRecords(records, this.#current().validators, clock);
+    return validateRecords(records, this.#validators(), clock);
   }
 
   /** @throws {RegistryError} If the request has no valid credentials, and needs them. */
@@ -118,38 +119,37 @@ export class BrokerRegistry {
   }
 
   close(): void {
-    this.#stored?.topic.close();
+    this.#topic.close();
   }
 
-  /** Starts from an empty state if `_schemas` was deleted, because its ids are assigned again. */
-  #current(): Stored {
-    const { broker } = this.served;
-    const id = broker.cluster.image.topics.get(SCHEMAS_TOPIC)?.topicId;
-    const topicId = id === undefined ? id : String(id);
-    const known = this.#stored;
-    if (known !== null && (known.topicId ??= topicId) === topicId) return known;
-    known?.topic.close();
-    const topic = new SchemasTopic(this.served);
-    const registry = new LogRegistry(topic, broker.host.clock, "BACKWARD");
-    const validators = new SubjectValidators(
-      this.#external() ?? registry,
-      broker.host.clock,
-      { compilePattern },
-    );
-    return this.#stored = { topicId, topic, registry, validators };
+  /** Starts from an empty cache if `_schemas` was recreated, because its ids are assigned again. */
+  #validators(): SubjectValidators {
+    const { cluster, host } = this.served.broker;
+    const topicId = String(cluster.image.topics.get(SCHEMAS_TOPIC)?.topicId);
+    if (this.#cache?.topicId !== topicId) {
+      const validators = new SubjectValidators(
+        this.#external() ?? this.registry,
+        host.clock,
+        { compilePattern },
+      );
+      this.#cache = { topicId, validators };
+    }
+    return this.#cache.validators;
   }
 
   #external(): Registry | null {
     const { host, config } = this.served.broker;
-    if (!config["confluent.schema.registry.url"]) return null;
-    const url = new URL(config["confluent.schema.registry.url"]);
+    const urls = parseHttpUrls(config["confluent.schema.registry.url"] ?? "");
+    if (urls === null) return null;
     const [user, ...password] =
       config["confluent.basic.auth.user.info"]?.reveal().split(":") ?? [""];
-    url.username = encodeURIComponent(user);
-    url.password = encodeURIComponent(password.join(":"));
+    for (const url of urls) {
+      url.username = encodeURIComponent(user);
+      url.password = encodeURIComponent(password.join(":"));
+    }
     const ask: AskHttp = async (request) =>
       await httpClient(host.net, await tlsClientOf(config, host))(request);
-    return new HttpRegistry(url, ask, host.clock);
+    return new HttpRegistry(urls, ask, host.clock);
   }
 }
 

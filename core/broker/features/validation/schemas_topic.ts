@@ -1,7 +1,6 @@
 // The topic `_schemas` as a broker reads and writes it: in memory if this broker is the leader,
 // otherwise over the inter-broker listener with the broker's own credentials.
 
-import { encodeUtf8 } from "../../../platform/base/bytes.ts";
 import { MIB } from "../../../platform/base/units.ts";
 import { HostError, sleep } from "../../../platform/host/host.ts";
 import {
@@ -15,11 +14,10 @@ import {
 } from "../../../platform/record/record_stream.ts";
 import { endpointBetweenBrokers } from "../../../replication/replicas/peer_brokers.ts";
 import { KafkaConnection } from "../../../platform/rpc/client.ts";
-import {
-  type JsonMap,
-  jsonObject,
-} from "../../../processing/schemas/exact_json.ts";
-import type { SchemaLog } from "../../../processing/schemas/registry/log_registry.ts";
+import type {
+  LogRecord,
+  SchemaLog,
+} from "../../../processing/schemas/registry/log_registry.ts";
 import { SCHEMAS_TOPIC } from "../../../processing/schemas/registry/registry.ts";
 import { RegistryError } from "../../../processing/schemas/registry/registry_rules.ts";
 import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
@@ -66,7 +64,7 @@ const BACKOFF_MS = 100;
 export class SchemasTopic implements SchemaLog {
   readonly #topic: InternalTopic;
   #leader: { id: number; connection: KafkaConnection } | null = null;
-  #nextOffset: number | null = null;
+
   #isClosed = false;
 
   constructor(private readonly served: Served) {
@@ -78,9 +76,17 @@ export class SchemasTopic implements SchemaLog {
     }));
   }
 
-  async *readNew(): AsyncIterable<readonly [JsonMap | null, JsonMap | null]> {
-    if (!this.served.broker.cluster.image.topics.has(SCHEMAS_TOPIC)) return;
-    let next = this.#nextOffset ??= await this.#startOffset();
+  topicId(): Promise<string | null> {
+    const topic = this.served.broker.cluster.image.topics.get(SCHEMAS_TOPIC);
+    return Promise.resolve(topic === undefined ? null : String(topic.topicId));
+  }
+
+  clusterId(): Promise<string | null> {
+    return Promise.resolve(this.served.broker.clusterId);
+  }
+
+  async *read(from: readonly number[]): AsyncIterable<readonly LogRecord[]> {
+    let next = from[0] ?? await this.#startOffset();
     for (let end = Infinity; next < end;) {
       const { records, highWatermark } = await this.#fetch(next);
       end = Math.min(end, highWatermark);
@@ -91,11 +97,11 @@ export class SchemasTopic implements SchemaLog {
         const isBatch = span.magic === 2;
         const all = recordsOfBatch(records!, span);
         if (!(isBatch && batchIsControl(records!, span.position))) {
-          for (const { offset, key, value } of all) {
-            if (offset >= next) yield [jsonObject(key), jsonObject(value)];
-          }
+          yield all.flatMap(({ offset, key, value }) =>
+            offset >= next ? [{ partition: 0, offset, key, value }] : []
+          );
         }
-        next = this.#nextOffset = 1 +
+        next = 1 +
           (isBatch
             ? batchLastOffset(records!, span.position)
             : all.at(-1)!.offset);
@@ -104,13 +110,13 @@ export class SchemasTopic implements SchemaLog {
   }
 
   /** A retry may append the record twice, which leaves the registry's state the same. */
-  async append(key: object, value: object | null): Promise<void> {
+  async append(key: Uint8Array, value: Uint8Array | null): Promise<void> {
     await this.#topic.ensure();
     const records = encodeBatch({
       records: [{
         timestampMs: this.served.broker.host.clock.wallMs(),
-        key: encodeUtf8(JSON.stringify(key)),
-        value: value && encodeUtf8(JSON.stringify(value)),
+        key,
+        value,
       }],
     });
     await this.#ask(async (leader) => {

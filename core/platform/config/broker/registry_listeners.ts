@@ -9,6 +9,7 @@ import {
   type HttpListener,
   parseHttpListeners,
 } from "./http_listeners.ts";
+import { parseHttpUrls } from "../../base/http_urls.ts";
 
 /** The port that clients of Confluent's registry expect. */
 export const USUAL_REGISTRY_PORT = 8081;
@@ -24,10 +25,10 @@ export function registryListeners(
   warn: Logger,
 ): HttpListener[] {
   const url = config["confluent.schema.registry.url"];
-  if (url && !(/^https?:\/\/[^@,]+$/i.test(url) && URL.canParse(url))) {
+  if (url && (url.includes("@") || parseHttpUrls(url) === null)) {
     const key = "confluent.schema.registry.url";
     throw new ConfigError(
-      `${key}: expected one http:// or https:// URL; put credentials in confluent.basic.auth.user.info`,
+      `${key}: expected http:// or https:// URLs, separated by commas; put credentials in confluent.basic.auth.user.info`,
       { key },
     );
   }

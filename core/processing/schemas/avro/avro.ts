@@ -17,6 +17,7 @@ import {
   type AvroType,
   fieldsOf,
   kindOf,
+  nameOf,
   parseAvroTypes,
 } from "./avro_types.ts";
 
@@ -45,7 +46,7 @@ export class AvroSchema implements Schema {
   }
 
   recordName(): string {
-    return this.type.name ?? kindOf(this.type);
+    return nameOf(this.type);
   }
 
   incompatibilities(writer: Schema): Incompatibility[] {
@@ -91,6 +92,10 @@ function expanded(type: AvroType, defined: Set<AvroType>): unknown {
     json.fields = (json.fields as JsonMap[]).map((field, index) => ({
       ...field,
       type: inner(type.fields[index].type),
+      aliases: (field.aliases as string[] | undefined)?.length
+        ? field.aliases
+        : undefined,
+      order: field.order === "ascending" ? undefined : field.order,
     }));
   }
   return Object.keys(json).length === 1 ? kind : json;

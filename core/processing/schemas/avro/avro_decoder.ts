@@ -20,6 +20,7 @@ import {
   fieldsOf,
   isLabeledUnion,
   kindOf,
+  nameOf,
   namesMatch,
   PROMOTIONS,
   shortNameOf,
@@ -136,7 +137,7 @@ class Compiler {
   #labeled(union: AvroType, writer: AvroType, branch: AvroType): Read {
     const read = this.compile(writer, branch);
     if (!isLabeledUnion(union) || kindOf(branch) === "null") return read;
-    const name = this.style === "sql" ? shortNameOf(branch) : branch.branchName;
+    const name = this.style === "sql" ? shortNameOf(branch) : nameOf(branch);
     const label = `{${quoted(name)}:`;
     return (input) => `${label}${read(input)}}`;
   }

@@ -21,6 +21,7 @@ import {
   fieldsOf,
   isLabeledUnion,
   kindOf,
+  nameOf,
   shortNameOf,
   symbolsOf,
 } from "./avro_types.ts";
@@ -209,7 +210,7 @@ function labeledBranches(
   const entries = isJsonMap(value) ? Object.entries(value) : [];
   if (entries.length !== 1) return [];
   const [[label, inner]] = entries;
-  const branch = branches.find(({ branchName }) => branchName === label) ??
+  const branch = branches.find((each) => nameOf(each) === label) ??
     branches.find((each) => shortNameOf(each) === label);
   return branch === undefined ? [] : [[branch, inner]];
 }

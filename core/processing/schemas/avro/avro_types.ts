@@ -6,6 +6,7 @@ import { SchemaError } from "../errors.ts";
 import { isJsonMap, type JsonMap } from "../exact_json.ts";
 import libraries from "../libraries.cjs";
 import { parseSchemaJson, type SchemaSource } from "../schema.ts";
+import { withoutComments } from "../protobuf/proto_files.ts";
 
 export type AvroKind =
   | ("null" | "boolean" | "int" | "long" | "float" | "double")
@@ -15,7 +16,7 @@ export type AvroKind =
 /** An avsc `Type`. Each member exists only for the kinds that have it. */
 export interface AvroType {
   readonly typeName: string;
-  /** The full name of a record, enum or fixed. */
+  /** The full name of a record, enum or fixed, escaped; see `nameOf`. */
   readonly name?: string;
   readonly aliases?: readonly string[];
   /** The key that stands for this type in a value of a union. */
@@ -60,6 +61,22 @@ const KINDS: { readonly [typeName: string]: AvroKind } = {
 
 const attributes = new WeakMap<AvroType, JsonMap>();
 
+/** Other libraries accept names that avsc rejects, such as a namespace with a hyphen. */
+function escaped(name: string): string {
+  return name.replaceAll(
+    /[^\w.]|(?<=^|\.)\d|(?<=\.)\.|_(?=x\d+_)/g,
+    (char) => `_x${char.charCodeAt(0)}_`,
+  );
+}
+
+/** The full name of a type as its schema spells it, or its kind if it has no name. */
+export function nameOf(type: AvroType): string {
+  return type.name?.replaceAll(
+    /_x(\d+)_/g,
+    (_, code) => String.fromCharCode(Number(code)),
+  ) ?? kindOf(type);
+}
+
 export function kindOf({ typeName }: AvroType): AvroKind {
   return KINDS[typeName] ?? typeName;
 }
@@ -86,7 +103,7 @@ export function symbolsOf(type: AvroType): readonly string[] {
 
 /** A type's name without its namespace, or its kind if it has no name. */
 export function shortNameOf(type: AvroType): string {
-  return type.name?.replace(/^.*\./, "") ?? kindOf(type);
+  return nameOf(type).replace(/^.*\./, "");
 }
 
 /** Whether a union has several branches besides null, so that a value must name its branch. */
@@ -114,7 +131,12 @@ export function parseAvroTypes(
   isStrict: boolean,
 ): { readonly root: AvroType; readonly records: readonly AvroType[] } {
   const parser = new Parser([...references.values()]);
-  return parser.parseRoot(parseSchemaJson(text), isStrict);
+  return parser.parseRoot(parseAvroJson(text), isStrict);
+}
+
+/** Apache Avro's Java parser allows comments. */
+function parseAvroJson(text: string): unknown {
+  return parseSchemaJson(/\/[/*]/.test(text) ? withoutComments(text) : text);
 }
 
 class Parser {
@@ -129,7 +151,7 @@ class Parser {
 
   constructor(references: readonly string[]) {
     for (const text of new Set(references)) {
-      const json = parseSchemaJson(text);
+      const json = parseAvroJson(text);
       for (const name of definedNames(json, "")) {
         this.#referenced.set(name, json);
       }
@@ -190,20 +212,33 @@ class Parser {
   /** Gives avsc neutral names for fields and symbols, because it compiles them into code. */
   #prepareNamed(schema: JsonMap, { namespace }: HookOptions): JsonMap {
     const name = fullNameOf(schema, namespace ?? "");
+    const spelled = String(schema.name).includes(".") || !schema.namespace
+      ? String(schema.name)
+      : `${schema.namespace}.${schema.name}`;
+    if (
+      this.#isStrict &&
+      !spelled.replace(/^\./, "").split(".").every((part) => NAME.test(part))
+    ) {
+      throw new SchemaError(`invalid name: ${spelled}`);
+    }
     // Earlier versions of SQL generated schemas that define one name twice.
     if (!this.#isStrict) delete this.#registry[name];
     const common = {
       type: schema.type,
       name,
       namespace: name.slice(0, Math.max(0, name.lastIndexOf("."))),
-      aliases: stringsOf(schema.aliases ?? [], `the aliases of ${name}`),
+      aliases: stringsOf(schema.aliases ?? [], `the aliases of ${name}`).map(
+        escaped,
+      ),
     };
     if (schema.type === "fixed") return { ...common, size: schema.size };
     if (schema.type === "enum") {
       const symbols = stringsOf(schema.symbols, `the symbols of ${name}`);
       this.#checkNames(symbols, `enum ${name}`, "symbol");
       const fallback = schema.default as string | undefined;
-      if (fallback !== undefined && !symbols.includes(fallback)) {
+      if (
+        this.#isStrict && fallback !== undefined && !symbols.includes(fallback)
+      ) {
         throw new SchemaError(`the default of enum ${name} is not a symbol`);
       }
       return { ...common, symbols: symbols.map((_, index) => `s${index}`) };
@@ -227,7 +262,11 @@ class Parser {
         if (type === undefined) {
           throw new SchemaError(`field ${name}.${field} has no "type"`);
         }
-        return { name: `f${index}`, type, order };
+        return {
+          name: `f${index}`,
+          type,
+          order: this.#isStrict ? order : undefined,
+        };
       }),
     };
   }
@@ -246,7 +285,8 @@ class Parser {
   }
 
   /** Like Apache Avro's Java parser, this falls back to the null namespace. */
-  #named(name: string, { namespace }: HookOptions): AvroType | undefined {
+  #named(given: string, { namespace }: HookOptions): AvroType | undefined {
+    const name = escaped(given);
     if (name === "long") return this.#long();
     const isShort = !name.includes(".") && namespace;
     for (const full of isShort ? [`${namespace}.${name}`, name] : [name]) {
@@ -300,8 +340,12 @@ function fullNameOf({ type, name, namespace }: JsonMap, outer: string): string {
   if (typeof name !== "string") {
     throw new SchemaError(`a type "${type}" needs a "name"`);
   }
-  const own = namespace === undefined ? outer : namespace ?? "";
-  return name.includes(".") || own === "" ? name : `${own}.${name}`;
+  const own = namespace === undefined
+    ? outer
+    : escaped(String(namespace ?? ""));
+  return name.includes(".") || own === ""
+    ? escaped(name)
+    : `${own}.${escaped(name)}`;
 }
 
 function* definedNames(json: unknown, namespace: string): Generator<string> {

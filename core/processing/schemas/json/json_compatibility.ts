@@ -5,6 +5,7 @@ import { Comparisons, problem, under } from "../comparisons.ts";
 import { exactJsonText, isJsonMap, type JsonMap } from "../exact_json.ts";
 import type { Incompatibility } from "../schema.ts";
 import { type Document, refTargets } from "./ref_targets.ts";
+import { isMultipleOf } from "./standard_keywords.ts";
 
 const LOWER_BOUNDS = [
   "minimum",
@@ -12,6 +13,7 @@ const LOWER_BOUNDS = [
   "minLength",
   "minItems",
   "minProperties",
+  "minContains",
 ];
 const UPPER_BOUNDS = [
   "maximum",
@@ -19,30 +21,28 @@ const UPPER_BOUNDS = [
   "maxLength",
   "maxItems",
   "maxProperties",
+  "maxContains",
 ];
 const UNANALYZED = [
-  ...[
-    "pattern",
-    "multipleOf",
-    "uniqueItems",
-    "contains",
-    "prefixItems",
-    "additionalItems",
-    "patternProperties",
-    "propertyNames",
-  ],
-  ...[
-    "dependencies",
-    "dependentRequired",
-    "dependentSchemas",
-    "not",
-    "if",
-    "then",
-    "else",
-    "unevaluatedProperties",
-    "unevaluatedItems",
-    "$ref",
-  ],
+  "pattern",
+  "contains",
+  "propertyNames",
+  "if",
+  "then",
+  "else",
+  "$ref",
+  "$dynamicRef",
+  "$recursiveRef",
+];
+/** With one of these, `unevaluatedProperties` and `unevaluatedItems` depend on other subschemas. */
+const APPLICATORS = [
+  "allOf",
+  "anyOf",
+  "oneOf",
+  "if",
+  "$ref",
+  "dependentSchemas",
+  "contains",
 ];
 const ANYTHING: JsonMap = {};
 
@@ -89,6 +89,8 @@ function compare(
     ...found,
     ...compareValues(reader, writer),
     ...compareMembers(reader, writer, nested),
+    ...compareItems(reader, writer, nested),
+    ...compareConditions(reader, writer, nested),
   ];
   if (
     own.length > 0 &&
@@ -142,19 +144,103 @@ function compareValues(reader: JsonMap, writer: JsonMap): Incompatibility[] {
       differs(name) && !(Number(writer[name]) <= Number(reader[name]))
     ),
     ...UNANALYZED.filter(differs),
-    ...Array.isArray(reader.items) && differs("items") ? ["items"] : [],
+    ...reader.uniqueItems === true && writer.uniqueItems !== true
+      ? ["uniqueItems"]
+      : [],
+    ...differs("multipleOf") &&
+        !isMultipleOf(Number(writer.multipleOf), Number(reader.multipleOf))
+      ? ["multipleOf"]
+      : [],
+    ...APPLICATORS.some((name) => name in reader)
+      ? ["unevaluatedProperties", "unevaluatedItems"].filter(differs)
+      : [],
   ];
   return [
     ...isNarrowed
       ? problem("ENUM_ARRAY_NARROWED", "the reader allows fewer values")
       : [],
-    ...stricter.flatMap((name) =>
-      problem(
-        "CONSTRAINT_ADDED",
-        `the reader's "${name}" may reject what the writer allows`,
-      )
-    ),
+    ...stricter.flatMap(constraintAdded),
   ];
+}
+
+function constraintAdded(keyword: string): Incompatibility[] {
+  return problem(
+    "CONSTRAINT_ADDED",
+    `the reader's "${keyword}" may reject what the writer allows`,
+  );
+}
+
+/** The value of `unevaluatedProperties` or `unevaluatedItems`, where it simply means "all others". */
+function unevaluated(schema: JsonMap, keyword: string): unknown {
+  return APPLICATORS.some((name) => name in schema)
+    ? undefined
+    : schema[keyword];
+}
+
+function compareItems(
+  reader: JsonMap,
+  writer: JsonMap,
+  nested: Comparisons<unknown>,
+): Incompatibility[] {
+  const [read, written] = [reader, writer].map((schema) => {
+    const isTuple = Array.isArray(schema.items);
+    return {
+      prefix: listOf(isTuple ? schema.items : schema.prefixItems) ?? [],
+      rest: (isTuple ? schema.additionalItems : schema.items) ??
+        unevaluated(schema, "unevaluatedItems") ?? true,
+    };
+  });
+  // The last position stands for all items after both prefixes.
+  const length = Math.max(read.prefix.length, written.prefix.length) + 1;
+  // Confluent's registry compares `additionalItems` even where it has no effect.
+  if (
+    !("items" in reader) &&
+    nested.of(reader.additionalItems ?? true, writer.additionalItems ?? true)
+        .length > 0
+  ) {
+    return constraintAdded("additionalItems");
+  }
+  return under(
+    "[]",
+    Array.from({ length }, (_, index) =>
+      nested.of(
+        read.prefix[index] ?? read.rest,
+        written.prefix[index] ?? written.rest,
+      )).flat(),
+  );
+}
+
+/** Compares `not` and the dependencies between properties. */
+function compareConditions(
+  reader: JsonMap,
+  writer: JsonMap,
+  nested: Comparisons<unknown>,
+): Incompatibility[] {
+  const excludesMore = "not" in reader &&
+    (!("not" in writer) || nested.of(writer.not, reader.not).length > 0);
+  const dependencies = ["dependencies", "dependentRequired", "dependentSchemas"]
+    .filter((keyword) =>
+      Object.entries(reader[keyword] ?? {}).some(([name, read]) => {
+        const written = (writer[keyword] as JsonMap | undefined)?.[name];
+        return Array.isArray(read)
+          ? read.some((other) => !listOf(written)?.includes(other))
+          : nested.of(read, Array.isArray(written) ? true : written ?? true)
+            .length > 0;
+      })
+    );
+  return [...excludesMore ? ["not"] : [], ...dependencies].flatMap(
+    constraintAdded,
+  );
+}
+
+/**
+ * Whether a property matches a key of `patternProperties`; `null` if the pattern is more than an
+ * anchored literal. Running other patterns could block the registry for hours.
+ */
+function matchesPattern(name: string, pattern: string): boolean | null {
+  return /^\^?[\w-]*(\.\*)?\$?$/.test(pattern)
+    ? new RegExp(pattern).test(name)
+    : null;
 }
 
 function compareMembers(
@@ -166,13 +252,53 @@ function compareMembers(
     new Map(Object.entries(properties ?? {}))
   );
   const [readRest, writtenRest] = [reader, writer].map((schema) =>
-    schema.additionalProperties ?? true
+    schema.additionalProperties ??
+      unevaluated(schema, "unevaluatedProperties") ?? true
   );
+  const [readPatterns, writtenPatterns] = [reader, writer].map((
+    { patternProperties },
+  ) => new Map(Object.entries(patternProperties ?? {})));
+  /** The subschemas that the reader may apply to a property. */
+  const readAs = (name: string) => {
+    const patterns = [...readPatterns].filter(([pattern]) =>
+      matchesPattern(name, pattern) !== false &&
+      !(written.has(name) && writtenPatterns.has(pattern))
+    );
+    const isCovered = readPatterns.keys().some((pattern) =>
+      matchesPattern(name, pattern)
+    );
+    return [
+      ...patterns.map(([, schema]) => schema),
+      read.get(name) ?? (isCovered ? true : readRest),
+    ];
+  };
+  /** The subschemas of which the writer applies at least one to a property. */
+  const writtenAs = (name: string) => {
+    if (written.has(name)) return [written.get(name)];
+    const patterns = [...writtenPatterns].filter(([pattern]) =>
+      matchesPattern(name, pattern) !== false
+    );
+    const sure = patterns.find(([pattern]) => matchesPattern(name, pattern));
+    return sure
+      ? [sure[1]]
+      : [...patterns.map(([, schema]) => schema), writtenRest];
+  };
+  const patterns = [
+    ...[...readPatterns].flatMap(([pattern, schema]) =>
+      (writtenPatterns.has(pattern)
+        ? [writtenPatterns.get(pattern)]
+        : [writtenRest, ...writtenPatterns.values()]).flatMap((each) =>
+          nested.of(schema, each)
+        )
+    ),
+    ...[...writtenPatterns].flatMap(([pattern, schema]) =>
+      readPatterns.has(pattern) ? [] : nested.of(readRest, schema)
+    ),
+  ];
   const properties = [...new Set([...read.keys(), ...written.keys()])].flatMap(
     (name) => {
-      const found = nested.of(
-        read.get(name) ?? readRest,
-        written.get(name) ?? writtenRest,
+      const found = readAs(name).flatMap((schema) =>
+        writtenAs(name).flatMap((each) => nested.of(schema, each))
       );
       const isAddedToOpen = found.length > 0 && !written.has(name) &&
         writtenRest === true;
@@ -191,9 +317,6 @@ function compareMembers(
     !listOf(writer.required)?.includes(name) &&
     read.get(name)?.default === undefined
   );
-  const items = Array.isArray(reader.items)
-    ? []
-    : nested.of(reader.items ?? true, writer.items ?? true);
   return [
     ...properties,
     ...required.flatMap((name) =>
@@ -202,6 +325,6 @@ function compareMembers(
         problem("REQUIRED_ATTRIBUTE_ADDED", "only the reader requires it"),
       )
     ),
-    ...under("[]", [...nested.of(readRest, writtenRest), ...items]),
+    ...under("[]", [...nested.of(readRest, writtenRest), ...patterns]),
   ];
 }

@@ -19,19 +19,26 @@ export function useDecimalMultipleOf(ajv: Ajv, work?: BoundedWork): void {
     type: "number",
     errors: false,
     error: { message: ({ schema }) => `must be a multiple of ${schema}` },
-    validate: (divisor: number, value: number) => {
-      if (![divisor, value].every(Number.isFinite) || divisor === 0) {
-        return false;
-      }
-      const [a, b] = [value, divisor].map(decimalOf);
-      const shift = a.exponent - b.exponent;
-      work?.spend(1 + Math.abs(shift));
-      const scale = 10n ** BigInt(Math.abs(shift));
-      return (shift >= 0
-        ? a.digits * scale % b.digits
-        : a.digits % (b.digits * scale)) === 0n;
-    },
+    validate: (divisor: number, value: number) =>
+      isMultipleOf(value, divisor, work),
   });
+}
+
+export function isMultipleOf(
+  value: number,
+  divisor: number,
+  work?: BoundedWork,
+): boolean {
+  if (![divisor, value].every(Number.isFinite) || divisor === 0) {
+    return false;
+  }
+  const [a, b] = [value, divisor].map(decimalOf);
+  const shift = a.exponent - b.exponent;
+  work?.spend(1 + Math.abs(shift));
+  const scale = 10n ** BigInt(Math.abs(shift));
+  return (shift >= 0
+    ? a.digits * scale % b.digits
+    : a.digits % (b.digits * scale)) === 0n;
 }
 
 function decimalOf(value: number): { digits: bigint; exponent: number } {

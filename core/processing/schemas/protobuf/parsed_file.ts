@@ -7,6 +7,8 @@ export interface ProtoFile {
   readonly packageName: string;
   readonly imports: readonly string[];
   readonly syntax: string;
+  /** The file-level options, as JSON. */
+  readonly options: string;
   /** The file's own top-level declarations, in order. */
   readonly declarations: Namespace["nestedArray"];
 }

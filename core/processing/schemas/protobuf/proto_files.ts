@@ -1,12 +1,13 @@
 // Parses a .proto file and its imports with protobufjs.
 
-import type { Type } from "protobufjs";
+import type { Enum, ReflectionObject, Service, Type } from "protobufjs";
 import { SchemaError } from "../errors.ts";
 import libraries from "../libraries.cjs";
 import type { SchemaSource } from "../schema.ts";
 import { addWellKnownFile, BUILT_IN_FILES } from "./built_in_files.ts";
 import type { ProtoFile } from "./parsed_file.ts";
 import { protoText } from "./descriptors.ts";
+import { exactJsonText } from "../exact_json.ts";
 
 export type { ProtoFile };
 
@@ -49,6 +50,7 @@ export function parseProtoFile(
   const own = parse(protoText(text));
   const scope = own.package ? root.define(own.package) : root;
   const declarations = [...scope.nestedArray];
+  const options = exactJsonText(scope.options ?? {}, true);
   const imports = [...own.imports ?? [], ...own.weakImports ?? []];
   const files = new Set([...imports, ...isStrict ? [] : references.keys()]);
   const load = (name: string) => {
@@ -82,8 +84,38 @@ export function parseProtoFile(
     packageName: own.package ?? "",
     imports,
     syntax: own.syntax,
+    options,
     declarations,
   };
+}
+
+/** The options, reserved numbers and services of a file, as text that is independent of layout. */
+export function annotationsOf({ options, declarations }: ProtoFile): string {
+  const lines = (each: ReflectionObject): string[] => {
+    const {
+      reserved,
+      extensions,
+      valuesOptions,
+      nestedArray = [],
+      fieldsArray = [],
+      methodsArray = [],
+    } = each as Type & Enum & Service;
+    const members = [
+      ...nestedArray,
+      ...each instanceof libraries.protobufjs().Type ? fieldsArray : [],
+    ];
+    const methods = methodsArray.map((method) => method.toJSON());
+    const own = [
+      each.fullName,
+      each.parsedOptions,
+      reserved,
+      extensions,
+      valuesOptions,
+      methods,
+    ];
+    return [JSON.stringify(own), ...members.flatMap(lines)];
+  };
+  return [options, ...declarations.flatMap(lines).sort()].join("\n");
 }
 
 export function messagesAmong(declarations: ProtoFile["declarations"]): Type[] {

@@ -1,28 +1,34 @@
 // What the routes of the registry's REST API share: their inputs, lookups and response bodies.
 
-import { isJsonMap, type JsonMap } from "../exact_json.ts";
+import type { JsonMap } from "../exact_json.ts";
 import { isSerialized, protoText } from "../protobuf/descriptors.ts";
 import { checkSchemaSize } from "../schema_size.ts";
 import { SCHEMA_KINDS } from "../schema.ts";
 import type { LogRegistry } from "./log_registry.ts";
-import type { SchemaJson } from "./registry.ts";
-import { parseWithReferences, RegistryError } from "./registry_rules.ts";
+import { isReferenceList, type SchemaJson } from "./registry.ts";
+import { RegistryError } from "./registry_rules.ts";
+import type { RegistryState, StoredVersion } from "./registry_state.ts";
+import { parseWithReferences } from "./resolve.ts";
+import { guidOf } from "./same_schema.ts";
 import {
-  guidOf,
-  type RegistryState,
-  type StoredVersion,
-} from "./registry_state.ts";
+  contextOf,
+  DEFAULT_CONTEXT,
+  inContext,
+  unqualified,
+  withoutContext,
+} from "./contexts.ts";
+import { isTooDeep } from "./schema_records.ts";
+import { SCHEMA_DEPTH_MAX } from "../limits.ts";
 
 export interface ApiRequest {
   readonly registry: LogRegistry;
   readonly state: RegistryState;
   readonly query: URLSearchParams;
   readonly body: JsonMap;
-}
-
-/** Removes the qualifier of the default context: `:.:orders-value` is `orders-value`. */
-export function unqualified(subject: string): string {
-  return subject.replace(/^:\.:/, "");
+  /** The context that the path selects; by default, the default one. */
+  readonly context?: string;
+  /** Checks the permission for a subject that the request reaches through an alias. */
+  readonly authorizeAlias?: (subject: string) => Promise<void>;
 }
 
 export function flag({ query }: ApiRequest, name: string): boolean {
@@ -44,14 +50,21 @@ export function listed(
   subject: string | null,
 ): StoredVersion[] {
   const deletedOnly = flag(request, "deletedOnly");
-  const prefix = request.query.get("subjectPrefix")?.replace(/^:[*.]:/, "") ??
-    "";
+  const { context = DEFAULT_CONTEXT, query } = request;
+  const everything = context === DEFAULT_CONTEXT ? ":*:" : "";
+  const prefix = query.get("subjectPrefix") ?? everything;
+  const hasPrefix = (name: string) =>
+    prefix.startsWith(":*:")
+      ? withoutContext(name).startsWith(prefix.slice(3))
+      : contextOf(name) === contextOf(inContext(prefix, context)) &&
+        withoutContext(name).startsWith(withoutContext(prefix));
   return request.state.versions(
     subject,
     deletedOnly || flag(request, "deleted"),
   )
     .filter((each) =>
-      each.subject.startsWith(prefix) && (each.deleted || !deletedOnly)
+      (subject !== null || hasPrefix(each.subject)) &&
+      (each.deleted || !deletedOnly)
     );
 }
 
@@ -104,7 +117,10 @@ function schemaMembers(
   };
 }
 
-export function givenSchema({ body, state }: ApiRequest): SchemaJson {
+export function givenSchema(
+  { body, state }: ApiRequest,
+  parent: string,
+): SchemaJson {
   const given = body as unknown as SchemaJson;
   const invalid = (message: string) => new RegistryError(42201, message);
   if (typeof given.schema !== "string") {
@@ -118,22 +134,28 @@ export function givenSchema({ body, state }: ApiRequest): SchemaJson {
   } catch (error) {
     throw invalid(`invalid schema: ${(error as Error).message}`);
   }
-  const list = body.references ?? [];
-  const isValid = Array.isArray(list) &&
-    list.every((each) =>
-      isJsonMap(each) && typeof each.name === "string" &&
-      typeof each.subject === "string" && Number.isInteger(each.version)
-    );
-  if (!isValid) {
+  for (const name of ["metadata", "ruleSet"]) {
+    if (isTooDeep(body[name])) {
+      throw invalid(
+        `"${name}" is nested more than ${SCHEMA_DEPTH_MAX} levels deep`,
+      );
+    }
+  }
+  if (!isReferenceList(body.references ?? [])) {
     throw invalid(
       'each of "references" must have a name, a subject and a version',
     );
   }
+  const context = state.sharesDefaultIds(contextOf(parent))
+    ? DEFAULT_CONTEXT
+    : contextOf(parent);
   const references = given.references?.map(({ name, subject, version }) => ({
     name,
-    subject: unqualified(subject),
+    subject: context === DEFAULT_CONTEXT
+      ? unqualified(subject)
+      : inContext(subject, context),
     version: version === -1
-      ? state.versions(unqualified(subject)).at(-1)?.version ?? version
+      ? state.versions(inContext(subject, context)).at(-1)?.version ?? version
       : version,
   }));
   return schemaMembers({ ...given, references });
@@ -142,7 +164,7 @@ export function givenSchema({ body, state }: ApiRequest): SchemaJson {
 /** A Protobuf schema is .proto text, unless the request has `format=serialized`. */
 export function schemaBody(
   { query, state }: ApiRequest,
-  stored: SchemaJson,
+  stored: StoredVersion,
 ): SchemaJson & { guid: string } {
   let { schema } = stored;
   if (stored.schemaType === "PROTOBUF") {
@@ -151,7 +173,11 @@ export function schemaBody(
       schema = parseWithReferences(state, stored, false).normalForm();
     }
   }
-  return { guid: guidOf(stored), ...schemaMembers(stored), schema };
+  return {
+    guid: stored.guid ?? guidOf(stored),
+    ...schemaMembers(stored),
+    schema,
+  };
 }
 
 export function versionBody(

@@ -2,7 +2,6 @@
 //
 // Source: Confluent's documentation, "Schema Registry API Reference".
 
-import { SCHEMA_KINDS } from "../schema.ts";
 import {
   type ApiRequest,
   flag,
@@ -11,7 +10,6 @@ import {
   page,
   schemaBody,
   schemaFound,
-  unqualified,
   versionBody,
   versionOf,
   versionsOf,
@@ -20,10 +18,20 @@ import {
   compatibilityMessages,
   findSame,
   LEVELS,
-  parseWithReferences,
+  MODES,
+  parseNewVersion,
   RegistryError,
 } from "./registry_rules.ts";
-import { guidOf, type StoredVersion } from "./registry_state.ts";
+import type { StoredVersion } from "./registry_state.ts";
+import {
+  contextOf,
+  DEFAULT_CONTEXT,
+  inContext,
+  unqualified,
+  withoutContext,
+} from "./contexts.ts";
+import { SCHEMA_KINDS } from "../schema.ts";
+import { guidOf } from "./same_schema.ts";
 
 /** `subject` requires the permission to change the subject in the path, `registry` to change any. */
 type Permission = "read" | "subject" | "registry";
@@ -41,10 +49,8 @@ export class BareSchema {
   constructor(readonly text: string) {}
 }
 
-const MODES = ["READWRITE", "READONLY", "READONLY_OVERRIDE", "IMPORT"];
-
-/** Clients select a context by a prefix of the registry's URL. Only the default one exists. */
-const DEFAULT_CONTEXT = String.raw`(?:/contexts/(?:\.|:\.:|%3[Aa]\.%3[Aa]))?`;
+/** Clients select a context by a prefix of the registry's URL. */
+const CONTEXT_PREFIX = "(?:/contexts/[^/]+)?";
 
 /** In a pattern, `*` is one segment, and a final `/?` is an optional one. */
 function route(
@@ -59,26 +65,56 @@ function route(
   );
   return [
     method,
-    new RegExp(`^${DEFAULT_CONTEXT}${pattern}$`),
+    new RegExp(`^${CONTEXT_PREFIX}${pattern}$`),
     permission,
-    (request, ...parts) => {
-      const names = parts.map(unqualified);
-      if (path.includes("/subjects/*") && names[0] === "") {
+    async (request, ...parts) => {
+      if (!/^\/(config|mode)|\/subjects\/\*/.test(path)) {
+        return await respond(request, ...parts);
+      }
+      const subject = qualified(request, parts[0]);
+      if (!path.includes("/subjects/*")) return await respond(request, subject);
+      if (withoutContext(subject) === "") {
         throw new RegistryError(42208, "the subject is empty");
       }
-      return respond(request, ...names);
+      const target = request.state.resolveAlias(subject);
+      if (target !== subject) await request.authorizeAlias?.(target);
+      return await respond(request, target, ...parts.slice(1));
     },
   ];
 }
 
+function qualified(
+  { context = DEFAULT_CONTEXT }: ApiRequest,
+  subject: string,
+): string {
+  return unqualified(inContext(subject, context));
+}
+
 export const API_ROUTES: readonly ApiRoute[] = [
-  route("GET /contexts", "read", () => ["."]),
+  route("GET /contexts", "read", ({ state }) => state.contexts),
+  route("GET /v1/metadata/id", "read", async ({ registry }) => ({
+    id: "",
+    scope: {
+      path: [],
+      clusters: {
+        "kafka-cluster": await registry.log.clusterId(),
+        "schema-registry-cluster": "schema-registry",
+      },
+    },
+  })),
   route("GET /schemas", "read", listSchemas),
   route("GET /schemas/types", "read", () => SCHEMA_KINDS),
   route(
     "GET /schemas/ids/*",
     "read",
-    (request, id) => schemaBody(request, byId(request, id)),
+    (request, id) => {
+      const stored = byId(request, id);
+      const { subject } = stored;
+      return {
+        ...contextOf(subject) !== DEFAULT_CONTEXT && { subject },
+        ...schemaBody(request, stored),
+      };
+    },
   ),
   route(
     "GET /schemas/ids/*/schema",
@@ -105,7 +141,7 @@ export const API_ROUTES: readonly ApiRoute[] = [
         request,
         schemaFound(
           request.state.versions(null, true).find((each) =>
-            guidOf(each) === guid
+            (each.guid ?? guidOf(each)) === guid
           ),
           `schema ${guid}`,
         ),
@@ -174,13 +210,18 @@ export const API_ROUTES: readonly ApiRoute[] = [
   }),
 ];
 
-function byId({ state }: ApiRequest, id: string): StoredVersion {
-  return schemaFound(state.byId(Number(id)), `schema ${id}`);
+function byId(request: ApiRequest, id: string): StoredVersion {
+  const given = request.query.get("subject") ?? "";
+  const subject = request.state.resolveAlias(
+    inContext(given, request.context ?? DEFAULT_CONTEXT),
+  );
+  return schemaFound(request.state.byId(Number(id), subject), `schema ${id}`);
 }
 
 function usesOf(request: ApiRequest, id: string): StoredVersion[] {
   const found = byId(request, id);
-  return listed(request, null).filter((each) => each.id === found.id);
+  const uses = request.state.usesOf(found.id, contextOf(found.subject));
+  return listed(request, null).filter((each) => uses.includes(each));
 }
 
 function subjectsOf(versions: readonly StoredVersion[]): string[] {
@@ -225,7 +266,7 @@ async function lookUp(request: ApiRequest, subject: string): Promise<object> {
   const found = await findSame(
     request.state,
     versionsOf(request, subject),
-    givenSchema(request),
+    givenSchema(request, subject),
     normalizes,
     request.registry.clock,
   );
@@ -254,7 +295,11 @@ async function register(request: ApiRequest, subject: string): Promise<object> {
     isStrict: true,
   };
   return {
-    id: (await request.registry.add(subject, givenSchema(request), options)).id,
+    id: (await request.registry.add(
+      subject,
+      givenSchema(request, subject),
+      options,
+    )).id,
   };
 }
 
@@ -265,7 +310,7 @@ function referrers(
 ): StoredVersion[] {
   return state.versions(null, includesDeleted).filter(({ references }) =>
     references?.some(({ subject, version }) =>
-      subject === target.subject && version === target.version
+      unqualified(subject) === target.subject && version === target.version
     )
   );
 }
@@ -349,8 +394,8 @@ async function checkCompatibility(
   which: string,
 ): Promise<object> {
   const { state, registry } = request;
-  const schema = parseWithReferences(state, givenSchema(request), true);
   const all = state.versions(subject);
+  const schema = parseNewVersion(state, givenSchema(request, subject), all);
   const versions = which === "" || (which === "latest" && all.length === 0)
     ? all
     : [versionOf(request, subject, which)];
@@ -387,7 +432,17 @@ async function putConfig(
   { body, state, registry }: ApiRequest,
   subject: string,
 ): Promise<object> {
-  const { compatibility = null, normalize = null, ...others } = body;
+  const { compatibility = null, normalize = null, alias = null, ...others } =
+    body;
+  if (
+    alias !== null &&
+    (typeof alias !== "string" || withoutContext(subject) === "")
+  ) {
+    throw new RegistryError(
+      42203,
+      "an alias is the name of another subject, and is set on a subject",
+    );
+  }
   const level = compatibility === null
     ? null
     : String(compatibility).toUpperCase();
@@ -405,15 +460,16 @@ async function putConfig(
     );
   }
   registry.checkWritable(subject || null);
-  const normalizing = normalize === null
-    ? {}
-    : { normalize: normalize === true };
+  const changes = {
+    ...normalize !== null && { normalize: normalize === true },
+    ...alias !== null && { alias },
+  };
   await registry.write(settingKey("CONFIG", subject), {
     ...state.configs.get(subject || null),
     ...level === null ? {} : { compatibilityLevel: level },
-    ...normalizing,
+    ...changes,
   });
-  return { ...level === null ? {} : { compatibility: level }, ...normalizing };
+  return { ...level === null ? {} : { compatibility: level }, ...changes };
 }
 
 function getMode(request: ApiRequest, subject: string): object {
@@ -421,7 +477,7 @@ function getMode(request: ApiRequest, subject: string): object {
     subject === "" || flag(request, "defaultToGlobal") ||
     request.state.modes.has(subject)
   ) {
-    return { mode: request.registry.modeOf(subject || null) };
+    return { mode: request.state.modeOf(subject || null) };
   }
   throw new RegistryError(40409, `subject ${subject} has no mode of its own`);
 }
@@ -436,7 +492,7 @@ async function putMode(request: ApiRequest, subject: string): Promise<object> {
   }
   if (
     mode === "IMPORT" && !flag(request, "force") &&
-    request.state.versions(subject || null).length > 0
+    request.state.versionsBelow(subject || null).length > 0
   ) {
     throw new RegistryError(
       42205,

@@ -12,24 +12,37 @@ import {
   type SchemaVersion,
 } from "./registry.ts";
 import { RegistryError } from "./registry_rules.ts";
+import { contextOf, withReferencesIn } from "./contexts.ts";
 
 const TIMEOUT_MS = 10_000;
 
 const pathOf = (subject: string) => `subjects/${encodeURIComponent(subject)}`;
 
 export class HttpRegistry implements Registry {
-  readonly #url: URL;
+  readonly #urls: readonly URL[];
+  /** The server that responded last. It is tried first. */
+  #url: URL;
   readonly #ask: AskHttp;
   readonly #clock: Clock;
 
-  constructor(url: URL, ask: AskHttp, clock: Clock) {
-    this.#url = new URL(url.href.replace(/\/*$/, "/"));
+  /** @param urls Servers of one registry. */
+  constructor(urls: readonly URL[], ask: AskHttp, clock: Clock) {
+    this.#urls = urls.map(({ href }) => new URL(href.replace(/\/*$/, "/")));
+    this.#url = this.#urls[0];
     this.#ask = ask;
     this.#clock = clock;
   }
 
-  byId(id: number): Promise<SchemaJson | null> {
-    return this.#find("GET", `schemas/ids/${id}`);
+  async byId(id: number, subject?: string): Promise<SchemaJson | null> {
+    const path = `schemas/ids/${id}`;
+    // Karapace does not find an id that the given subject lacks.
+    const json = (subject &&
+      await this.#find<SchemaVersion>(
+        "GET",
+        `${path}?subject=${encodeURIComponent(subject)}`,
+      )) ||
+      await this.#find<SchemaVersion>("GET", path);
+    return json && withReferencesIn(json, contextOf(json.subject ?? null));
   }
 
   version(
@@ -63,7 +76,7 @@ export class HttpRegistry implements Registry {
   }
 
   async register(subject: string, schema: SchemaJson): Promise<number> {
-    // Who may only read finds what others have registered.
+    // A lookup needs no write permission.
     const known =
       await this.#find<SchemaVersion>("POST", pathOf(subject), schema) ??
         await this.#find<SchemaVersion>(
@@ -96,18 +109,48 @@ export class HttpRegistry implements Registry {
     });
   }
 
-  /** @throws {RegistryError} For the registry's own errors 404xx, 409 and 422xx. */
+  /**
+   * Tries each server until one responds. Registering and deleting twice is harmless.
+   *
+   * @throws {RegistryError} For the registry's own errors 404xx, 409 and 422xx.
+   */
   async request<T>(
     method: string,
     path: string,
     body: unknown = null,
+  ): Promise<T> {
+    const failures: Error[] = [];
+    for (const url of new Set([this.#url, ...this.#urls])) {
+      try {
+        this.#url = url;
+        return await this.#send<T>(url, method, path, body);
+      } catch (error) {
+        if (error instanceof RegistryError || this.#urls.length === 1) {
+          throw error;
+        }
+        failures.push(error as Error);
+      }
+    }
+    throw new HostError(
+      "other",
+      `no schema registry is available: ${
+        failures.map(({ message }) => message).join("; ")
+      }`,
+    );
+  }
+
+  async #send<T>(
+    url: URL,
+    method: string,
+    path: string,
+    body: unknown,
   ): Promise<T> {
     const late = new AbortController();
     const cancel = this.#clock.after(TIMEOUT_MS, () => late.abort());
     try {
       const response = await this.#ask({
         method,
-        url: new URL(path, this.#url),
+        url: new URL(path, url),
         headers: {
           "content-type": REGISTRY_TYPE,
           accept: `${REGISTRY_TYPE}, application/json`,
@@ -134,13 +177,13 @@ export class HttpRegistry implements Registry {
         "the response is not from a schema registry";
       throw new HostError(
         "other",
-        `${this.#url.origin} answered ${method} /${path} with ${response.status}: ${reason}`,
+        `${url.origin} answered ${method} /${path} with ${response.status}: ${reason}`,
       );
     } catch (error) {
       if (!late.signal.aborted) throw error;
       throw new HostError(
         "other",
-        `${this.#url.origin} did not respond to ${method} /${path} within ${TIMEOUT_MS} ms`,
+        `${url.origin} did not respond to ${method} /${path} within ${TIMEOUT_MS} ms`,
       );
     } finally {
       cancel();

@@ -4,23 +4,49 @@
 import { Serial } from "../../../platform/base/serial.ts";
 import type { Clock } from "../../../platform/host/host.ts";
 import type { JsonMap } from "../exact_json.ts";
-import type { Registry, SchemaJson, SchemaVersion } from "./registry.ts";
+import {
+  type Registry,
+  type SchemaJson,
+  SCHEMAS_TOPIC,
+  type SchemaVersion,
+} from "./registry.ts";
 import {
   compatibilityMessages,
   findSame,
-  parseWithReferences,
+  parseNewVersion,
   RegistryError,
 } from "./registry_rules.ts";
-import { guidOf, RegistryState, type StoredVersion } from "./registry_state.ts";
+import { RegistryState, type StoredVersion } from "./registry_state.ts";
+import { parseWithReferences } from "./resolve.ts";
+import {
+  guidOf,
+  hasSameDefinition,
+  hasSameMetadata,
+  vocabularyOf,
+} from "./same_schema.ts";
+import { contextOf, DEFAULT_CONTEXT, unqualified } from "./contexts.ts";
+import { encodeUtf8 } from "../../../platform/base/bytes.ts";
 
-export interface SchemaLog {
-  /**
-   * The keys and values that were appended since the previous call. `"reset"` means
-   * that the topic was deleted, so that the earlier entries no longer apply.
-   */
-  readNew(): AsyncIterable<readonly [JsonMap | null, JsonMap | null] | "reset">;
-  append(key: object, value: object | null): Promise<void>;
+export interface LogRecord {
+  readonly partition: number;
+  readonly offset: number;
+  readonly key: Uint8Array | null;
+  readonly value: Uint8Array | null;
 }
+
+/** Access to the topic `_schemas`, from a client or from inside a broker. */
+export interface SchemaLog {
+  /** `null` if the topic does not exist. */
+  topicId(): Promise<string | null>;
+  clusterId(): Promise<string | null>;
+  /** Reads to the current end, from an offset for each partition or else from its start. */
+  read(from: readonly number[]): AsyncIterable<readonly LogRecord[]>;
+  /** Creates the topic if it does not exist. */
+  append(key: Uint8Array, value: Uint8Array | null): Promise<void>;
+}
+
+/** Further problems of one read are only counted. */
+const WARNINGS_MAX = 5;
 
 interface Registration {
   /** Only in the mode IMPORT. */
@@ -32,14 +58,21 @@ interface Registration {
 }
 
 export class LogRegistry implements Registry {
-  readonly #state = new RegistryState();
+  #state = new RegistryState();
+  /** The topic that the state and the offsets belong to. */
+  #topicId: string | null = null;
+  #nextOffsets: number[] = [];
   readonly #turns = new Serial();
 
-  /** @param defaultLevel The compatibility level until one is set. */
+  /**
+   * @param defaultLevel The compatibility level until one is set.
+   * @param warn Gets a line for each record that cannot be applied.
+   */
   constructor(
-    private readonly log: SchemaLog,
+    readonly log: SchemaLog,
     readonly clock: Clock,
     private readonly defaultLevel: string,
+    private readonly warn: (line: string) => void = () => {},
   ) {}
 
   /** Runs `use` on the current state, with no other operation of this instance in between. */
@@ -50,9 +83,8 @@ export class LogRegistry implements Registry {
     });
   }
 
-  async byId(id: number): Promise<SchemaJson | null> {
-    return this.#state.byId(id) ??
-      await this.withState((state) => state.byId(id));
+  byId(id: number, subject?: string): Promise<SchemaJson | null> {
+    return this.withState((state) => state.byId(id, subject));
   }
 
   version(
@@ -61,27 +93,36 @@ export class LogRegistry implements Registry {
   ): Promise<SchemaVersion | null> {
     return this.withState((state) =>
       version === "latest"
-        ? state.versions(subject).at(-1) ?? null
-        : state.version(subject, version)
+        ? state.versions(state.resolveAlias(subject)).at(-1) ?? null
+        : state.version(subject, version) ??
+          state.version(state.resolveAlias(subject), version)
     );
   }
 
   ids(subject: string): Promise<number[]> {
     return this.withState((state) =>
-      state.versions(subject).map(({ id }) => id)
+      state.versions(state.resolveAlias(subject)).map(({ id }) => id)
     );
   }
 
   subjects(id: number): Promise<string[]> {
-    return this.withState((state) =>
-      state.versions(null).filter((each) => each.id === id).map((each) =>
-        each.subject
-      )
-    );
+    return this.withState((state) => {
+      const subjects = state.usesOf(id, DEFAULT_CONTEXT).flatMap((each) =>
+        each.deleted ? [] : each.subject
+      );
+      const aliases = state.configs.keys().flatMap((name) =>
+        name !== null && subjects.includes(state.resolveAlias(name))
+          ? [name]
+          : []
+      );
+      return [...new Set([...subjects, ...aliases])];
+    });
   }
 
   register(subject: string, schema: SchemaJson): Promise<number> {
-    return this.withState(async () => (await this.add(subject, schema, {})).id);
+    return this.withState(async (state) =>
+      (await this.add(state.resolveAlias(unqualified(subject)), schema, {})).id
+    );
   }
 
   /** Keeps the versions that other schemas reference readable, because it only marks them. */
@@ -95,26 +136,19 @@ export class LogRegistry implements Registry {
 
   configOf(subject: string | null): JsonMap & { compatibilityLevel: string } {
     const { configs } = this.#state;
-    const set = [null, subject].flatMap((each) =>
-      Object.entries(configs.get(each) ?? {})
-    )
-      .filter(([name, value]) => name !== "subject" && value !== null);
+    const set = this.#state.scopesOf(subject).flatMap((scope) =>
+      Object.entries(configs.get(scope) ?? {}).filter(([name]) =>
+        name !== "subject" && (name !== "alias" || scope === subject)
+      )
+    );
     return {
       compatibilityLevel: this.defaultLevel,
       ...Object.fromEntries(set),
     };
   }
 
-  modeOf(subject: string | null): string {
-    const { modes } = this.#state;
-    const global = modes.get(null) ?? "READWRITE";
-    return global === "READONLY_OVERRIDE"
-      ? global
-      : modes.get(subject) ?? global;
-  }
-
   checkWritable(subject: string | null): void {
-    if (!this.modeOf(subject).startsWith("READONLY")) return;
+    if (["READWRITE", "IMPORT"].includes(this.#state.modeOf(subject))) return;
     throw new RegistryError(
       42205,
       `${
@@ -128,12 +162,13 @@ export class LogRegistry implements Registry {
     json: SchemaJson,
     options: Registration,
   ): Promise<StoredVersion> {
-    const state = this.#state;
+    const context = contextOf(subject);
     const normalizes = options.normalizes ||
       this.configOf(subject).normalize === true;
     /** A version whose record lost the race for its id, and is still the last one of its key. */
     let lost: StoredVersion | null = null;
     while (true) {
+      const state = this.#state;
       const known = await findSame(
         state,
         state.versions(subject),
@@ -150,24 +185,45 @@ export class LogRegistry implements Registry {
         if (lost !== null) await this.#store(lost);
         throw error;
       }
-      const id = options.id ??
-        state.versions(null, true).findLast((each) =>
-          guidOf(each) === guidOf(json)
-        )?.id ??
-        state.lastId + 1;
+      if (
+        !state.sharesDefaultIds(context) && !state.declaredContexts.has(context)
+      ) {
+        const names = { tenant: "default", context };
+        await this.write({ keytype: "CONTEXT", ...names, magic: 0 }, names);
+        continue;
+      }
+      const twin = options.id === undefined
+        ? this.#twinOf(json, context)
+        : undefined;
+      const id = options.id ?? twin?.id ?? state.lastId(context) + 1;
+      // Confluent's registry ignores a record that gives a known id another text.
+      const stored = { ...json, schema: twin?.schema ?? json.schema };
       const version = options.version ??
         (state.versions(subject, true).at(-1)?.version ?? 0) + 1;
-      await this.#store({ subject, version, id, ...json, deleted: false });
+      await this.#store({ subject, version, id, ...stored, deleted: false });
+      // The topic was replaced meanwhile.
+      if (state !== this.#state) continue;
       const winner = state.version(subject, version);
-      if (winner?.id === id && guidOf(winner) === guidOf(json)) return winner;
+      if (winner?.id === id && guidOf(winner) === guidOf(stored)) return winner;
       // Another instance was first. Compaction keeps a key's last record, which must not be the
       // loser. If the version is still free, the retry overwrites it. If the retry is rejected, a
       // deleted version does: a tombstone could delete one that a third instance registers meanwhile.
       if (winner !== null) await this.#store(winner);
       lost = winner === null
-        ? { ...state.byId(id)!, subject, version, deleted: true }
+        ? { ...state.usesOf(id, context)[0], subject, version, deleted: true }
         : null;
     }
+  }
+
+  /** A version of any subject of the context that has this schema, and so its id. */
+  #twinOf(json: SchemaJson, context: string): StoredVersion | undefined {
+    const state = this.#state;
+    return state.versionsBelow(`:${context}:`, true).findLast((each) =>
+      guidOf(each) === guidOf(json) ||
+      vocabularyOf(each) === vocabularyOf(json) &&
+        each.references?.length === json.references?.length &&
+        hasSameMetadata(json, each) && hasSameDefinition(state, json, each)
+    );
   }
 
   async #checkNew(
@@ -177,7 +233,7 @@ export class LogRegistry implements Registry {
   ): Promise<void> {
     const state = this.#state;
     this.checkWritable(subject);
-    if (this.modeOf(subject) === "IMPORT") {
+    if (state.modeOf(subject) === "IMPORT") {
       if (id === undefined) {
         throw new RegistryError(
           42205,
@@ -185,8 +241,8 @@ export class LogRegistry implements Registry {
         );
       }
       parseWithReferences(state, json, false);
-      const owner = state.byId(id);
-      if (owner !== null && guidOf(owner) !== guidOf(json)) {
+      const [owner] = state.usesOf(id, contextOf(subject));
+      if (owner !== undefined && !hasSameDefinition(state, json, owner)) {
         throw new RegistryError(42205, `id ${id} belongs to another schema`);
       }
       if (version === undefined || state.version(subject, version) === null) {
@@ -204,7 +260,9 @@ export class LogRegistry implements Registry {
       );
     }
     const level = this.configOf(subject).compatibilityLevel;
-    const schema = parseWithReferences(state, json, isStrict);
+    const schema = isStrict
+      ? parseNewVersion(state, json, state.versions(subject))
+      : parseWithReferences(state, json, false);
     const messages = await compatibilityMessages(
       state,
       schema,
@@ -214,7 +272,7 @@ export class LogRegistry implements Registry {
     );
     if (messages.length === 0) return;
     throw new RegistryError(
-      40900,
+      40901,
       `the schema is not ${level} compatible with subject ${subject}: ${
         messages.slice(0, 5).join("; ")
       }`,
@@ -228,8 +286,12 @@ export class LogRegistry implements Registry {
     for (const { subject } of versions) this.checkWritable(subject);
     // Compaction removes the deleted records. This one remains, so that no id is used again.
     if (isPermanent) {
-      await this.write({ keytype: "NOOP", magic: 0 }, {
-        id: this.#state.lastId,
+      const context = contextOf(versions[0].subject);
+      const scope = context === DEFAULT_CONTEXT
+        ? {}
+        : { subject: `:${context}:` };
+      await this.write({ keytype: "NOOP", ...scope, magic: 0 }, {
+        id: this.#state.lastId(context),
       });
     }
     for (const stored of versions) {
@@ -241,7 +303,8 @@ export class LogRegistry implements Registry {
   }
 
   async write(key: object, value: object | null): Promise<void> {
-    await this.log.append(key, value);
+    const bytesOf = (json: object) => encodeUtf8(JSON.stringify(json));
+    await this.log.append(bytesOf(key), value && bytesOf(value));
     await this.#catchUp();
   }
 
@@ -250,9 +313,33 @@ export class LogRegistry implements Registry {
   }
 
   async #catchUp(): Promise<void> {
-    for await (const entry of this.log.readNew()) {
-      if (entry === "reset") this.#state.clear();
-      else this.#state.apply(...entry);
+    const topicId = await this.log.topicId();
+    if (topicId !== this.#topicId) {
+      // A recreated or restored topic gives the same ids to other schemas.
+      if (this.#topicId !== null) this.#state = new RegistryState();
+      this.#topicId = topicId;
+      this.#nextOffsets = [];
+    }
+    if (topicId === null) return;
+    const known = new Set(this.#state.problems.values());
+    for await (const records of this.log.read([...this.#nextOffsets])) {
+      for (const { partition, offset, key, value } of records) {
+        this.#state.apply(key, value);
+        this.#nextOffsets[partition] = offset + 1;
+      }
+    }
+    const problems = [...this.#state.problems.values()].filter((each) =>
+      !known.has(each)
+    );
+    for (const problem of problems.slice(0, WARNINGS_MAX)) {
+      this.warn(`${SCHEMAS_TOPIC}: ${problem}`);
+    }
+    if (problems.length > WARNINGS_MAX) {
+      this.warn(
+        `${SCHEMAS_TOPIC}: ${
+          problems.length - WARNINGS_MAX
+        } more such records; run kq doctor --only schemas`,
+      );
     }
   }
 }

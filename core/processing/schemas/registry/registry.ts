@@ -14,6 +14,22 @@ export interface SchemaReference {
   readonly version: number;
 }
 
+/** An error of Confluent's API. The code begins with the HTTP status. */
+export class RegistryError extends Error {
+  override readonly name = "RegistryError";
+  constructor(readonly code: number, message: string) {
+    super(message);
+  }
+}
+
+export function isReferenceList(list: unknown): list is SchemaReference[] {
+  return Array.isArray(list) &&
+    list.every((each) =>
+      typeof each?.name === "string" && typeof each.subject === "string" &&
+      Number.isInteger(each.version)
+    );
+}
+
 export interface SchemaJson {
   readonly schema: string;
   /** Left out for AVRO. */
@@ -30,14 +46,15 @@ export interface SchemaVersion extends SchemaJson {
   readonly id: number;
 }
 
-/** `null` is what it does not have. */
+/** A lookup returns `null` for what the registry does not have. */
 export interface Registry {
-  byId(id: number): Promise<SchemaJson | null>;
+  /** @param subject The subject that the id is expected in, which selects the context. */
+  byId(id: number, subject?: string): Promise<SchemaJson | null>;
   version(
     subject: string,
     version: number | "latest",
   ): Promise<SchemaVersion | null>;
-  /** Of all versions. */
+  /** The ids of its versions, oldest first. */
   ids(subject: string): Promise<number[]>;
   /** The subjects that have this schema as a version that is not deleted. */
   subjects(id: number): Promise<string[]>;

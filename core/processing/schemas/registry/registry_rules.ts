@@ -3,24 +3,13 @@
 
 import { type Clock, giveWay } from "../../../platform/host/host.ts";
 import { SchemaError } from "../errors.ts";
-import { exactJsonText } from "../exact_json.ts";
-import { REFERENCES_MAX } from "../limits.ts";
-import { parseSchema } from "../parse_schema.ts";
 import type { Schema } from "../schema.ts";
-import type { SchemaJson } from "./registry.ts";
-import {
-  guidOf,
-  type RegistryState,
-  type StoredVersion,
-} from "./registry_state.ts";
+import { RegistryError, type SchemaJson } from "./registry.ts";
+import type { RegistryState, StoredVersion } from "./registry_state.ts";
+import { parseWithReferences } from "./resolve.ts";
+import { guidOf, hasSameDefinition, hasSameMetadata } from "./same_schema.ts";
 
-/** An error of Confluent's API. The code begins with the HTTP status. */
-export class RegistryError extends Error {
-  override readonly name = "RegistryError";
-  constructor(readonly code: number, message: string) {
-    super(message);
-  }
-}
+export { RegistryError };
 
 export const LEVELS: readonly string[] = [
   "NONE",
@@ -29,43 +18,14 @@ export const LEVELS: readonly string[] = [
   ) => [level, `${level}_TRANSITIVE`]),
 ];
 
-/** @throws {RegistryError} If the schema is invalid, or a reference does not exist. */
-export function parseWithReferences(
-  state: RegistryState,
-  json: SchemaJson,
-  isStrict: boolean,
-): Schema {
-  const references = new Map<string, string>();
-  const open = [...json.references ?? []];
-  try {
-    for (const { name, subject, version } of open) {
-      if (references.has(name)) continue;
-      const other = state.version(subject, version);
-      if (other === null) {
-        throw new SchemaError(
-          `reference ${name}: subject ${subject} has no version ${version}`,
-        );
-      }
-      if (references.set(name, other.schema).size > REFERENCES_MAX) {
-        throw new SchemaError(
-          `the schema has more than ${REFERENCES_MAX} references`,
-        );
-      }
-      open.push(...other.references ?? []);
-    }
-    return parseSchema({
-      kind: json.schemaType ?? "AVRO",
-      text: json.schema,
-      references,
-    }, { isStrict });
-  } catch (error) {
-    throw error instanceof SchemaError
-      ? new RegistryError(42201, error.message)
-      : error;
-  }
-}
+export const MODES: readonly string[] = [
+  "READWRITE",
+  "READONLY",
+  "READONLY_OVERRIDE",
+  "IMPORT",
+];
 
-/** The latest of `versions` that holds this schema. */
+/** The latest of `versions` that holds this schema. One without metadata matches any metadata. */
 export async function findSame(
   state: RegistryState,
   versions: readonly StoredVersion[],
@@ -74,27 +34,50 @@ export async function findSame(
   clock: Clock,
 ): Promise<StoredVersion | undefined> {
   const same = versions.findLast((each) => guidOf(each) === guidOf(json));
-  if (same !== undefined || !normalizes) return same;
-  const normalForm = (each: SchemaJson) => {
-    try {
-      return exactJsonText([
-        parseWithReferences(state, each, false).normalForm(),
-        each.references,
-        each.metadata,
-        each.ruleSet,
-      ], true);
-    } catch (error) {
-      if (error instanceof RegistryError || error instanceof SchemaError) {
-        return guidOf(each);
-      }
-      throw error;
-    }
-  };
-  const wanted = normalForm(json);
+  if (same !== undefined) return same;
+  const hasMetadata = (json.metadata ?? json.ruleSet) !== undefined;
   for (const each of versions.toReversed()) {
-    if (each.schemaType !== json.schemaType) continue;
+    if (hasMetadata && !hasSameMetadata(json, each)) continue;
     await giveWay(clock);
-    if (normalForm(each) === wanted) return each;
+    if (hasSameDefinition(state, json, each, normalizes)) return each;
+  }
+}
+
+/**
+ * Parses a schema that is to follow `versions`. A subject whose latest version another registry
+ * accepted with invalid names or defaults can still evolve.
+ *
+ * @throws {RegistryError}
+ */
+export function parseNewVersion(
+  state: RegistryState,
+  json: SchemaJson,
+  versions: readonly StoredVersion[],
+): Schema {
+  try {
+    return parseWithReferences(state, json, true);
+  } catch (error) {
+    const latest = versions.at(-1);
+    if (
+      !latest || !parseProblem(state, latest, true) ||
+      parseProblem(state, latest, false)
+    ) throw error;
+    return parseWithReferences(state, json, false);
+  }
+}
+
+/** Why a schema cannot be parsed; `null` if it can. */
+export function parseProblem(
+  state: RegistryState,
+  json: SchemaJson,
+  isStrict: boolean,
+): string | null {
+  try {
+    parseWithReferences(state, json, isStrict);
+    return null;
+  } catch (error) {
+    if (error instanceof RegistryError) return error.message;
+    throw error;
   }
 }
 

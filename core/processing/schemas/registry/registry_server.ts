@@ -8,7 +8,7 @@ import { bodyText, TooLongError } from "../../../platform/http/body_text.ts";
 import { siteViolation } from "../../../platform/http/site_guard.ts";
 import { SchemaError } from "../errors.ts";
 import { jsonObject } from "../exact_json.ts";
-import { unqualified } from "./api_requests.ts";
+import { contextOfPath, inContext, unqualified } from "./contexts.ts";
 import { type ApiRoute, BareSchema, findRoute } from "./api_routes.ts";
 import type { LogRegistry } from "./log_registry.ts";
 import { REGISTRY_TYPE, SCHEMAS_TOPIC } from "./registry.ts";
@@ -88,12 +88,16 @@ export async function callRoute(
   user: RegistryUser,
 ): Promise<unknown> {
   // A topic's writers may change its subjects. All other changes require Write on `_schemas`.
-  if (permission !== "read") {
+  const context = contextOfPath(exchange.path);
+  const authorize = async (subject = "") => {
+    if (permission === "read") return;
     const topic = permission === "subject"
-      ? /^([\w.-]+)-(key|value)$/.exec(unqualified(parts[0]))?.[1]
+      ? /^([\w.-]+)-(key|value)$/.exec(unqualified(inContext(subject, context)))
+        ?.[1]
       : undefined;
     await user.require("WRITE", topic ?? SCHEMAS_TOPIC);
-  }
+  };
+  await authorize(parts[0]);
   const body = method === "POST" || method === "PUT"
     ? jsonObject(await bodyText(exchange.body))
     : {};
@@ -102,7 +106,10 @@ export async function callRoute(
   }
   const query = new URLSearchParams(exchange.query);
   const result = await registry.withState((state) =>
-    handle({ registry, state, query, body }, ...parts)
+    handle(
+      { registry, state, query, body, context, authorizeAlias: authorize },
+      ...parts,
+    )
   ).catch((error) => {
     if (error?.errorName?.endsWith("TOO_LARGE")) {
       throw new RegistryError(

@@ -35,7 +35,7 @@ async function withServer(
   });
   const url = new URL(`http://127.0.0.1:${server.address.port}`);
   try {
-    await use(new HttpRegistry(url, httpClient(net, NO_TLS), clock), written);
+    await use(new HttpRegistry([url], httpClient(net, NO_TLS), clock), written);
   } finally {
     await server.close();
   }
@@ -102,7 +102,7 @@ Deno.test("a registration yields to the event loop before each version that it p
   }
   yieldCount = 0;
   await registry.register("s", { schema: record("R", "d") });
-  equal(yieldCount, 3);
+  equal(yieldCount, 6, "three to look it up and three to compare");
   yieldCount = 0;
   await registry.withState(() =>
     registry.add("s", { schema: '"int"' }, { normalizes: true })

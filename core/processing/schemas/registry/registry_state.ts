@@ -3,79 +3,105 @@
 // Several processes may write to the topic. If two records claim the same id or the same version
 // for different schemas, the first one in the log wins, on every reader.
 
-import { encodeHex, encodeUtf8 } from "../../../platform/base/bytes.ts";
-import { hash } from "../../../platform/base/hash.ts";
-import { exactJsonText, type JsonMap } from "../exact_json.ts";
-import { withoutComments } from "../protobuf/proto_files.ts";
-import { parseSchemaJson } from "../schema.ts";
-import type { SchemaJson, SchemaVersion } from "./registry.ts";
+import { decodeUtf8Lossy } from "../../../platform/base/bytes.ts";
+import { shortened } from "../errors.ts";
+import type { JsonMap } from "../exact_json.ts";
+import { SCHEMA_DEPTH_MAX } from "../limits.ts";
+import {
+  contextOf,
+  DEFAULT_CONTEXT,
+  inContext,
+  unqualified,
+  withoutContext,
+  withReferencesIn,
+} from "./contexts.ts";
+import { hasSameDefinition, hasSameMetadata } from "./same_schema.ts";
+import {
+  isStoredVersion,
+  membersOf,
+  type StoredVersion,
+} from "./schema_records.ts";
 
-export interface StoredVersion extends SchemaVersion {
-  readonly deleted: boolean;
-}
+export type { StoredVersion };
 
-const guids = new WeakMap<SchemaJson, string>();
+/** Recent versions of Confluent's registry keep the settings of all contexts under this name. */
+const GLOBAL_SETTINGS = ":.__GLOBAL:";
 
-/** A hash that ignores white space, comments, and the order of an Avro schema's attributes. */
-export function guidOf(json: SchemaJson): string {
-  if (!guids.has(json)) {
-    const { schemaType = "AVRO", references = [], metadata, ruleSet } = json;
-    const identity = exactJsonText([
-      schemaType,
-      compactText(json),
-      references,
-      metadata,
-      ruleSet,
-    ], true);
-    const hex = encodeHex(hash("SHA-256", encodeUtf8(identity))).slice(0, 32);
-    guids.set(json, hex.replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-"));
-  }
-  return guids.get(json)!;
-}
-
-function compactText({ schema, schemaType = "AVRO" }: SchemaJson): string {
-  if (schemaType === "PROTOBUF") {
-    return withoutComments(schema).match(
-      /"(?:[^"\\\n]|\\.)*"|'[^'\n]*'|[\w.]+|\S/g,
-    )?.join(" ") ?? "";
-  }
-  try {
-    return exactJsonText(parseSchemaJson(schema), schemaType === "AVRO");
-  } catch {
-    // Earlier versions of kq stored texts that are not schemas.
-    return schema;
-  }
+/** The schema ids of one context. */
+interface IdSpace {
+  /** Each id's versions, oldest first. */
+  readonly uses: Map<number, StoredVersion[]>;
+  /** The highest id in the log, including those of permanently deleted schemas. */
+  lastId: number;
 }
 
 export class RegistryState {
   /** By subject; `null` is the global one. */
   readonly configs = new Map<string | null, JsonMap>();
   readonly modes = new Map<string | null, string>();
-  /** The highest id in the log, including those of permanently deleted schemas. */
-  lastId = 0;
+  /**
+   * The contexts that have a CONTEXT record. Earlier versions of kq wrote none, and gave the
+   * subjects of all contexts ids of the default context. Such contexts go on sharing its ids.
+   */
+  readonly declaredContexts = new Set<string>();
+  /** Why the last record of a key was not applied, or only in part; by the key's text. */
+  readonly problems = new Map<string, string>();
   readonly #subjects = new Map<string, Map<number, StoredVersion>>();
-  readonly #byId = new Map<number, StoredVersion>();
+  readonly #spaces = new Map<string, IdSpace>();
 
-  /** Forgets everything, for a log that starts again. */
-  clear(): void {
-    this.configs.clear();
-    this.modes.clear();
-    this.lastId = 0;
-    this.#subjects.clear();
-    this.#byId.clear();
+  get contexts(): string[] {
+    return [
+      ...new Set([
+        DEFAULT_CONTEXT,
+        ...this.declaredContexts,
+        ...this.#subjects.keys().map(contextOf),
+      ]),
+    ].sort();
   }
 
-  byId(id: number): StoredVersion | null {
-    return this.#byId.get(id) ?? null;
+  /** True for the default context, and for one that an earlier version of kq has written. */
+  sharesDefaultIds(context: string): boolean {
+    return context === DEFAULT_CONTEXT ||
+      !this.declaredContexts.has(context) && this.#spaces.has(context);
+  }
+
+  lastId(context: string): number {
+    return Math.max(0, ...this.#spacesOf(context).map(({ lastId }) => lastId));
+  }
+
+  /** The versions that have an id of a context, including the soft-deleted ones. */
+  usesOf(id: number, context: string): StoredVersion[] {
+    return this.#spacesOf(context).map(({ uses }) => uses.get(id)).find((
+      uses,
+    ) => uses?.length) ?? [];
+  }
+
+  /**
+   * @param subject Selects the context. If it names none, and does not have the id in the default
+   * context, a subject of this name that has the id in another context is preferred.
+   */
+  byId(id: number, subject = ""): StoredVersion | null {
+    const uses = this.usesOf(id, contextOf(subject));
+    const candidates = subject !== "" && subject === withoutContext(subject)
+      ? [
+        ...uses,
+        ...this.#spaces.values().flatMap((space) => space.uses.get(id) ?? []),
+      ]
+      : [];
+    return candidates.find((each) =>
+      withoutContext(each.subject) === subject
+    ) ?? uses[0] ?? null;
   }
 
   version(subject: string, version: number): StoredVersion | null {
-    return this.#subjects.get(subject)?.get(version) ?? null;
+    return this.#subjects.get(unqualified(subject))?.get(version) ?? null;
   }
 
   /** The versions of one subject in order, or those of all subjects. */
   versions(subject: string | null, includesDeleted = false): StoredVersion[] {
-    return (subject === null ? [...this.#subjects.keys()].sort() : [subject])
+    return (subject === null
+      ? [...this.#subjects.keys()].sort()
+      : [unqualified(subject)])
       .flatMap((name) =>
         [...this.#subjects.get(name)?.values() ?? []]
           .filter(({ deleted }) => includesDeleted || !deleted)
@@ -83,60 +109,180 @@ export class RegistryState {
       );
   }
 
-  apply(key: JsonMap | null, value: JsonMap | null): void {
-    const subject = typeof key?.subject === "string" ? key.subject : null;
-    switch (key?.keytype) {
+  /** The versions of a subject, of a context such as `:.staging:`, or of the whole registry. */
+  versionsBelow(
+    scope: string | null,
+    includesDeleted = false,
+  ): StoredVersion[] {
+    if (scope === null || withoutContext(scope) !== "") {
+      return this.versions(scope, includesDeleted);
+    }
+    return this.versions(null, includesDeleted).filter(({ subject }) =>
+      contextOf(subject) === contextOf(scope)
+    );
+  }
+
+  /** The subject that an alias stands for, or else the subject itself. */
+  resolveAlias(subject: string): string {
+    const alias = this.configs.get(subject)?.alias;
+    return typeof alias === "string" && alias !== ""
+      ? unqualified(inContext(alias, contextOf(subject)))
+      : subject;
+  }
+
+  /** The names whose settings apply to a subject, from the most general one to its own. */
+  scopesOf(subject: string | null): (string | null)[] {
+    return [GLOBAL_SETTINGS, null, `:${contextOf(subject)}:`, subject];
+  }
+
+  modeOf(subject: string | null): string {
+    const modes = this.scopesOf(subject).flatMap((each) =>
+      this.modes.get(each) ?? []
+    );
+    return modes.find((mode) => mode === "READONLY_OVERRIDE") ?? modes.at(-1) ??
+      "READWRITE";
+  }
+
+  apply(key: Uint8Array | null, value: Uint8Array | null): void {
+    const name = key === null ? "null" : decodeUtf8Lossy(key);
+    const problem = this.#apply(key, value);
+    if (problem === null) this.problems.delete(name);
+    else {this.problems.set(
+        name,
+        `the record ${shortened(name, 200)} ${problem}`,
+      );}
+  }
+
+  /** @returns Why the record does not apply, if so. */
+  #apply(
+    keyBytes: Uint8Array | null,
+    valueBytes: Uint8Array | null,
+  ): string | null {
+    const key = keyBytes && membersOf(keyBytes)?.members;
+    if (!key) return "is ignored: its key is not a JSON object";
+    if (!valueBytes?.length) return this.#applyJson(key, null);
+    const value = membersOf(valueBytes);
+    if (value === null) return "is ignored: its value is not a JSON object";
+    return this.#applyJson(key, value.members) ??
+      (value.dropped.length === 0
+        ? null
+        : `is read without its ${
+          shortened(value.dropped.join(" and "))
+        }, which is nested more than ${SCHEMA_DEPTH_MAX} levels deep`);
+  }
+
+  #applyJson(key: JsonMap, value: JsonMap | null): string | null {
+    const subject = typeof key.subject === "string"
+      ? unqualified(key.subject) || null
+      : null;
+    switch (key.keytype) {
       case "SCHEMA":
-        if (value === null) this.#purge(String(subject), Number(key.version));
-        else this.#add(String(subject), value as unknown as StoredVersion);
-        return;
+        if (subject === null) return "is ignored: it has no subject";
+        if (value !== null) return this.#add(subject, value);
+        this.#remove(this.version(subject, Number(key.version)));
+        break;
       case "DELETE_SUBJECT":
-        for (const stored of this.versions(String(subject))) {
+        for (const stored of this.versions(subject ?? "")) {
           if (stored.version <= Number(value?.version)) {
-            this.#add(String(subject), { ...stored, deleted: true });
+            this.#put({ ...stored, deleted: true });
           }
         }
-        return;
+        break;
+      case "CLEAR_SUBJECT":
+        for (const stored of value ? this.versionsBelow(subject, true) : []) {
+          if (stored.deleted) this.#remove(stored);
+        }
+        break;
+      case "CONTEXT":
+        if (value === null) this.declaredContexts.delete(String(key.context));
+        else this.declaredContexts.add(String(key.context));
+        break;
       case "CONFIG":
         if (value === null) this.configs.delete(subject);
         else this.configs.set(subject, value);
-        return;
+        break;
       case "MODE":
         if (value === null) this.modes.delete(subject);
         else this.modes.set(subject, String(value.mode));
-        return;
+        break;
       case "NOOP":
-        if (Number.isInteger(value?.id)) {
-          this.lastId = Math.max(this.lastId, Number(value!.id));
+        this.#reserve(subject, value?.id);
+        break;
+      default:
+        if (value !== null) {
+          return "is ignored: kq does not support its keytype";
         }
     }
+    return null;
   }
 
-  #add(subject: string, stored: StoredVersion): void {
-    const { id, version, schema } = stored;
-    if (typeof schema !== "string" || ![id, version].every(Number.isInteger)) {
-      return;
+  #add(subject: string, value: JsonMap): string | null {
+    // Records may carry this id even if the schema is not applied.
+    this.#reserve(subject, value.id);
+    if (!isStoredVersion(value)) {
+      return "is ignored: its id, version, schema or references are invalid";
     }
-    const hasLost = [this.byId(id), this.version(subject, version)].some((
-      first,
-    ) =>
-      first !== null && (first.id !== id || guidOf(first) !== guidOf(stored))
+    const context = contextOf(subject);
+    const stored = withReferencesIn(
+      { ...value, subject, deleted: value.deleted === true },
+      this.declaredContexts.has(context) ? context : DEFAULT_CONTEXT,
     );
-    if (hasLost) return;
-    this.lastId = Math.max(this.lastId, id);
-    this.#byId.set(id, stored);
+    const { id, version } = stored;
+    const owner = this.#space(context).uses.get(id)?.[0];
+    if (owner && !hasSameDefinition(this, stored, owner)) {
+      return `is ignored: its id ${id} belongs to a different schema of subject ${owner.subject}`;
+    }
+    const first = this.version(subject, version);
+    const isTaken = first !== null && !first.deleted &&
+      this.modeOf(subject) !== "IMPORT" &&
+      (first.id !== id || !stored.deleted && !hasSameMetadata(first, stored));
+    if (isTaken) {
+      return `is ignored: the version already exists, with id ${first.id}`;
+    }
+    this.#put(stored);
+    return null;
+  }
+
+  #put(stored: StoredVersion): void {
+    const { subject, version, id } = stored;
+    this.#remove(this.version(subject, version));
     this.#subjects.set(
       subject,
       (this.#subjects.get(subject) ?? new Map()).set(version, stored),
     );
+    const { uses } = this.#space(contextOf(subject));
+    if (uses.has(id)) uses.get(id)!.push(stored);
+    else uses.set(id, [stored]);
   }
 
-  #purge(subject: string, version: number): void {
-    const purged = this.version(subject, version);
-    if (purged === null) return;
-    this.#subjects.get(subject)!.delete(version);
-    if (!this.versions(null, true).some(({ id }) => id === purged.id)) {
-      this.#byId.delete(purged.id);
+  #remove(stored: StoredVersion | null): void {
+    if (stored === null) return;
+    const versions = this.#subjects.get(stored.subject)!;
+    versions.delete(stored.version);
+    if (versions.size === 0) this.#subjects.delete(stored.subject);
+    const uses = this.#space(contextOf(stored.subject)).uses.get(stored.id)!;
+    uses.splice(uses.indexOf(stored), 1);
+  }
+
+  #reserve(subject: string | null, id: unknown): void {
+    if (!Number.isInteger(id)) return;
+    const space = this.#space(contextOf(subject));
+    space.lastId = Math.max(space.lastId, id as number);
+  }
+
+  #space(context: string): IdSpace {
+    if (!this.#spaces.has(context)) {
+      this.#spaces.set(context, { uses: new Map(), lastId: 0 });
     }
+    return this.#spaces.get(context)!;
+  }
+
+  /** A context's own ids, then those that it shares. */
+  #spacesOf(context: string): IdSpace[] {
+    const shared = !this.sharesDefaultIds(context) ? [] : [
+      DEFAULT_CONTEXT,
+      ...this.#spaces.keys().filter((each) => !this.declaredContexts.has(each)),
+    ];
+    return [context, ...shared].flatMap((each) => this.#spaces.get(each) ?? []);
   }
 }

@@ -3,7 +3,9 @@
 import { SchemaError } from "../errors.ts";
 import { REFERENCES_MAX } from "../limits.ts";
 import type { RegisteredSchema } from "../store.ts";
-import type { Registry, SchemaJson } from "./registry.ts";
+import { type Registry, RegistryError, type SchemaJson } from "./registry.ts";
+import { parseSchema } from "../parse_schema.ts";
+import type { Schema } from "../schema.ts";
 
 /** @throws {SchemaError} If there are too many references. */
 export async function withReferences(
@@ -32,8 +34,9 @@ export async function withReferences(
 export async function schemaById(
   registry: Registry,
   id: number,
+  subject?: string,
 ): Promise<RegisteredSchema | null> {
-  const json = await registry.byId(id);
+  const json = await registry.byId(id, subject);
   return json && await withReferences(registry, id, json);
 }
 
@@ -44,4 +47,45 @@ export async function latestSchema(
 ): Promise<RegisteredSchema | null> {
   const json = await registry.version(subject, "latest");
   return json && await withReferences(registry, json.id, json);
+}
+
+/** The versions of a registry that is held in memory. */
+export interface Versions {
+  version(subject: string, version: number): SchemaJson | null;
+}
+
+/** @throws {RegistryError} If the schema is invalid, or a reference does not exist. */
+export function parseWithReferences(
+  versions: Versions,
+  json: SchemaJson,
+  isStrict: boolean,
+): Schema {
+  const references = new Map<string, string>();
+  const open = [...json.references ?? []];
+  try {
+    for (const { name, subject, version } of open) {
+      if (references.has(name)) continue;
+      const other = versions.version(subject, version);
+      if (other === null) {
+        throw new SchemaError(
+          `reference ${name}: subject ${subject} has no version ${version}`,
+        );
+      }
+      if (references.set(name, other.schema).size > REFERENCES_MAX) {
+        throw new SchemaError(
+          `the schema has more than ${REFERENCES_MAX} references`,
+        );
+      }
+      open.push(...other.references ?? []);
+    }
+    return parseSchema({
+      kind: json.schemaType ?? "AVRO",
+      text: json.schema,
+      references,
+    }, { isStrict });
+  } catch (error) {
+    throw error instanceof SchemaError
+      ? new RegistryError(42201, error.message)
+      : error;
+  }
 }

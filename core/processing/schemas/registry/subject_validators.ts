@@ -7,6 +7,7 @@ import { parseSchema } from "../parse_schema.ts";
 import type { Schema, ValidatorOptions } from "../schema.ts";
 import type { Registry } from "./registry.ts";
 import { schemaById } from "./resolve.ts";
+import { isSameSource, type RegisteredSchema } from "../store.ts";
 
 /** After this time, a schema's subjects are fetched again in the background. */
 const REFRESH_MS = 30_000;
@@ -16,6 +17,7 @@ const CACHED_MAX = 1000;
 export type SubjectOf = (recordName: () => string) => string;
 
 interface Entry {
+  readonly source: RegisteredSchema;
   readonly schema: Schema;
   readonly validate: (payload: Uint8Array) => void;
   readonly subjects: ReadonlySet<string>;
@@ -71,9 +73,7 @@ export class SubjectValidators {
 
   async #fetch(id: number): Promise<Entry | null> {
     const subjects = new Set(await this.registry.subjects(id));
-    const parsed = subjects.size === 0
-      ? null
-      : this.#entries.get(id) ?? await this.#parse(id);
+    const parsed = subjects.size === 0 ? null : await this.#parse(id);
     this.#entries.delete(id);
     if (parsed === null) return null;
     const [oldest] = this.#entries.keys();
@@ -83,12 +83,17 @@ export class SubjectValidators {
     return entry;
   }
 
-  async #parse(id: number): Promise<Pick<Entry, "schema" | "validate"> | null> {
+  async #parse(
+    id: number,
+  ): Promise<Pick<Entry, "source" | "schema" | "validate"> | null> {
     const source = await schemaById(this.registry, id);
     if (source === null) return null;
+    // An external registry that was restored may give the id to another schema.
+    const known = this.#entries.get(id);
+    if (known && isSameSource(known.source, source)) return known;
     const schema = parseSchema(source);
     try {
-      return { schema, validate: schema.validator(this.options) };
+      return { source, schema, validate: schema.validator(this.options) };
     } catch (cause) {
       throw new SchemaError(
         `schema ${id} cannot be used for validation: ${

@@ -43,6 +43,7 @@ export interface InputSize {
 export type TopicRight = "READ" | "WRITE" | "DELETE";
 
 export interface SqlCluster {
+  clusterId?(): Promise<string | null>;
   list(): Promise<readonly ListedTopic[]>;
   /** Changes when the topic is recreated; `null` if it does not exist. */
   topicId(topic: string): Promise<string | null>;
@@ -112,12 +113,25 @@ export function inputOf(
 
 /** Reads, each time, what a topic has got since the time before. */
 export class TopicTail {
-  readonly #next: number[] = [];
+  #next: number[] = [];
+  /** The topic that the offsets belong to; `null` before the first read. */
+  #topicId: string | null = null;
 
-  constructor(readonly cluster: SqlCluster, readonly topic: string) {}
+  /** @param onRecreated Discards what was built from the earlier topic, or throws. The new one is read from its start. */
+  constructor(
+    readonly cluster: SqlCluster,
+    readonly topic: string,
+    private readonly onRecreated: () => void,
+  ) {}
 
   /** @param offline See `ReadOptions`. A later call reads what was skipped. */
   async *news(offline?: Set<string>): AsyncGenerator<readonly TopicRecord[]> {
+    const topicId = await this.cluster.topicId(this.topic) ?? this.#topicId;
+    if (this.#topicId !== null && topicId !== this.#topicId) {
+      this.onRecreated();
+      this.#next = [];
+    }
+    this.#topicId = topicId;
     const input = await this.cluster.read(this.topic, {
       from: this.#next,
       hasEnd: true,

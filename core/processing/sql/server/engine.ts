@@ -54,7 +54,12 @@ export class Engine {
   ) {
     const { serviceId, cluster, registry, clock } = world;
     this.commandTopic = `_confluent-ksql-${serviceId}_command_topic`;
-    this.#tail = new TopicTail(cluster, this.commandTopic);
+    this.#tail = new TopicTail(cluster, this.commandTopic, () => {
+      // Following a half-restored topic would stop queries and delete their state.
+      throw new SqlError(
+        `${this.commandTopic} was recreated; restart the SQL server to load its statements`,
+      );
+    });
     this.schemas = new Schemas(
       this.#catalog.schemas,
       () => Promise.resolve(registry),

@@ -75,7 +75,7 @@ export class TableStores {
 
 class TableStore {
   readonly #tail: TopicTail;
-  readonly #database: Database;
+  #database: Database;
   readonly #turns = new Serial();
   readonly #form: KeyForm;
   /** One spelling for each key, whatever blanks or schema it was written with. */
@@ -88,7 +88,12 @@ class TableStore {
     readonly world: ServerWorld,
     readonly path: string,
   ) {
-    this.#tail = new TopicTail(world.cluster, source.topic);
+    this.#tail = new TopicTail(world.cluster, source.topic, () => {
+      this.#database.close();
+      world.databases.remove(path);
+      this.#database = world.databases.open(path);
+      this.#partitions.clear();
+    });
     this.#database = world.databases.open(path);
     this.#form = keyFormOf(source);
     this.#plain = source.key.format.name === "KAFKA"
