@@ -20,6 +20,7 @@ import { ensembleScenario } from "../core/testing/scenarios/ensemble/ensemble.ts
 import { fileScenario } from "../core/testing/scenarios/files.ts";
 import { groupScenario } from "../core/testing/scenarios/groups.ts";
 import { heldScenario } from "../core/testing/scenarios/held.ts";
+import { libraryScenario } from "../core/testing/scenarios/library/manual_loops.ts";
 import { logScenario } from "../core/testing/scenarios/log.ts";
 import { shareScenario } from "../core/testing/scenarios/share/share_groups.ts";
 import { tieredScenario } from "../core/testing/scenarios/tiered.ts";
@@ -45,6 +46,7 @@ export const scenarios: readonly Scenario[] = [
   tieredScenario,
   backupScenario,
   shareScenario,
+  libraryScenario,
 ];
 
 interface Job {

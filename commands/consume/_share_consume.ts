@@ -11,10 +11,17 @@ import type { CommandContext } from "../../core/tools/cli/command.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { checkTopicName } from "../../core/tools/cli/expressions/topic_spec.ts";
 import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
+import { sleep } from "../../core/platform/host/host.ts";
 import type { RecordPrinter } from "./_record_printer.ts";
 
 const POLL_MS = 500;
 const POLL_RECORDS = 500;
+/**
+ * A write to a pipe succeeds although the reader, such as `head`, may never read it. So the first
+ * records go out in doubling batches, and the reader gets a moment to leave after each.
+ */
+const CAUTIOUS_RECORDS = 2000;
+const READER_GRACE_MS = 40;
 
 export interface ShareConsuming extends ShareReading {
   readonly printer: RecordPrinter;
@@ -71,13 +78,19 @@ export async function readAsShareGroup(
   );
   let leftCount = request.countMax;
   let isIdle = false;
+  let printedCount = 0;
   try {
     await untilInterrupted(context, reader.start());
     let lastMs = clock.monotonicMs();
     while (!interrupted.aborted && leftCount > 0 && !isIdle) {
+      const isCautious = leftCount === Infinity && !out.isTerminal &&
+        printedCount < CAUTIOUS_RECORDS;
       const records = await reader.poll(
         Math.min(POLL_MS, idleMs),
-        Math.min(leftCount, pollRecords),
+        Math.min(
+          isCautious ? Math.max(printedCount, 1) : leftCount,
+          pollRecords,
+        ),
       );
       if (records.length === 0) {
         out.checkReader();
@@ -88,6 +101,10 @@ export async function readAsShareGroup(
       const wanted = records.slice(0, leftCount);
       for (const record of wanted) await printer.print(record);
       await out.flush();
+      if (isCautious) await sleep(clock, READER_GRACE_MS);
+      // If the reader has left, it is unknown how much of a batch it read. Closing releases the batch.
+      if (leftCount === Infinity && wanted.length > 1) out.checkReader();
+      printedCount += wanted.length;
       leftCount -= wanted.length;
       lastMs = clock.monotonicMs();
       Promise.all(new Set(wanted.map((record) => consumer.acknowledge(record))))
@@ -99,6 +116,7 @@ export async function readAsShareGroup(
             );
           }
         });
+      if (leftCount === Infinity) out.checkReader();
     }
   } finally {
     await reader.close();

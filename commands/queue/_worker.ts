@@ -1,5 +1,5 @@
 // The loop of `kq queue work`: acquires no more records than it has free slots, runs a
-// job for each, and acknowledges by the job's exit code.
+// job for each, and acknowledges by the job's exit code. It slows down while jobs keep failing.
 
 import { errorText } from "../../core/tools/admin/connect.ts";
 import type { ShareReader } from "../../core/tools/admin/share_reading.ts";
@@ -12,6 +12,11 @@ import type {
   AcknowledgeType,
   ShareRecord,
 } from "../../core/client/share/share_consumer.ts";
+import { FailureBackoff } from "../../core/client/share/failure_backoff.ts";
+import {
+  deliveryText,
+  RecordFates,
+} from "../../core/client/share/record_fates.ts";
 import type { Job } from "../../core/platform/host/deno/commands.ts";
 
 const POLL_MS = 500;
@@ -25,6 +30,8 @@ const CANNOT_RUN_CODES = [126, 127];
 const VARIABLE_MAX_CHARS = 32_000;
 
 interface WorkerOptions {
+  readonly group: string;
+  readonly backoffMaxMs: number;
   readonly concurrency: number;
   readonly rejectCodes: readonly number[];
   readonly jobTimeoutMs: number | null;
@@ -34,16 +41,32 @@ interface WorkerOptions {
   readonly startJob: (record: ShareRecord) => Job;
 }
 
+interface RunningJob {
+  /** The latest delivery of its record. */
+  record: ShareRecord;
+  readonly stop: (reason: string) => void;
+}
+
+interface JobOutcome {
+  readonly record: ShareRecord;
+  readonly type: Exclude<AcknowledgeType, "renew">;
+  readonly reason: string;
+}
+
 export class Worker {
   readonly #context: CommandContext;
   readonly #reader: ShareReader;
   readonly #options: WorkerOptions;
-  /** For each running job, how to stop it. */
-  readonly #running = new Set<(reason: string) => void>();
-  /** Jobs that run, or whose acknowledgement is in flight. */
+  readonly #backoff: FailureBackoff;
+  readonly #fates: RecordFates;
+  /** By `recordId`. */
+  readonly #running = new Map<string, RunningJob>();
+  /** Jobs that run, or whose acknowledgement is delayed or in flight. */
   readonly #unfinished = new Set<Promise<void>>();
   readonly #counts = { accepted: 0, released: 0, rejected: 0, unconfirmed: 0 };
   readonly #stopped = Promise.withResolvers<void>();
+  #discardedCount = 0;
+  #isDraining = false;
   #startedCount = 0;
   #signalCount = 0;
   #hasSucceeded = false;
@@ -58,12 +81,17 @@ export class Worker {
     this.#context = context;
     this.#reader = reader;
     this.#options = options;
+    this.#backoff = new FailureBackoff(
+      context.host.clock,
+      options.backoffMaxMs,
+    );
+    this.#fates = new RecordFates(reader.consumer.cluster, options.group);
   }
 
   /** The first call drains; the second also stops the running jobs. */
   stop(): void {
     if (++this.#signalCount > 1) {
-      for (const stopJob of this.#running) stopJob("interrupted");
+      for (const job of this.#running.values()) job.stop("interrupted");
     } else if (this.#running.size > 0) {
       this.#context.note(
         `waiting for ${this.#running.size} running jobs; a second signal stops them`,
@@ -81,6 +109,8 @@ export class Worker {
       // Releasing what the last fetch brings would use up a delivery attempt.
       this.#startJobs(await this.#reader.consumer.drain());
     } finally {
+      this.#isDraining = true;
+      this.#backoff.releaseAll();
       await Promise.all(this.#unfinished);
     }
     if (this.#failure !== null) throw this.#failure;
@@ -91,21 +121,35 @@ export class Worker {
       ) +
         (unconfirmed === 0 ? "" : `, ${unconfirmed} not confirmed`),
     );
-    return this.#signalCount > 1 ? ExitCode.INTERRUPTED : ExitCode.DONE;
+    if (this.#discardedCount > 0) {
+      this.#context.fail(
+        `${this.#discardedCount} failed record${
+          this.#discardedCount === 1 ? " was" : "s were"
+        } discarded; to keep such records, set errors.deadletterqueue.topic.name on group ${this.#options.group}`,
+      );
+    }
+    if (this.#signalCount > 1) return ExitCode.INTERRUPTED;
+    return this.#discardedCount > 0 ? ExitCode.FAILED : ExitCode.DONE;
   }
 
   async #acquireAll(): Promise<void> {
     const { concurrency, jobsMax, untilEmpty } = this.#options;
+    const { clock } = this.#context.host;
     while (
       this.#signalCount === 0 && this.#failure === null &&
       this.#startedCount < jobsMax
     ) {
       const free = Math.min(
-        concurrency - this.#running.size,
+        (this.#backoff.isProbing ? 1 : concurrency) - this.#running.size,
         jobsMax - this.#startedCount,
       );
-      if (free === 0) {
-        await new Promise<void>((resolve) => this.#onSlot = resolve);
+      const pauseMs = this.#backoff.resumeAtMs - clock.monotonicMs();
+      if (free <= 0 || pauseMs > 0) {
+        const { promise, resolve } = Promise.withResolvers<void>();
+        this.#onSlot = resolve;
+        const cancel = pauseMs > 0 ? clock.after(pauseMs, resolve) : null;
+        await promise;
+        cancel?.();
         continue;
       }
       this.#startJobs(await this.#reader.poll(POLL_MS, free));
@@ -119,6 +163,12 @@ export class Worker {
   #startJobs(records: readonly ShareRecord[]): void {
     if (this.#signalCount > 1) return;
     for (const record of records) {
+      const running = this.#running.get(recordId(record));
+      if (running !== undefined) {
+        // A new leader or a lost connection: the running job takes over the new lock.
+        running.record = record;
+        continue;
+      }
       const finished = this.#process(record).finally(() =>
         this.#unfinished.delete(finished)
       );
@@ -126,14 +176,15 @@ export class Worker {
     }
   }
 
-  async #process(record: ShareRecord): Promise<void> {
+  async #process(delivered: ShareRecord): Promise<void> {
     this.#startedCount++;
-    const { type, reason } = await this.#runJob(record);
+    const { record, type, reason } = await this.#runJob(delivered);
+    const place = deliveryText(record);
+    if (type === "release") await this.#delayRetry(record, reason);
     const confirmed = this.#reader.consumer.acknowledge(record, type);
+    if (type === "accept") this.#backoff.succeeded();
     this.#wake();
     const error = await confirmed;
-    const place =
-      `${record.topic}:${record.partition} offset ${record.offset}, attempt ${record.deliveryCount}`;
     if (error !== null) {
       this.#counts.unconfirmed++;
       this.#context.note(
@@ -150,15 +201,35 @@ export class Worker {
     } as const)[type];
     this.#counts[outcome]++;
     if (type === "accept") return;
-    const fate = await this.#reader.fateOf(record, type);
+    const fate = await this.#fates.of(record, type);
+    if (fate?.isDiscarded) this.#discardedCount++;
     this.#context.note(
-      `${place}: ${reason}; ${outcome}${fate === null ? "" : `; ${fate}`}`,
+      `${place}: ${reason}; ${outcome}${fate === null ? "" : `; ${fate.text}`}`,
     );
   }
 
-  async #runJob(
-    record: ShareRecord,
-  ): Promise<{ type: Exclude<AcknowledgeType, "renew">; reason: string }> {
+  /** Resolves when a failed record should be released. Its slot is free meanwhile. */
+  async #delayRetry(record: ShareRecord, reason: string): Promise<void> {
+    if (this.#isDraining) return;
+    const { promise, resolve } = Promise.withResolvers<void>();
+    const wasProbing = this.#backoff.isProbing;
+    this.#backoff.failed(record, resolve);
+    if (this.#backoff.isProbing && !wasProbing) {
+      this.#context.note(
+        `jobs keep failing (${reason}); running one at a time, with pauses, until one succeeds`,
+      );
+    }
+    this.#wake();
+    // After the last attempt there is no retry to delay.
+    await Promise.race([
+      promise,
+      this.#fates.of(record, "release").then((fate) =>
+        fate === null ? promise : undefined
+      ),
+    ]);
+  }
+
+  async #runJob(record: ShareRecord): Promise<JobOutcome> {
     const { clock } = this.#context.host;
     const { jobTimeoutMs, rejectCodes, startJob } = this.#options;
     let job: Job;
@@ -166,7 +237,7 @@ export class Worker {
       job = startJob(record);
     } catch (error) {
       this.#failure ??= asError(error);
-      return { type: "release", reason: "the job did not start" };
+      return { record, type: "release", reason: "the job did not start" };
     }
     const timers: (() => void)[] = [];
     let stopReason: string | null = null;
@@ -187,16 +258,20 @@ export class Worker {
         ),
       );
     }
-    this.#running.add(stopJob);
+    const running: RunningJob = { record, stop: stopJob };
+    this.#running.set(recordId(record), running);
     const code = await job.ended;
     // The job's children must not work on a record that is delivered again.
     while (stopReason !== null && !isKilled && job.signal(0)) {
       await new Promise<void>((resolve) => clock.after(EXIT_POLL_MS, resolve));
     }
-    this.#running.delete(stopJob);
+    this.#running.delete(recordId(record));
+    record = running.record;
     for (const cancel of timers) cancel();
     // A program may exit with 0 on SIGTERM although its work is not done.
-    if (stopReason !== null) return { type: "release", reason: stopReason };
+    if (stopReason !== null) {
+      return { record, type: "release", reason: stopReason };
+    }
     const type = code === 0
       ? "accept"
       : rejectCodes.includes(code)
@@ -213,7 +288,7 @@ export class Worker {
         `stopped: a job exited with ${code} (command not found or not executable) before any job succeeded; check the command`,
       );
     }
-    return { type, reason: `exit code ${code}` };
+    return { record, type, reason: `exit code ${code}` };
   }
 
   #wake(): void {
@@ -221,6 +296,13 @@ export class Worker {
     this.#onSlot = null;
     this.#reader.consumer.wakeup();
   }
+}
+
+/** The timestamp tells a record from one at the same offset of a recreated topic. */
+function recordId(
+  { topic, partition, offset, timestampMs }: ShareRecord,
+): string {
+  return `${topic}:${partition}:${offset}:${timestampMs}`;
 }
 
 /** A key or headers that the environment cannot hold are passed as empty; `--format` has them. */

@@ -164,7 +164,7 @@ scenario(
 );
 
 scenario(
-  "queue work stops on a broken script, and reports discarded records",
+  "queue work stops on a broken script, and fails if records are discarded",
   async (scene) => {
     await scene.kq("config set group g share.delivery.count.limit=2");
     const work = "queue work t -g g --from-beginning --until-empty";
@@ -176,7 +176,8 @@ scenario(
       "",
       "case $(cat) in flaky) exit 127;; bad) exit 65;; esac",
     );
-    equal(exitCode, 0);
+    equal(exitCode, 1);
+    match(stderr, /2 failed records were discarded/);
     match(stderr, /offset 1, attempt 1: exit code 127; released\n/);
     match(
       stderr,

@@ -9,20 +9,23 @@ import { recordWriter } from "../../core/tools/cli/formats/record_writer.ts";
 import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import {
   isExecutable,
-  startJob,
+  JobRunner,
 } from "../../core/platform/host/deno/commands.ts";
+import { shareConsumerConfig } from "../../core/platform/config/client/share_consumer_config.ts";
 import { recordVariables, Worker } from "./_worker.ts";
 
 /** EX_DATAERR of sysexits.h. */
 const REJECT_CODE = 65;
 /** As in a shell. */
 const NOT_FOUND = 127;
+const BACKOFF_MAX = "share.failure.backoff.max.ms";
 
 export default command({
   details:
     "Joins a share group and runs COMMAND once per record, with the value on standard input.\n" +
     "Exit code 0 accepts the record, 65 rejects it, and any other releases it for another\n" +
-    "attempt. Locks are renewed while a job runs.\n\n" +
+    "attempt. Locks are renewed while a job runs. While jobs keep failing, the worker slows down.\n" +
+    "It exits with 1 if a failed record was discarded because the group has no dead-letter topic.\n\n" +
     "The job's environment has KQ_RECORD_TOPIC, _PARTITION, _OFFSET, _TIMESTAMP,\n" +
     "_DELIVERY_COUNT, _KEY and _HEADERS (a JSON object).\n\n" +
     "SIGTERM waits for the running jobs; a second signal stops them.",
@@ -60,6 +63,11 @@ export default command({
     "job-timeout": {
       kind: "duration",
       doc: "Stop a job after this long, and release its record",
+    },
+    "max-backoff": {
+      kind: "duration",
+      doc:
+        "The longest delay before a failed job is retried; 0s disables all backoff (default 2m)",
     },
     "max-messages": {
       kind: "whole",
@@ -104,7 +112,14 @@ export default command({
       topics: [topic],
       fromBeginning: flags["from-beginning"],
     });
+    const jobs = new JobRunner();
     const worker = new Worker(context, reader, {
+      group,
+      backoffMaxMs: flags["max-backoff"] ??
+        Number(
+          config.get(BACKOFF_MAX) ??
+            shareConsumerConfig.rows[BACKOFF_MAX].default,
+        ),
       concurrency: flags.concurrency ?? 1,
       rejectCodes: flags["reject-code"].length > 0
         ? flags["reject-code"]
@@ -114,7 +129,7 @@ export default command({
       untilEmpty: flags["until-empty"],
       // The writer may reuse its buffer.
       startJob: (record) =>
-        startJob(words, recordVariables(record), input(record).slice()),
+        jobs.start(words, recordVariables(record), input(record).slice()),
     });
     const stops = (["SIGHUP", "SIGINT", "SIGTERM"] as const).map((name) =>
       process.onSignal(name, () => worker.stop())
@@ -123,6 +138,7 @@ export default command({
       return await worker.run();
     } finally {
       await reader.close();
+      await jobs.close();
       for (const stop of stops) stop();
     }
   },

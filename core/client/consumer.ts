@@ -8,6 +8,7 @@
 //
 // Source: Kafka documentation, "Consumer API" and "Consumer Configs".
 
+import { callStack } from "../platform/base/call_stack.ts";
 import type { ClientHost } from "../platform/host/host.ts";
 import type { Record } from "../platform/record/record.ts";
 import { KafkaError } from "../platform/wire/kafka/errors.ts";
@@ -39,6 +40,7 @@ import type { OffsetToCommit } from "./group/group_offsets.ts";
 import { type Obstacle, obstacleOf } from "./stall_reason.ts";
 import { PartitionPosition } from "./consumer/position.ts";
 import { takeRecords } from "./consumer/drain_records.ts";
+import { RecordLoop } from "./consumer/record_loop.ts";
 import { TopicWatch } from "./topic_watch.ts";
 
 export type { RecordChunk } from "./consumer/fetched_data.ts";
@@ -134,7 +136,7 @@ export class Consumer {
   #resume: (() => void) | null = null;
   #cancelTimer: (() => void) | null = null;
   #isClosed = false;
-  #isIterating = false;
+  readonly #loop: RecordLoop;
   #isIterationEnded = false;
   /** The `poll` that `for await` waits for. */
   #iterationPoll: Promise<unknown> | null = null;
@@ -155,6 +157,7 @@ export class Consumer {
     this.cluster = cluster;
     this.#findCommitted = findCommitted;
     this.#settings = settings;
+    this.#loop = new RecordLoop(cluster);
     this.#watch = new TopicWatch(cluster, { onRefresh: () => this.#changed() });
     this.#fetcher = new Fetcher({
       cluster,
@@ -200,7 +203,7 @@ export class Consumer {
 
   /** Sets the position of a partition to an offset. */
   seek(partition: TopicPartition, offset: number): void {
-    this.#assigned(partition).seek(offset);
+    this.#toSeek(partition).seek(offset);
   }
 
   /** Seeks to the first record, in all assigned partitions if none are given. */
@@ -216,7 +219,7 @@ export class Consumer {
   /** Seeks to the first record at or after a timestamp, or to the end if there is none. */
   seekToTimestamp(queries: Iterable<OffsetQuery>): void {
     for (const query of queries) {
-      this.#assigned(query).requestReset({ timestampMs: query.timestampMs });
+      this.#toSeek(query).requestReset({ timestampMs: query.timestampMs });
     }
   }
 
@@ -363,12 +366,11 @@ export class Consumer {
     for (;;) {
       if (this.#isClosed) throw closedError();
       this.#hasChanged = false;
-      if (!this.#isIterating) this.#unfinished = null;
       const positions = [...this.#positions.values()];
       this.#throwErrors(positions);
       const { chunks, hasMoved } = takeRecords(positions, {
         first: this.#turn++,
-        countMax: this.#isIterating ? 1 : this.#settings.pollRecordsMax,
+        countMax: this.#loop.isRunning ? 1 : this.#settings.pollRecordsMax,
       });
       const nextMs = this.#pump();
       if (chunks.length > 0 || hasMoved || this.#isWoken) {
@@ -384,16 +386,18 @@ export class Consumer {
    * Yields one record at a time until the consumer is closed. The position is always
    * right behind the current record, so `commitSync()` in the loop commits exactly
    * what was seen, and `seek` and `pause` apply at once.
+   *
+   * A record is processed when the loop asks for the next one. After a `break` or an
+   * exception, the position returns to the current record. The loop waits through an
+   * outage of the cluster.
    */
-  async *[Symbol.asyncIterator](): AsyncGenerator<ConsumerRecord, void> {
-    if (this.#isIterating) {
-      throw new TypeError(
-        "Only one for await loop may read a consumer at a time",
-      );
-    }
+  [Symbol.asyncIterator](): AsyncGenerator<ConsumerRecord, void> {
+    return this.#iterate(callStack()[1] ?? null);
+  }
+
+  async *#iterate(owner: string | null): AsyncGenerator<ConsumerRecord, void> {
     const { clock } = this.cluster.host;
-    this.#isIterating = true;
-    this.#unfinished = null;
+    this.#loop.begin(owner);
     try {
       while (!this.#isIterationEnded) {
         let record = await (this.#iterationPoll = this.#pollOne());
@@ -401,8 +405,8 @@ export class Consumer {
         let left = this.#settings.pollRecordsMax;
         while (record !== null && !this.#isIterationEnded) {
           yield record;
-          if (this.#isIterationEnded) return;
           this.#unfinished = null;
+          if (this.#isIterationEnded) return;
           if (--left === 0 || clock.monotonicMs() >= pollAtMs) break;
           const position = this.#positions.get(partitionKey(record));
           if (position === undefined) break;
@@ -412,16 +416,30 @@ export class Consumer {
         }
       }
     } finally {
-      this.#isIterating = false;
+      this.#rewind();
+      this.#loop.end();
+    }
+  }
+
+  /** Returns to the record whose loop body has not completed. */
+  #rewind(): void {
+    const record = this.#unfinished;
+    this.#unfinished = null;
+    if (record === null) return;
+    const position = this.#positions.get(partitionKey(record));
+    if (position !== undefined && position.offset > record.offset) {
+      position.seek(record.offset);
     }
   }
 
   async #pollOne(): Promise<ConsumerRecord | null> {
     try {
-      return this.#begin(await this.poll(ITERATION_POLL_MS));
+      const chunks = await this.poll(ITERATION_POLL_MS);
+      if (chunks.length > 0) this.#loop.noteProgress();
+      return this.#begin(chunks);
     } catch (error) {
-      if (this.#isIterationEnded) return null;
-      throw error;
+      if (!this.#isIterationEnded) await this.#loop.backOff(error);
+      return null;
     } finally {
       this.#iterationPoll = null;
     }
@@ -433,16 +451,26 @@ export class Consumer {
     return this.#unfinished = { topic, partition, ...record };
   }
 
-  /** Notes that the application has committed its positions itself. */
-  protected noteFinished(): void {
-    this.#unfinished = null;
+  /** Notes that the application has committed offsets itself. */
+  protected noteCommitted(offsets: readonly OffsetToCommit[]): void {
+    const record = this.#unfinished;
+    const isCovered = record !== null &&
+      offsets.some((each) =>
+        partitionKey(each) === partitionKey(record) &&
+        each.offset > record.offset
+      );
+    if (isCovered) this.#unfinished = null;
   }
 
-  /** Ends a `for await` loop. Returns its `poll`, if one is in flight. */
-  protected endIteration(): Promise<unknown> | null {
+  /** Ends a `for await` loop, and waits at most `timeoutMs` for its body. */
+  protected async endIteration(timeoutMs: number): Promise<void> {
     this.#isIterationEnded = true;
-    if (this.#iterationPoll !== null) this.wakeup();
-    return this.#iterationPoll;
+    if (this.#iterationPoll !== null) {
+      this.wakeup();
+      // The loop receives its error.
+      await this.#iterationPoll.catch(() => {});
+    }
+    await this.#loop.ended(timeoutMs);
   }
 
   /** As `positions`, but before a record whose `for await` body has not completed. */
@@ -483,12 +511,21 @@ export class Consumer {
     return position;
   }
 
+  /** An explicit seek also applies if the loop is then left. */
+  #toSeek(partition: TopicPartition): PartitionPosition {
+    const record = this.#unfinished;
+    if (record !== null && partitionKey(record) === partitionKey(partition)) {
+      this.#unfinished = null;
+    }
+    return this.#assigned(partition);
+  }
+
   #seekTo(
     partitions: Iterable<TopicPartition> | undefined,
     timestampMs: number,
   ): void {
     for (const partition of partitions ?? this.assignment) {
-      this.#assigned(partition).requestReset({ timestampMs });
+      this.#toSeek(partition).requestReset({ timestampMs });
     }
   }
 

@@ -134,7 +134,7 @@ export class GroupConsumer extends Consumer {
   #commitAtMs: number;
   #isUserWoken = false;
   #isInterrupted = false;
-  #isEnding = false;
+  #closing: Promise<void> | null = null;
 
   /** @throws {ConfigError} If no group is named, or an assignor is unknown. */
   constructor(
@@ -312,16 +312,19 @@ export class GroupConsumer extends Consumer {
     });
   }
 
-  /** Commits if auto-commit is on, leaves the group and closes all connections. */
-  override async close(options: TimeoutOption = {}): Promise<void> {
-    if (this.#isEnding) return;
-    this.#isEnding = true;
+  /**
+   * Commits if auto-commit is on, leaves the group and closes all connections. It first waits
+   * for the running body of a `for await` loop, for at most half of `timeoutMs` (30 s).
+   */
+  override close(options: TimeoutOption = {}): Promise<void> {
+    return this.#closing ??= this.#close(options.timeoutMs ?? CLOSE_TIMEOUT_MS);
+  }
+
+  async #close(timeoutMs: number): Promise<void> {
+    const deadlineMs = this.cluster.deadline(timeoutMs);
     try {
-      const polling = this.endIteration();
-      if (polling !== null) await polling;
-      await this.#end(
-        this.cluster.deadline(options.timeoutMs ?? CLOSE_TIMEOUT_MS),
-      );
+      await this.endIteration(timeoutMs / 2);
+      await this.#end(deadlineMs);
     } finally {
       this.#member.close();
       super.close();
@@ -505,7 +508,6 @@ export class GroupConsumer extends Consumer {
   ): Promise<void> {
     const list = offsets === undefined ? this.positions() : [...offsets];
     if (list.length === 0) return;
-    this.noteFinished();
     if (this.#subscription !== null && this.generationId < 0) {
       throw new KafkaError(
         "UNKNOWN_MEMBER_ID",
@@ -514,6 +516,7 @@ export class GroupConsumer extends Consumer {
       );
     }
     await this.#commits.commit(list, options);
+    this.noteCommitted(list);
   }
 
   #nowMs(): number {

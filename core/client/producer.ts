@@ -51,6 +51,11 @@ import { SendPace } from "./producer/send_pace.ts";
 import { stateOfTopic, TopicWatch } from "./topic_watch.ts";
 import type { ConsumerGroupMetadata } from "./transactions/transaction_calls.ts";
 import { Transactions } from "./transactions/transactions.ts";
+import {
+  AbortableTransactionError,
+  FatalTransactionError,
+} from "./transactions/transaction_errors.ts";
+import { UnreportedFailures } from "./producer/unreported_failures.ts";
 import { WaitingSends } from "./producer/waiting_sends.ts";
 
 export type {
@@ -116,6 +121,10 @@ export class Producer {
   readonly #choice: PartitionChoice;
   readonly #pace: SendPace;
   readonly #flushes: FlushWaiters;
+  readonly #unreported = new UnreportedFailures((line) =>
+    this.cluster.host.warn?.(line)
+  );
+  #closing: Promise<void> | null = null;
   #isClosed = false;
 
   constructor(cluster: Cluster, settings: ProducerSettings) {
@@ -190,7 +199,8 @@ export class Producer {
 
   /**
    * Sends a record without creating a promise for its result, which is much cheaper for
-   * many records.
+   * many records. Without a callback, a failure is thrown by the next `flush` or `close`,
+   * or in a transaction by `commitTransaction`.
    *
    * @returns A promise if the caller should wait before the next record, so that
    *   requests are sent or memory is freed. It never rejects.
@@ -216,8 +226,15 @@ export class Producer {
   /**
    * Sends all buffered records, and resolves when every record sent so far is
    * acknowledged or has failed.
+   *
+   * @throws {KafkaError} If records failed that `sendNoWait` sent without a callback.
    */
   async flush(): Promise<void> {
+    await this.#drain();
+    this.#unreported.throwIfAny();
+  }
+
+  async #drain(): Promise<void> {
     await this.#waiting.settled();
     const serial = this.#accumulator.flush();
     this.#sender.wake();
@@ -342,9 +359,15 @@ export class Producer {
   /**
    * Sends all buffered records, aborts an open transaction, and closes all connections.
    * Records that are not acknowledged in time fail.
+   *
+   * @throws {KafkaError} As `flush`, after the producer is closed.
    */
   async close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
-    if (this.#isClosed) return;
+    await (this.#closing ??= this.#close(options));
+    this.#unreported.throwIfAny();
+  }
+
+  async #close(options: { readonly timeoutMs?: number }): Promise<void> {
     this.#isClosed = true;
     const { clock } = this.cluster.host;
     let cancel = () => {};
@@ -376,6 +399,10 @@ export class Producer {
     if (transactions !== null && !this.#isClosed) {
       const rejection = transactions.rejectionOfSend();
       if (rejection !== null) {
+        // The commit reports a transaction that has failed.
+        const failsCommit = rejection instanceof AbortableTransactionError ||
+          rejection instanceof FatalTransactionError;
+        if (!failsCommit) callback ??= this.#unreported.callback;
         if (callback !== undefined) tell(callback, rejection, null);
         return null;
       }
@@ -390,7 +417,7 @@ export class Producer {
       value,
       headers,
       sizeMax: recordSizeMax(key, value, headers),
-      callback,
+      callback: callback ?? this.#unreported.callback,
     };
     const error = this.#isClosed
       ? closedError()
@@ -457,7 +484,7 @@ export class Producer {
         this.#waiting.failAll(error);
         this.#sender.drop(error);
       },
-      flush: () => this.flush(),
+      flush: () => this.#drain(),
       renumber: () => this.#accumulator.renumber(),
     });
   }
@@ -480,7 +507,7 @@ export class Producer {
 
   async #end(): Promise<void> {
     await this.#transactions?.close();
-    await this.flush();
+    await this.#drain();
   }
 
   #load(topic: string): PartitionLoad {

@@ -116,6 +116,10 @@ function partitionRows({ shares }: Broker): MbeanRow[] {
         AcquiredCount: ({ state }) => state?.counts.acquired ?? 0,
         DelayedCount: ({ state }) => state?.counts.delayed ?? 0,
         PendingDeadLetterCount: ({ state }) => state?.counts.archiving ?? 0,
+        RetriedCount: ({ state }) => state?.totals.retried ?? 0,
+        DeadLetteredCount: ({ state }) => state?.totals.deadLettered ?? 0,
+        DiscardedCount: ({ state }) => state?.totals.discarded ?? 0,
+        ExpiredCount: ({ state }) => state?.totals.expired ?? 0,
       },
     }),
   ];

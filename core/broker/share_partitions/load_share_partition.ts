@@ -90,7 +90,12 @@ export async function loadSharePartition(
       ...batch,
       lastOffset: Math.min(batch.lastOffset, endOffset - 1),
     }));
-  return await write({ stateEpoch, startOffset, stateBatches });
+  return await write({
+    stateEpoch,
+    startOffset,
+    stateBatches,
+    totals: stored.totals,
+  });
 }
 
 async function initialOffset(

@@ -371,7 +371,7 @@ export class SharePartitionLeader {
           ranges,
         );
         if (this.#current() !== loaded) break;
-        state.deadLettered(written);
+        state.deadLettered(written, this.#rules());
         this.#changed(loaded);
         if (failureCount > QUIET_FAILURES_MAX) {
           logger(`The dead letters of ${this.#name} are written again`, INFO);

@@ -41,14 +41,10 @@ export class StateWriter {
     }
     const { key, state, stateEpoch, leaderEpoch, persister, onFailed } =
       this.#options;
-    const { startOffset, stateBatches, deliveryCompleteCount } = state
-      .takeUpdate();
     const written = persister.write(key, {
       stateEpoch,
       leaderEpoch,
-      startOffset,
-      stateBatches,
-      deliveryCompleteCount,
+      ...state.takeUpdate(),
     });
     if (written === null) return null;
     return this.#inFlight = handled(

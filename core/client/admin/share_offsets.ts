@@ -56,6 +56,7 @@ export function listShareGroupOffsets(
     ask: async (nodeId, asked) => {
       const response = await cluster.callNode(nodeId, DESCRIBE, {
         groups: asked.map((groupId) => ({ groupId, topics: null })),
+        wantsCounts: true,
       }, options);
       return response.groups.map(
         ({ groupId, errorCode, errorMessage, topics }) => {
@@ -66,6 +67,14 @@ export function listShareGroupOffsets(
               startOffset: each.startOffset,
               leaderEpoch: each.leaderEpoch,
               lag: each.lag < 0 ? null : each.lag,
+              ...each.acquiredCount >= 0 &&
+                {
+                  counts: {
+                    inFlight: each.acquiredCount,
+                    ...each.totals,
+                    lastLossMs: each.totals.lastLossMs || null,
+                  },
+                },
               error: errorOfCode(each.errorCode, each.errorMessage),
             }))
           );

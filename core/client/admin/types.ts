@@ -313,6 +313,21 @@ export interface GroupDescription extends GroupListing {
   readonly members: readonly GroupMemberDescription[];
 }
 
+/** The records of a share partition. All but `inFlight` count from the last reset of the group's offsets. */
+export interface ShareCounts {
+  /** Locked by members now. */
+  readonly inFlight: number;
+  /** Failed deliveries after which the record became available again. */
+  readonly retried: number;
+  readonly deadLettered: number;
+  /** Rejected or out of attempts, while the group had no dead-letter topic. */
+  readonly discarded: number;
+  /** Deleted from the log before the group finished them. */
+  readonly expired: number;
+  /** When a record was last discarded or found expired; `null` for never. */
+  readonly lastLossMs: number | null;
+}
+
 /** A share group's progress in a partition. */
 export interface ShareOffset extends TopicPartition {
   /** All records before it are finished; -1 before the group's first fetch. */
@@ -320,6 +335,8 @@ export interface ShareOffset extends TopicPartition {
   readonly leaderEpoch: number;
   /** Records that are not finished yet; `null` if the broker does not report it. */
   readonly lag: number | null;
+  /** Only kq brokers report them. */
+  readonly counts?: ShareCounts;
   readonly error: KafkaError | null;
 }
 

@@ -2,6 +2,7 @@
 
 import {
   deepStrictEqual,
+  ok,
   rejects,
   strictEqual,
   throws,
@@ -255,4 +256,80 @@ Deno.test("commitSync and seek in the loop apply to the current record", () =>
     await consumer.close();
     deepStrictEqual(seen, [0, 1, 6, 7]);
     strictEqual(await firstOffset(member()), 8);
+  }));
+
+Deno.test("after an exception, a new loop and a commit start at the failed record", () =>
+  withScene(async ({ producer, member }) => {
+    await send(producer, 10);
+    const consumer = member();
+    await rejects(async () => {
+      for await (const { offset } of consumer) {
+        if (offset === 3) throw new Error("handler");
+      }
+    }, /handler/);
+    await consumer.commitSync();
+    strictEqual((await consumer.committed(consumer.assignment))[0].offset, 3);
+    strictEqual(await firstOffset(consumer), 3);
+  }));
+
+Deno.test("close waits for the loop body, within a limit", () =>
+  withScene(async ({ world, producer, member }) => {
+    const { clock } = world.zk.host;
+    await send(producer, 10);
+    for (const [bodyMs, next] of [[60_000, 0], [3000, 1]]) {
+      const consumer = member();
+      let closed: Promise<unknown> | undefined;
+      for await (const _ of consumer) {
+        void consumer.close();
+        closed = consumer.close().then(() =>
+          strictEqual(consumer.generationId, -1)
+        );
+        await sleep(clock, bodyMs);
+      }
+      await closed;
+      strictEqual(await firstOffset(member()), next);
+    }
+  }));
+
+Deno.test("close does not wait for a loop body that awaits it", () =>
+  withScene(async function body({ world, producer, member }) {
+    const { clock } = world.zk.host;
+    await send(producer, 1);
+    const consumer = member();
+    for await (const _ of consumer) {
+      const startMs = clock.monotonicMs();
+      await consumer.close();
+      ok(clock.monotonicMs() - startMs < 1000);
+    }
+  }));
+
+Deno.test("a loop continues after an outage of five minutes", () =>
+  withScene(async ({ world, producer, member }) => {
+    await send(producer, 1);
+    const consumer = member();
+    for await (const { offset } of consumer) {
+      if (offset === 1) break;
+      if (world.zk.host.clock.monotonicMs() > 300_000) continue;
+      world.kill(1);
+      void sleep(world.zk.host.clock, 300_000).then(() => world.start(1)).then(
+        () => send(producer, 1),
+      );
+    }
+    strictEqual(await firstOffset(consumer), 1);
+  }));
+
+Deno.test("flush and close throw the failures that no callback received", () =>
+  withScene(async ({ producer }) => {
+    const large = { topic: "ab", value: new Uint8Array(2_000_000) };
+    producer.sendNoWait(large, () => {});
+    await rejects(producer.send(large));
+    await producer.flush();
+    producer.sendNoWait(large);
+    producer.sendNoWait({ topic: "ab", partition: 9, value: "" });
+    await rejects(producer.flush(), {
+      errorName: "MESSAGE_TOO_LARGE",
+      message: /failed to deliver 2 records/,
+    });
+    producer.sendNoWait(large);
+    await rejects(producer.close(), /failed to deliver 1 record:/);
   }));

@@ -18,7 +18,7 @@ export interface Draft {
   readonly value: Uint8Array | null;
   readonly headers?: readonly RecordHeader[];
   readonly sizeMax: number;
-  readonly callback: DeliveryCallback | undefined;
+  readonly callback: DeliveryCallback;
 }
 
 /** Why a record can never be sent; `null` if it can. */
@@ -45,7 +45,7 @@ export function sizeErrorOf(
 
 /** Tells of a record that will not be sent. */
 export function failDraft(draft: Draft, error: Error): void {
-  if (draft.callback !== undefined) tell(draft.callback, error, null);
+  tell(draft.callback, error, null);
 }
 
 /** The error of a record for a partition that the topic does not have. */

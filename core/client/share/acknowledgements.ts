@@ -10,6 +10,8 @@ export const ACKNOWLEDGE_CODES = {
   release: 2,
   reject: 3,
   renew: 4,
+  /** Sent as a release with kq's `isUnseen` flag. */
+  unseen: -1,
 } as const;
 
 /**
@@ -33,6 +35,7 @@ export interface OffsetRun {
   readonly firstOffset: number;
   lastOffset: number;
   readonly acknowledgeTypes: [number];
+  readonly isUnseen?: true;
 }
 
 interface Entry {
@@ -73,17 +76,25 @@ export class AcknowledgementBatch {
   /** Ascending, with neighbours of the same type merged. */
   runs(): OffsetRun[] {
     const runs: OffsetRun[] = [];
+    let lastCode: number | null = null;
     for (const offset of Float64Array.from(this.#entries.keys()).sort()) {
       const { code } = this.#entries.get(offset)!;
       const last = runs.at(-1);
-      if (
-        last?.lastOffset === offset - 1 && last.acknowledgeTypes[0] === code
-      ) last.lastOffset = offset;
-      else {runs.push({
-          firstOffset: offset,
-          lastOffset: offset,
-          acknowledgeTypes: [code],
-        });}
+      if (last?.lastOffset === offset - 1 && lastCode === code) {
+        last.lastOffset = offset;
+        continue;
+      }
+      lastCode = code;
+      const range = { firstOffset: offset, lastOffset: offset };
+      runs.push(
+        code === ACKNOWLEDGE_CODES.unseen
+          ? {
+            ...range,
+            acknowledgeTypes: [ACKNOWLEDGE_CODES.release],
+            isUnseen: true,
+          }
+          : { ...range, acknowledgeTypes: [code] },
+      );
     }
     return runs;
   }

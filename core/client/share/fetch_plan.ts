@@ -8,6 +8,24 @@
 /** How long a fetch waits, and how often an idle leader is asked, while leaders take turns. */
 const TURN_MS = 100;
 
+/** A loop fetches the records for this much work at a time. */
+const PREFETCH_MS = 250;
+const PREFETCH_GROWTH = 8;
+/** A loop that handles this many records in `PREFETCH_MS` may acquire whole batches. */
+export const FAST_LOOP_RECORDS = 500;
+
+/** How many records a loop should fetch next, after it handled `count` in `elapsedMs`. */
+export function nextPrefetch(
+  previous: number,
+  count: number,
+  elapsedMs: number,
+): number {
+  // A few quick records say little, so the limit grows only with what was handled.
+  const limit = Math.max(previous, count * PREFETCH_GROWTH);
+  const fitting = Math.floor(count * PREFETCH_MS / Math.max(elapsedMs, 0.001));
+  return Math.max(Math.min(fitting, limit, FAST_LOOP_RECORDS), 1);
+}
+
 export interface LeaderState {
   /** Whether a fetch can be sent now. */
   readonly isReady: boolean;

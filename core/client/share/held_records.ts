@@ -26,6 +26,7 @@ export class HeldRecords {
     | { batch: AcknowledgementBatch; lease: Lease; outcome: Outcome }
     | null = null;
   #cancelTimer: (() => void) | null = null;
+  #isClosed = false;
 
   /** @param onQueued Called when a session has acknowledgements to send. */
   constructor(clock: Clock, renewForMs: number, onQueued: () => void) {
@@ -36,7 +37,7 @@ export class HeldRecords {
 
   add(records: readonly ShareRecord[], lease: Lease): void {
     for (const record of records) this.#leases.set(record, lease);
-    this.#watchLocks(lease.durationMs);
+    if (!this.#isClosed) this.#watchLocks(lease.durationMs);
   }
 
   has(record: ShareRecord): boolean {
@@ -75,29 +76,52 @@ export class HeldRecords {
     if (this.#last?.batch === batch && this.#last.lease === lease) {
       return this.#last.outcome;
     }
-    if (!this.#pending.has(batch)) {
-      this.#pending.add(batch);
-      batch.outcome.then((error) => {
-        this.#pending.delete(batch);
-        this.#firstFailure ??= error;
-      });
-    }
-    this.#onQueued();
+    batch.outcome.then((error) => this.#firstFailure ??= error);
+    this.#track(batch);
     this.#last = { batch, lease, outcome: batch.outcomeOf(lease.lockedAtMs) };
     return this.#last.outcome;
   }
 
-  /** Waits for the acknowledgements so far; returns the first failure since the last call. */
-  async settled(): Promise<Error | null> {
+  /**
+   * Releases a record that the application has not seen, if the broker refunds its attempt.
+   *
+   * @returns False if the record is still held.
+   */
+  releaseUnseen(record: ShareRecord): boolean {
+    const lease = this.#leases.get(record);
+    if (lease === undefined) return true;
+    if (!lease.refundsUnseen) return false;
+    this.#leases.delete(record);
+    this.#track(
+      lease.session.acknowledge(lease, record.offset, ACKNOWLEDGE_CODES.unseen),
+    );
+    return true;
+  }
+
+  /** Waits for the acknowledgements so far. */
+  async settled(): Promise<void> {
     await Promise.all([...this.#pending].map(({ outcome }) => outcome));
+  }
+
+  /** The first acknowledgement of the application that failed since the last call. */
+  takeFailure(): Error | null {
     const failure = this.#firstFailure;
     this.#firstFailure = null;
     return failure;
   }
 
   close(): void {
+    this.#isClosed = true;
     this.#cancelTimer?.();
     this.#leases.clear();
+  }
+
+  #track(batch: AcknowledgementBatch): void {
+    if (!this.#pending.has(batch)) {
+      this.#pending.add(batch);
+      batch.outcome.then(() => this.#pending.delete(batch));
+    }
+    this.#onQueued();
   }
 
   #renew(records: readonly ShareRecord[], lease: Lease): AcknowledgementBatch {

@@ -3,14 +3,17 @@
 //
 //   subscribe → poll acquires records → acknowledge → the broker confirms
 //
-// It fetches only while a poll waits, because locks run from the fetch on.
+// It fetches only while a poll waits, because locks run from the fetch on. A fetch uses up
+// a delivery attempt; a kq broker refunds it for a record that the application never saw.
 //
 // Source: KIP-932; Kafka documentation, "Share Consumer API".
 
+import { callStack } from "../../platform/base/call_stack.ts";
 import type { ClientHost } from "../../platform/host/host.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { ConfigTexts } from "../client_settings.ts";
 import { Cluster } from "../cluster.ts";
+import { RecordLoop } from "../consumer/record_loop.ts";
 import type { TopicPartition } from "../metadata.ts";
 import { TopicWatch } from "../topic_watch.ts";
 import {
@@ -19,10 +22,11 @@ import {
   sharePartitionKey,
 } from "./acknowledgements.ts";
 import type { ShareRecord } from "./acquired_records.ts";
-import { planFetches } from "./fetch_plan.ts";
+import { FAST_LOOP_RECORDS, nextPrefetch, planFetches } from "./fetch_plan.ts";
 import { HeldRecords } from "./held_records.ts";
+import { LoopOutcomes } from "./loop_outcomes.ts";
 import { ShareMember } from "./share_member.ts";
-import { ShareSession } from "./share_session.ts";
+import { type Lease, ShareSession } from "./share_session.ts";
 import { readShareSettings, type ShareSettings } from "./share_settings.ts";
 
 export type { AcknowledgeType, ShareRecord };
@@ -32,6 +36,10 @@ const LINGER_MS = 5;
 /** A waiting poll looks again this often, for backoffs and leaders that take turns. */
 const RECHECK_MS = 50;
 const LEAVE_TIMEOUT_MS = 3000;
+/** Records that wait for the application this long go back to the group. */
+const UNSEEN_MAX_MS = 2000;
+/** A member that gets no record for this long also fetches the partitions of other members. */
+const HELP_AFTER_MS = 300;
 
 /**
  * Creates a share consumer. It connects when it subscribes.
@@ -54,12 +62,22 @@ export class ShareConsumer {
   readonly #watch: TopicWatch;
   readonly #held: HeldRecords;
   readonly #sessions = new Map<number, ShareSession>();
-  /** Acquired, and not returned by a poll yet. */
+  readonly #loop: RecordLoop;
+  readonly #outcomes: LoopOutcomes;
+  /** The record in the loop body, until it is acknowledged. */
+  #current: ShareRecord | null = null;
+  /** Acquired, and not seen by the application yet; the next record is the last. */
   #buffered: ShareRecord[] = [];
   /** In implicit mode: the records of the last poll. */
   #polled: readonly ShareRecord[] = [];
   /** The record limit of the poll that waits; 0 without one. */
   #wantedCount = 0;
+  #isRecordLimit = false;
+  /** How long polls have waited since the last record. */
+  #idleMs = 0;
+  /** Whether it fetches all partitions of its topics, until the next assignment. */
+  #isHelping = false;
+  #cancelUnseen: (() => void) | null = null;
   #lockTimeoutMs: number | null = null;
   #failure: Error | null = null;
   readonly #waiters = new Set<() => void>();
@@ -67,6 +85,8 @@ export class ShareConsumer {
   #isWoken = false;
   #isDrained = false;
   #closing: Promise<void> | null = null;
+  /** Set by `close` once the loop body has finished. */
+  #isClosed = false;
 
   constructor(cluster: Cluster, settings: ShareSettings) {
     this.cluster = cluster;
@@ -74,7 +94,10 @@ export class ShareConsumer {
     const { clock } = cluster.host;
     this.#watch = new TopicWatch(cluster, { onRefresh: () => this.#changed() });
     this.#member = new ShareMember(cluster, settings, {
-      onAssignment: () => this.#changed(),
+      onAssignment: () => {
+        this.#isHelping = false;
+        this.#changed();
+      },
       onFailure: (error) => this.#fail(error),
     });
     this.#held = new HeldRecords(clock, settings.renewForMs, () => {
@@ -83,6 +106,8 @@ export class ShareConsumer {
         this.#send();
       });
     });
+    this.#loop = new RecordLoop(cluster);
+    this.#outcomes = new LoopOutcomes(cluster, settings, this.#held);
   }
 
   /** The subscribed topics. */
@@ -129,8 +154,13 @@ export class ShareConsumer {
     timeoutMs: number,
     options: { readonly maxRecords?: number } = {},
   ): Promise<ShareRecord[]> {
-    const records = await this.#acquire(timeoutMs, options.maxRecords);
-    if (!this.#settings.isExplicit) this.#polled = [...records];
+    const { pollRecordsMax, isRecordLimit, isExplicit } = this.#settings;
+    const { maxRecords = pollRecordsMax } = options;
+    await this.#acquire(timeoutMs, maxRecords, isRecordLimit);
+    if (this.#closing !== null) return [];
+    const records = this.#buffered.splice(isRecordLimit ? -maxRecords : 0)
+      .reverse();
+    if (!isExplicit) this.#polled = [...records];
     return records;
   }
 
@@ -139,11 +169,20 @@ export class ShareConsumer {
    *
    * @returns `null` once the broker has confirmed it; otherwise the error, and the record
    *   may be delivered again. The promise never rejects, so it need not be awaited.
+   *   The release of a loop's current record is delayed, and resolves to `null` at once.
    */
   acknowledge(
     record: ShareRecord,
     type: AcknowledgeType = "accept",
   ): Promise<Error | null> {
+    if (record === this.#current && type !== "renew") {
+      this.#current = null;
+      if (type === "release") {
+        this.#outcomes.fail(record);
+        return Promise.resolve(null);
+      }
+      if (type === "accept") this.#outcomes.backoff.succeeded();
+    }
     return this.#held.acknowledge(record, type);
   }
 
@@ -157,7 +196,8 @@ export class ShareConsumer {
     this.#checkOpen();
     this.#acceptPolled();
     this.#send();
-    const failure = await this.#held.settled();
+    await this.#held.settled();
+    const failure = this.#held.takeFailure();
     if (failure !== null) throw failure;
   }
 
@@ -165,28 +205,73 @@ export class ShareConsumer {
    * Yields records until the consumer is closed. A record is accepted when the loop asks
    * for the next one, unless you have acknowledged it. If the loop is left, by `break` or
    * an exception, its current record is released.
+   *
+   * The loop fetches only as many records as it handles in a moment, slows down while
+   * records keep failing, and waits through an outage of the cluster.
    */
-  async *[Symbol.asyncIterator](): AsyncGenerator<
-    ShareRecord,
-    void,
-    undefined
-  > {
-    while (this.#closing === null && !this.#isDrained) {
-      const records = await this.#acquire(Infinity);
-      let index = 0;
-      try {
-        for (; index < records.length && this.#closing === null; index++) {
-          const record = records[index];
+  [Symbol.asyncIterator](): AsyncGenerator<ShareRecord, void, undefined> {
+    return this.#iterate(callStack()[1] ?? null);
+  }
+
+  async *#iterate(
+    owner: string | null,
+  ): AsyncGenerator<ShareRecord, void, undefined> {
+    const outcomes = this.#outcomes;
+    this.#loop.begin(owner);
+    try {
+      for (let prefetch = 1; this.#isReading;) {
+        await this.#fetchForLoop(outcomes.backoff.isProbing ? 1 : prefetch);
+        const startMs = this.#nowMs();
+        let count = 0;
+        while (this.#buffered.length > 0 && this.#isReading) {
+          const record = this.#buffered.pop()!;
           if (!this.#held.isLocked(record, this.#nowMs())) continue;
-          yield record;
-          if (this.#held.has(record)) this.#held.acknowledge(record, "accept");
+          yield this.#current = record;
+          if (this.#current !== null && !this.#isClosed) {
+            outcomes.accept(record);
+          }
+          this.#current = null;
+          count++;
+          if (outcomes.backoff.isProbing) break;
         }
-      } finally {
-        if (this.#held.has(records[index])) {
-          this.#held.acknowledge(records[index], "release");
-        }
-        this.#buffered = records.slice(index + 1).concat(this.#buffered);
+        if (count === 0) continue;
+        prefetch = nextPrefetch(prefetch, count, this.#nowMs() - startMs);
       }
+    } finally {
+      if (!this.#isClosed) {
+        if (this.#current !== null) outcomes.fail(this.#current);
+        this.#releaseUnseen();
+        this.#send();
+        // The program may exit next.
+        await outcomes.settled();
+      }
+      this.#current = null;
+      this.#loop.end();
+    }
+  }
+
+  get #isReading(): boolean {
+    return this.#closing === null && !this.#isDrained;
+  }
+
+  async #fetchForLoop(prefetch: number): Promise<void> {
+    const { backoff } = this.#outcomes;
+    if (backoff.isProbing) this.#releaseUnseen();
+    while (this.#isReading && this.#nowMs() < backoff.resumeAtMs) {
+      await this.#change(backoff.resumeAtMs);
+    }
+    if (!this.#isReading) return;
+    const { pollRecordsMax, isRecordLimit } = this.#settings;
+    const isFast = prefetch >= FAST_LOOP_RECORDS;
+    try {
+      await this.#acquire(
+        Infinity,
+        isFast ? pollRecordsMax : Math.min(prefetch, pollRecordsMax),
+        isRecordLimit || !isFast,
+      );
+      this.#loop.noteProgress();
+    } catch (error) {
+      await this.#loop.backOff(error);
     }
   }
 
@@ -213,7 +298,8 @@ export class ShareConsumer {
     ) {
       await this.#change(deadlineMs);
     }
-    return this.#buffered.splice(0).filter((record) =>
+    if (this.#loop.isRunning) return [];
+    return this.#buffered.splice(0).reverse().filter((record) =>
       this.#held.isLocked(record, this.#nowMs())
     );
   }
@@ -227,17 +313,23 @@ export class ShareConsumer {
   /**
    * Sends the remaining acknowledgements, releases all other records, and leaves the
    * group. Call `commitSync` first to accept the last poll in implicit mode, and to see
-   * failures.
+   * failures. It first waits for the running body of a `for await` loop, for at most half
+   * of `timeoutMs` (`default.api.timeout.ms`).
    */
   close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
     return this.#closing ??= this.#close(
-      this.cluster.deadline(options.timeoutMs),
+      options.timeoutMs ?? this.cluster.settings.apiTimeoutMs,
     );
   }
 
-  async #close(deadlineMs: number): Promise<void> {
+  async #close(timeoutMs: number): Promise<void> {
+    const deadlineMs = this.cluster.deadline(timeoutMs);
     this.#wantedCount = 0;
-    this.#held.close();
+    this.#wake();
+    await this.#loop.ended(timeoutMs / 2);
+    this.#isClosed = true;
+    this.#outcomes.backoff.releaseAll();
+    this.#releaseUnseen();
     this.#watch.close();
     this.#changed();
     const sessions = [...this.#sessions.values()];
@@ -246,6 +338,8 @@ export class ShareConsumer {
     ) {
       await this.#change(deadlineMs);
     }
+    this.#held.close();
+    this.#cancelUnseen?.();
     this.#cancelLinger?.();
     await Promise.all([
       ...sessions.map((session) => session.close(deadlineMs)),
@@ -254,10 +348,12 @@ export class ShareConsumer {
     this.cluster.close();
   }
 
+  /** Waits until the buffer has records that are still locked. */
   async #acquire(
     timeoutMs: number,
-    maxRecords = this.#settings.pollRecordsMax,
-  ): Promise<ShareRecord[]> {
+    maxRecords: number,
+    isRecordLimit: boolean,
+  ): Promise<void> {
     this.#checkOpen();
     if (this.subscription.length === 0) {
       throw new TypeError("poll: call subscribe first");
@@ -272,27 +368,45 @@ export class ShareConsumer {
     this.#acceptPolled();
     const deadlineMs = this.#nowMs() + timeoutMs;
     this.#wantedCount = maxRecords;
+    this.#isRecordLimit = isRecordLimit;
     try {
       while (this.#closing === null) {
         const nowMs = this.#nowMs();
-        const locked = this.#buffered.filter((record) =>
+        this.#buffered = this.#buffered.filter((record) =>
           this.#held.isLocked(record, nowMs)
         );
-        this.#buffered = this.#settings.isRecordLimit
-          ? locked.splice(maxRecords)
-          : [];
-        if (locked.length > 0) return locked;
+        if (this.#buffered.length > 0) return;
         this.#throwFailure();
         if (this.#isWoken) break;
         this.#send();
         if (nowMs >= deadlineMs) break;
         await this.#change(Math.min(deadlineMs, nowMs + RECHECK_MS));
+        this.#idleMs += this.#nowMs() - nowMs;
       }
       this.#isWoken = false;
-      return [];
     } finally {
       this.#wantedCount = 0;
     }
+  }
+
+  /** Without a refund the records stay in the buffer, and their locks are renewed. */
+  #releaseUnseen(): void {
+    this.#buffered = this.#buffered.filter((record) =>
+      !this.#held.releaseUnseen(record)
+    );
+  }
+
+  #receive(records: readonly ShareRecord[], lease: Lease): void {
+    this.#lockTimeoutMs = lease.durationMs;
+    this.#idleMs = 0;
+    this.#held.add(records, lease);
+    this.#buffered = records.toReversed().concat(this.#buffered);
+    if (this.#isClosed) return this.#releaseUnseen();
+    this.#cancelUnseen?.();
+    this.#cancelUnseen = this.cluster.host.clock.after(
+      UNSEEN_MAX_MS,
+      () => this.#releaseUnseen(),
+    );
   }
 
   #acceptPolled(): void {
@@ -328,7 +442,10 @@ export class ShareConsumer {
     this.#watch.refreshIfOld();
     const byLeader = new Map<number, Map<string, SharePartition>>();
     let ledCount = 0;
-    for (const place of this.#assigned()) {
+    this.#isHelping ||= this.#idleMs >= HELP_AFTER_MS &&
+      this.#member.assignment.length > 0;
+    const places = this.#isHelping ? this.#subscribed() : this.#assigned();
+    for (const place of places) {
       const leader = this.#watch.leader(place);
       if (leader === undefined) continue;
       if (!byLeader.has(leader.id)) byLeader.set(leader.id, new Map());
@@ -356,13 +473,18 @@ export class ShareConsumer {
       };
     });
     const fetches = planFetches(leaders, {
-      isRecordLimit: this.#settings.isRecordLimit,
+      isRecordLimit: this.#isRecordLimit,
       maxRecords: this.#wantedCount,
       maxWaitMs: this.#settings.fetchMaxWaitMs,
       nowMs,
     });
     for (const { leader, maxRecords, maxWaitMs } of fetches) {
-      leader.session.fetch(leader.partitions, maxRecords, maxWaitMs);
+      leader.session.fetch(
+        leader.partitions,
+        maxRecords,
+        maxWaitMs,
+        this.#isRecordLimit,
+      );
     }
   }
 
@@ -379,6 +501,14 @@ export class ShareConsumer {
     });
   }
 
+  /** All partitions of the subscription. A leader serves any member, whatever its assignment. */
+  #subscribed(): SharePartition[] {
+    return this.subscription.flatMap((topic) => {
+      const { topicId = "", partitions = [] } = this.#watch.topic(topic) ?? {};
+      return partitions.map(({ partition }) => ({ topic, topicId, partition }));
+    });
+  }
+
   #session(nodeId: number): ShareSession {
     let session = this.#sessions.get(nodeId);
     if (session !== undefined) return session;
@@ -387,12 +517,7 @@ export class ShareConsumer {
       settings: this.#settings,
       memberId: this.#member.memberId,
       listener: {
-        onRecords: (records, lease) => {
-          if (this.#closing !== null) return;
-          this.#lockTimeoutMs = lease.durationMs;
-          this.#held.add(records, lease);
-          this.#buffered = this.#buffered.concat(records);
-        },
+        onRecords: (records, lease) => this.#receive(records, lease),
         onFailure: (error) => this.#fail(error),
         onStaleMetadata: () => this.#watch.requestRefresh(),
         onIdle: () => this.#changed(),
@@ -433,7 +558,7 @@ export class ShareConsumer {
   }
 
   #checkOpen(): void {
-    if (this.#closing === null) return;
+    if (!this.#isClosed) return;
     throw new KafkaError("NETWORK_EXCEPTION", "The consumer is closed");
   }
 

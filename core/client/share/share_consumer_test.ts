@@ -1,6 +1,6 @@
 // The share consumer on three simulated brokers.
 
-import { deepEqual, equal, ok, rejects } from "node:assert/strict";
+import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
 import { decodeUtf8Lossy } from "../../platform/base/bytes.ts";
 import { sleep } from "../../platform/host/host.ts";
 import {
@@ -8,6 +8,7 @@ import {
   withBrokers,
 } from "../../testing/fixtures/broker_world.ts";
 import { type Admin, createAdmin } from "../admin.ts";
+import type { ShareCounts } from "../admin/types.ts";
 import type { SettingValue } from "../client_settings.ts";
 import { createProducer } from "../producer.ts";
 import {
@@ -22,6 +23,8 @@ const EXPLICIT = {
 };
 const LOCK_MS = 30_000;
 
+const NO_RENEWAL = { ...EXPLICIT, "share.lock.renewal.enable": false };
+
 interface Queue {
   readonly world: BrokerWorld;
   readonly admin: Admin;
@@ -30,6 +33,9 @@ interface Queue {
   produce(...values: number[]): Promise<void>;
   wait(delayMs: number): Promise<void>;
   lag(): Promise<number>;
+  /** Of the first partition. */
+  counts(): Promise<ShareCounts>;
+  readonly warnings: readonly string[];
 }
 
 function withQueue(
@@ -37,7 +43,11 @@ function withQueue(
   test: (queue: Queue) => Promise<void>,
 ) {
   return withBrokers(3, async (world) => {
-    const { host } = world.zk;
+    const warnings: string[] = [];
+    const host = {
+      ...world.zk.host,
+      warn: (line: string) => warnings.push(line),
+    };
     const config = { "bootstrap.servers": world.bootstrap };
     const admin = createAdmin(host, config);
     const producer = createProducer(host, config);
@@ -76,6 +86,9 @@ function withQueue(
         );
       },
       wait: (delayMs) => sleep(host.clock, delayMs),
+      warnings,
+      counts: async () =>
+        (await admin.listShareGroupOffsets(["g"]))[0].value![0].counts!,
       lag: async () =>
         (await admin.listShareGroupOffsets(["g"]))[0].value!.reduce(
           (sum, { lag }) => sum + lag!,
@@ -148,7 +161,7 @@ Deno.test("explicit mode accepts, releases and rejects, in any order", () =>
 Deno.test("with a record limit, no more is acquired from three leaders than was asked for", () =>
   withQueue(3, async ({ join, produce, wait }) => {
     await produce(0, 1, 2, 3, 4, 5);
-    const consumer = join(EXPLICIT);
+    const consumer = join(NO_RENEWAL);
     const held = await take(consumer, 1);
     consumer.acknowledge(held[0]);
     // Any other acquired record would lose its lock.
@@ -167,7 +180,7 @@ Deno.test("with a record limit, no more is acquired from three leaders than was 
 Deno.test("an expired lock fails only its own record", () =>
   withQueue(1, async ({ join, produce, wait }) => {
     await produce(0, 1);
-    const consumer = join(EXPLICIT);
+    const consumer = join(NO_RENEWAL);
     const [old] = await take(consumer, 1);
     await wait(LOCK_MS / 2);
     const [young] = await take(consumer, 1);
@@ -185,7 +198,7 @@ Deno.test("locks are renewed up to max.poll.interval.ms", () =>
     await produce(0, 1);
     const slow = join({
       ...EXPLICIT,
-      "share.lock.renewal.enable": true,
+
       "max.poll.interval.ms": 3 * LOCK_MS,
     });
     const [finished] = await take(slow, 2);
@@ -251,4 +264,108 @@ Deno.test("a drained member hands over its partitions, and can still acknowledge
     deepEqual(shown([...held, ...rest]), ["0@1", "1@1", "2@1"]);
     equal(await leaving.acknowledge(held[0]), null);
     await rejects(leaving.poll(0), /drained/);
+  }));
+
+const upTo = (count: number) => [...Array(count).keys()];
+
+Deno.test("a slow loop uses up no attempt of records that it has not seen", () =>
+  withQueue(1, async ({ join, produce, wait }) => {
+    await produce(...upTo(700));
+    const counts: number[] = [];
+    // Each consumer is fast at first, so it prefetches; then it is slow, and is closed.
+    for (const end of [600, 700]) {
+      const consumer = join();
+      for await (const { deliveryCount } of consumer) {
+        counts.push(deliveryCount);
+        if (counts.length === 590) await wait(2 * LOCK_MS);
+        if (counts.length === end) void consumer.close();
+      }
+      await consumer.close();
+    }
+    deepEqual(counts, Array(700).fill(1));
+  }));
+
+Deno.test("finished records are acknowledged before an exception leaves the loop", () =>
+  withQueue(1, async ({ join, produce, lag, wait, counts }) => {
+    await produce(...upTo(100));
+    const consumer = join();
+    await rejects(async () => {
+      for await (const { offset } of consumer) {
+        if (offset === 50) throw new Error("handler");
+      }
+    }, /handler/);
+    consumer.cluster.close();
+    await wait(100);
+    equal(await lag(), 50);
+    equal((await counts()).retried, 1);
+  }));
+
+Deno.test("a loop loses no record while its target is down for two minutes", async () => {
+  for (const recordCount of [2, 7, 300]) {
+    await withQueue(1, async ({ world, join, produce, counts }) => {
+      await produce(...upTo(recordCount));
+      const { clock } = world.zk.host;
+      const upAtMs = clock.monotonicMs() + 120_000;
+      const consumer = join();
+      let doneCount = 0;
+      for await (const record of consumer) {
+        if (clock.monotonicMs() < upAtMs) {
+          await consumer.acknowledge(record, "release");
+        } else if (++doneCount === recordCount) void consumer.close();
+      }
+      await consumer.close();
+      const { discarded, retried } = await counts();
+      equal(discarded, 0);
+      ok(retried <= 20, `${retried} retries`);
+    });
+  }
+});
+
+Deno.test("a discarded record is reported, and the totals survive a restart of all brokers", () =>
+  withQueue(1, async ({ world, admin, join, produce, counts, warnings }) => {
+    await produce(0, 1, 2, 3);
+
+    const consumer = join();
+    for await (const record of consumer) {
+      if (record.offset !== 1) continue;
+      if (record.deliveryCount === 5) {
+        equal((await counts()).inFlight, 1);
+        void consumer.close();
+      }
+      consumer.acknowledge(record, "release");
+    }
+    await consumer.close();
+    match(warnings.join(), /t:0 offset 1, attempt 5: .*is discarded/);
+    await produce(4, 5, 6);
+    await admin.deleteRecords([{ topic: "t", partition: 0, beforeOffset: 6 }]);
+    for (const id of [1, 2, 3]) world.kill(id);
+    await Promise.all([1, 2, 3].map((id) => world.start(id)));
+    deepEqual(shown(await take(join(), 1)), ["6@1"]);
+    const { lastLossMs, ...rest } = await counts();
+    deepEqual(rest, {
+      inFlight: 1,
+      retried: 4,
+      deadLettered: 0,
+      discarded: 1,
+      expired: 2,
+    });
+    ok(lastLossMs! > 0);
+  }));
+
+Deno.test("a second member helps with a backlog in one partition", () =>
+  withQueue(3, async ({ join, produce, wait }) => {
+    const consumers = [join(), join()];
+    await wait(20_000);
+    await produce(...upTo(60).map((value) => 3 * value));
+    const counts = [0, 0];
+    await Promise.all(consumers.map(async (consumer, index) => {
+      for await (const _ of consumer) {
+        await wait(1000);
+        counts[index]++;
+        if (counts[0] + counts[1] === 60) {
+          consumers.forEach((each) => each.close());
+        }
+      }
+    }));
+    ok(Math.min(...counts) >= 25, `${counts}`);
   }));

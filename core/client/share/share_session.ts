@@ -15,6 +15,7 @@ import {
 } from "../../platform/wire/kafka/messages/share_acknowledge.ts";
 import {
   shareFetchRequest,
+  type ShareFetchResponse,
   shareFetchResponse,
 } from "../../platform/wire/kafka/messages/share_fetch.ts";
 import { asError, errorOfCode, mayPass } from "../client_error.ts";
@@ -46,6 +47,8 @@ export interface Lease {
   readonly acquiredAtMs: number;
   readonly lockedAtMs: number;
   readonly durationMs: number;
+  /** Whether the broker refunds the attempt of a record that is released unseen. */
+  readonly refundsUnseen: boolean;
 }
 
 export interface SessionListener {
@@ -131,6 +134,7 @@ export class ShareSession {
     wanted: ReadonlyMap<string, SharePartition>,
     maxRecords: number,
     maxWaitMs: number,
+    isRecordLimit: boolean,
   ): void {
     this.requestedCount = maxRecords;
     this.lastFetchMs = this.#nowMs();
@@ -152,7 +156,8 @@ export class ShareSession {
         maxBytes: settings.fetchMaxBytes,
         maxRecords,
         batchSize: maxRecords,
-        shareAcquireMode: settings.isRecordLimit ? 1 : 0,
+        shareAcquireMode: isRecordLimit ? 1 : 0,
+        wantsRefunds: true,
         topics: topicsOf(listed.map(([, place]) => place), batches),
         forgottenTopicsData: topicsOf(
           forgotten.map(([, place]) => place),
@@ -197,7 +202,7 @@ export class ShareSession {
               result.acquiredRecords,
               settings.checksCrcs,
             );
-            this.#deliver(place, acquired, response.acquisitionLockTimeoutMs);
+            this.#deliver(place, acquired, response);
           }
         }
       }
@@ -340,7 +345,10 @@ export class ShareSession {
   #deliver(
     place: SharePartition,
     acquired: ReturnType<typeof decodeAcquired>,
-    durationMs: number,
+    response: Pick<
+      ShareFetchResponse,
+      "acquisitionLockTimeoutMs" | "refundsUnseen"
+    >,
   ): void {
     const { listener } = this.#options;
     const nowMs = this.#nowMs();
@@ -350,7 +358,8 @@ export class ShareSession {
       place,
       acquiredAtMs: nowMs,
       lockedAtMs: nowMs,
-      durationMs,
+      durationMs: response.acquisitionLockTimeoutMs,
+      refundsUnseen: response.refundsUnseen,
     };
     this.hadRecords = true;
     for (const offset of acquired.gaps) {

@@ -20,6 +20,7 @@ export interface ShareSettings {
   readonly isRecordLimit: boolean;
   /** For how long after its delivery a record's lock is renewed; 0 for not at all. */
   readonly renewForMs: number;
+  readonly failureBackoffMaxMs: number;
   readonly pollRecordsMax: number;
   readonly fetchMinBytes: number;
   readonly fetchMaxBytes: number;
@@ -71,6 +72,7 @@ export function readShareSettings(config: ConfigTexts): ShareSettings {
     renewForMs: own["share.lock.renewal.enable"]
       ? values["max.poll.interval.ms"]
       : 0,
+    failureBackoffMaxMs: own["share.failure.backoff.max.ms"],
     pollRecordsMax: values["max.poll.records"],
     fetchMinBytes: values["fetch.min.bytes"],
     fetchMaxBytes: values["fetch.max.bytes"],

@@ -13,6 +13,8 @@ export const AcknowledgeType = {
   RELEASE: 2,
   REJECT: 3,
   RENEW: 4,
+  /** Not on the wire: a release with kq's `isUnseen` flag. */
+  RELEASE_UNSEEN: 5,
 } as const;
 
 /** As in a request: one type for all offsets, or one for each. */
@@ -20,6 +22,7 @@ export interface AcknowledgementBatch {
   readonly firstOffset: number;
   readonly lastOffset: number;
   readonly acknowledgeTypes: ArrayLike<number>;
+  readonly isUnseen?: boolean;
 }
 
 export interface Acknowledgement {
@@ -55,10 +58,12 @@ export function parseAcknowledgements(
     }
     previousOffset = lastOffset;
     for (let i = 0; i < types.length; i++) {
-      const type = types[i];
-      if (type < 0 || type > typeMax) {
-        throw invalid(batch, `type ${type} is not allowed in this request`);
+      if (types[i] < 0 || types[i] > typeMax) {
+        throw invalid(batch, `type ${types[i]} is not allowed in this request`);
       }
+      const type = batch.isUnseen && types[i] === AcknowledgeType.RELEASE
+        ? AcknowledgeType.RELEASE_UNSEEN
+        : types[i];
       const last = types.length === 1 ? lastOffset : firstOffset + i;
       const run = runs.at(-1);
       if (run?.type === type && run.lastOffset + 1 === firstOffset + i) {

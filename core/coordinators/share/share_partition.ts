@@ -26,7 +26,9 @@ import {
 } from "./in_flight_ranges.ts";
 import {
   DeliveryState,
+  type DeliveryTotals,
   isComplete,
+  NO_TOTALS,
   offsetCount,
   type StateBatch,
   type StateUpdate,
@@ -50,6 +52,7 @@ const SPAN_MAX = 2_000_000_000;
 
 export class SharePartition {
   readonly #ranges: InFlightRanges;
+  readonly #totals: { -readonly [K in keyof DeliveryTotals]: number };
   #changes: StateBatch[] = [];
   #takenStartOffset: number;
   #nextDeadlineMs = Infinity;
@@ -58,6 +61,7 @@ export class SharePartition {
   constructor(stored: StoredState, rules: DeliveryRules, nowMs: number) {
     const ranges = this.#ranges = new InFlightRanges(stored.startOffset);
     this.#takenStartOffset = stored.startOffset;
+    this.#totals = { ...stored.totals ?? NO_TOTALS };
     for (const batch of stored.stateBatches) {
       if (batch.lastOffset < ranges.endOffset) continue;
       if (batch.firstOffset > ranges.endOffset) {
@@ -86,6 +90,10 @@ export class SharePartition {
   /** The number of in-flight records in each state. */
   get counts(): InFlightRanges["counts"] {
     return this.#ranges.counts;
+  }
+
+  get totals(): DeliveryTotals {
+    return this.#totals;
   }
 
   get ranges(): readonly InFlightRange[] {
@@ -196,6 +204,8 @@ export class SharePartition {
           this.#complete(range, DeliveryState.ARCHIVED);
         } else if (type === AcknowledgeType.RELEASE) {
           this.#release(range, rules, nowMs);
+        } else if (type === AcknowledgeType.RELEASE_UNSEEN) {
+          this.#refund(range);
         } else if (type === AcknowledgeType.REJECT) {
           this.#archive(range, rules, true);
         } else {this.#set(range.firstOffset, range.lastOffset, {
@@ -261,7 +271,9 @@ export class SharePartition {
       });
     }
     for (const range of deleted) this.#complete(range, DeliveryState.ARCHIVED);
-    return deleted.reduce((sum, range) => sum + offsetCount(range), 0);
+    const count = deleted.reduce((sum, range) => sum + offsetCount(range), 0);
+    this.#totals.expired += count;
+    return count;
   }
 
   /** The first records that wait for the dead-letter topic, up to a number. */
@@ -278,9 +290,13 @@ export class SharePartition {
     return found;
   }
 
-  /** Archives records from `deadLetters` once the dead-letter topic has them. */
-  deadLettered(ranges: readonly InFlightRange[]): void {
-    for (const range of ranges) this.#complete(range, DeliveryState.ARCHIVED);
+  /** Archives records from `deadLetters` once the dead-letter topic has them, or the group has none. */
+  deadLettered(ranges: readonly InFlightRange[], rules: DeliveryRules): void {
+    for (const range of ranges) {
+      this.#totals[rules.hasDeadLetterTopic ? "deadLettered" : "discarded"] +=
+        offsetCount(range);
+      this.#complete(range, DeliveryState.ARCHIVED);
+    }
   }
 
   /** Whether `takeUpdate` has anything that the stored state lacks. */
@@ -300,6 +316,8 @@ export class SharePartition {
       startOffset,
       stateBatches,
       deliveryCompleteCount: this.counts.complete,
+      acquiredCount: this.counts.acquired,
+      totals: { ...this.#totals },
     };
   }
 
@@ -357,10 +375,21 @@ export class SharePartition {
     if (deliveryCount >= rules.deliveryCountLimit) {
       return this.#archive(range, rules, false);
     }
+    this.#totals.retried += offsetCount(range);
     this.#store(
       range,
       DeliveryState.AVAILABLE,
       afterBackoff(statusOf("available", deliveryCount, batch), rules, nowMs),
+    );
+  }
+
+  /** Undoes an acquisition. The stored state never had it. */
+  #refund({ firstOffset, lastOffset, status }: InFlightRange): void {
+    const count = status.deliveryCount - 1;
+    this.#set(
+      firstOffset,
+      lastOffset,
+      statusOf("available", count, count === 0 ? null : status.batch),
     );
   }
 
@@ -370,6 +399,7 @@ export class SharePartition {
     isRejected: boolean,
   ): void {
     if (!rules.hasDeadLetterTopic) {
+      this.#totals.discarded += offsetCount(range);
       return this.#complete(range, DeliveryState.ARCHIVED);
     }
     this.#store(range, DeliveryState.ARCHIVING, {

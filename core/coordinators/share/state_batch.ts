@@ -29,16 +29,40 @@ export interface StateBatch {
   readonly deliveryCount: number;
 }
 
+/** What has happened to the records of a share partition since its offsets were last reset. */
+export interface DeliveryTotals {
+  /** Failed deliveries after which the record became available again. */
+  readonly retried: number;
+  readonly deadLettered: number;
+  /** Rejected or out of attempts, without a dead-letter topic. */
+  readonly discarded: number;
+  /** Offsets that were deleted from the log before the group finished them. */
+  readonly expired: number;
+  /** When the share coordinator last saw `discarded` or `expired` rise; 0 for never. */
+  readonly lastLossMs: number;
+}
+
+export const NO_TOTALS: DeliveryTotals = {
+  retried: 0,
+  deadLettered: 0,
+  discarded: 0,
+  expired: 0,
+  lastLossMs: 0,
+};
+
 /** Offsets at or after the start offset that no batch covers are available. */
 export interface StoredState {
   readonly startOffset: number;
   readonly stateBatches: readonly StateBatch[];
+  readonly totals?: DeliveryTotals;
 }
 
 /** Changes to merge into the stored state. */
 export interface StateUpdate extends StoredState {
   /** The number of complete records at or after the start offset. */
   readonly deliveryCompleteCount: number;
+  /** The number of locked records. It is reported, but not stored. */
+  readonly acquiredCount?: number;
 }
 
 /** Identifies a share partition: one partition as one share group consumes it. */

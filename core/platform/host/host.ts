@@ -300,6 +300,8 @@ export interface ClientHost {
   listDirectory?(path: string): string[] | null;
   /** Why these keys fail a TLS handshake; `null` if they pass. Missing without real TLS. */
   tryKeys?(server: TlsServer): Promise<string | null>;
+  /** Reports a problem that no call of the application can receive. */
+  warn?(line: string): void;
 }
 
 /** Everything a node is given; nothing in core/ reaches past it. */

@@ -18,9 +18,9 @@ export class ShareMetrics {
   readonly failedAcknowledgeRequests = new Meter();
   /** Sessions that ended with their connection. */
   readonly sessionEvictions = new Meter();
-  /** Records, indexed by acknowledge type: gap, accept, release, reject, renew. */
+  /** Records, indexed by acknowledge type: gap, accept, release, reject, renew, release unseen. */
   readonly acknowledgements: readonly Meter[] = Array.from(
-    { length: 5 },
+    { length: 6 },
     () => new Meter(),
   );
   readonly loadTimeMs = new Histogram();

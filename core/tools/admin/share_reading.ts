@@ -18,10 +18,7 @@ import { partitionsOf } from "./topic_partitions.ts";
 import { LAST_WAIT_MS, sayingWaits } from "./wait_reporter.ts";
 
 const OFFSET_RESET = "share.auto.offset.reset";
-const DELIVERY_LIMIT = "share.delivery.count.limit";
-const DEAD_LETTER_TOPIC = "errors.deadletterqueue.topic.name";
-/** How long the group's settings are cached. */
-const SETTINGS_MS = 5000;
+
 /** How long no record must have arrived before the remaining lag is reported. */
 const REPORT_LAG_MS = 10_000;
 /** How long no record must have arrived before the lag is checked. */
@@ -47,9 +44,6 @@ export class ShareReader {
   #quietSinceMs: number;
   #isFailing = false;
   #hasReportedLag = false;
-  #settings:
-    | { expiresMs: number; values: Promise<Map<string, string | null>> }
-    | null = null;
 
   constructor(context: CommandContext, reading: ShareReading) {
     this.#context = context;
@@ -63,7 +57,7 @@ export class ShareReader {
       new Map([
         ["allow.auto.create.topics", "false"],
         ["max.poll.interval.ms", `${INT_MAX}`],
-        ["share.lock.renewal.enable", "true"],
+
         ...config,
         ["group.id", reading.group],
         ["share.acknowledgement.mode", "explicit"],
@@ -159,39 +153,8 @@ export class ShareReader {
       );
   }
 
-  /** Where a failed record goes; `null` if it is delivered again, or the group's settings are unknown. */
-  async fateOf(
-    { deliveryCount }: ShareRecord,
-    type: "release" | "reject",
-  ): Promise<string | null> {
-    const settings = await this.#failureSettings();
-    const limit = settings.get(DELIVERY_LIMIT);
-    if (!limit || (type === "release" && deliveryCount < Number(limit))) {
-      return null;
-    }
-    const topic = settings.get(DEAD_LETTER_TOPIC);
-    return (type === "release" ? "this was the last attempt, so " : "") +
-      (topic
-        ? `the record goes to ${topic}`
-        : "the record is discarded (the group has no dead-letter topic)");
-  }
-
   close(): Promise<void> {
     return this.consumer.close({ timeoutMs: LAST_WAIT_MS });
-  }
-
-  #failureSettings(): Promise<Map<string, string | null>> {
-    const nowMs = this.#context.host.clock.monotonicMs();
-    if (this.#settings === null || nowMs >= this.#settings.expiresMs) {
-      const values = this.#admin.describeConfigs(
-        [{ type: ConfigResourceType.group, name: this.#reading.group }],
-        { keys: [DELIVERY_LIMIT, DEAD_LETTER_TOPIC] },
-      ).then(([{ entries }]) => entries, () => []).then((entries) =>
-        new Map(entries.map(({ name, value }) => [name, value]))
-      );
-      this.#settings = { expiresMs: nowMs + SETTINGS_MS, values };
-    }
-    return this.#settings.values;
   }
 
   /** `share.auto.offset.reset` does not move a start offset. */

@@ -42,7 +42,7 @@ export const describeShareGroupOffsets = serve(
         try {
           return {
             groupId,
-            topics: await describeGroup(group, context),
+            topics: await describeGroup(group, request.wantsCounts, context),
             errorCode: ErrorCode.NONE,
           };
         } catch (error) {
@@ -72,6 +72,7 @@ export const describeShareGroupOffsets = serve(
 
 async function describeGroup(
   { groupId, topics: named }: GroupRequest,
+  wantsCounts: boolean,
   context: RequestContext,
 ) {
   const { broker, authorizer, apiVersion } = context;
@@ -108,7 +109,13 @@ async function describeGroup(
       try {
         authorizer.need("Describe", "Topic", topicName);
         if (!withState.has(partition)) return NO_OFFSET;
-        const { startOffset, leaderEpoch, deliveryCompleteCount } = await broker
+        const {
+          startOffset,
+          leaderEpoch,
+          deliveryCompleteCount,
+          totals,
+          acquiredCount,
+        } = await broker
           .shares.persister.summarize({ groupId, topicId, partition });
         const endOffset = ends.of(topicName, partition);
         const lag = endOffset === null || startOffset === NO_START_OFFSET
@@ -118,6 +125,7 @@ async function describeGroup(
           startOffset,
           leaderEpoch: Math.max(0, leaderEpoch),
           lag,
+          ...wantsCounts && { totals, acquiredCount },
           errorCode: ErrorCode.NONE,
         };
       } catch (error) {

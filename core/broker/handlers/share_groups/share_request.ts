@@ -26,6 +26,7 @@ interface MemberRequest {
   readonly groupId: string | null;
   readonly memberId: string | null;
   readonly isRenewAck: boolean;
+  readonly wantsRefunds?: boolean;
   readonly topics: readonly {
     readonly topicId: string;
     readonly partitions: readonly {
@@ -209,6 +210,7 @@ export class ShareRequest {
       throttleTimeMs: 0,
       errorCode: ErrorCode.NONE,
       acquisitionLockTimeoutMs: this.rules.lockDurationMs,
+      refundsUnseen: this.#request.wantsRefunds === true,
       responses,
       nodeEndpoints: leaders.endpoints() ?? [],
     };

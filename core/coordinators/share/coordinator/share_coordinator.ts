@@ -120,17 +120,25 @@ export class ShareCoordinator {
     key: SharePartitionKey,
     leaderEpoch: number,
   ): ReadState | Promise<ReadState> {
-    return this.#run(key, (state) => decideRead(state, leaderEpoch));
+    return this.#run(key, (state) => {
+      const decision = decideRead(state, leaderEpoch);
+      // A leader that loads the state starts without locks.
+      state!.acquiredCount = 0;
+      return decision;
+    });
   }
 
   write(key: SharePartitionKey, write: StateWrite): null | Promise<null> {
     const updatesPerSnapshot = this.#options
       .config()["share.coordinator.snapshot.update.records.per.snapshot"];
-    return this.#run(
-      key,
-      (state, wallMs) =>
-        decideWrite(state, write, { wallMs, updatesPerSnapshot }),
-    );
+    return this.#run(key, (state, wallMs) => {
+      const decision = decideWrite(state, write, {
+        wallMs,
+        updatesPerSnapshot,
+      });
+      state!.acquiredCount = Math.max(write.acquiredCount ?? 0, 0);
+      return decision;
+    });
   }
 
   delete(key: SharePartitionKey): null | Promise<null> {

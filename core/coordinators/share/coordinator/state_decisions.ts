@@ -9,7 +9,9 @@ import type { Decision } from "../../shards/shard_content.ts";
 import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import {
   DeliveryState,
+  type DeliveryTotals,
   NO_START_OFFSET,
+  NO_TOTALS,
   type SharePartitionKey,
   type StateUpdate,
   type StoredState,
@@ -17,6 +19,7 @@ import {
 import { completeCount } from "./merge_batches.ts";
 import {
   applyUpdate,
+  mergeTotals,
   NO_LEADER_EPOCH,
   type PartitionState,
   type StateRecord,
@@ -41,6 +44,8 @@ export interface StateSummary {
   readonly leaderEpoch: number;
   readonly startOffset: number;
   readonly deliveryCompleteCount: number;
+  readonly totals: DeliveryTotals;
+  readonly acquiredCount: number;
 }
 
 /** An epoch in a request that skips the check. */
@@ -74,6 +79,8 @@ export function decideInitialize(
     leaderEpoch: NO_LEADER_EPOCH,
     startOffset,
     stateBatches: [],
+    totals: NO_TOTALS,
+    acquiredCount: 0,
     updateCount: 0,
   };
   return { records: [nextSnapshot(initial, wallMs)], response: null };
@@ -90,7 +97,7 @@ export function decideRead(
 ): Decision<StateRecord, ReadState> {
   const state = initialized(found);
   checkLeaderEpoch(state, leaderEpoch);
-  const { stateEpoch, startOffset, stateBatches } = state;
+  const { stateEpoch, startOffset, stateBatches, totals } = state;
   const update = {
     leaderEpoch,
     startOffset,
@@ -99,7 +106,12 @@ export function decideRead(
   };
   return {
     records: leaderEpoch > state.leaderEpoch ? [updateOf(state, update)] : [],
-    response: { stateEpoch, startOffset, stateBatches: [...stateBatches] },
+    response: {
+      stateEpoch,
+      startOffset,
+      stateBatches: [...stateBatches],
+      totals,
+    },
   };
 }
 
@@ -143,11 +155,18 @@ export function decideWrite(
     write.startOffset <= state.startOffset &&
     write.leaderEpoch <= state.leaderEpoch;
   if (isUnchanged) return NOTHING;
+  const totals = mergeTotals(state.totals, write.totals);
+  const hasLoss = totals.discarded + totals.expired >
+    state.totals.discarded + state.totals.expired;
+  const update = {
+    ...write,
+    totals: hasLoss ? { ...totals, lastLossMs: wallMs } : totals,
+  };
   if (state.updateCount < updatesPerSnapshot) {
-    return { records: [updateOf(state, write)], response: null };
+    return { records: [updateOf(state, update)], response: null };
   }
   const merged = { ...state, stateBatches: [...state.stateBatches] };
-  applyUpdate(merged, write);
+  applyUpdate(merged, update);
   return { records: [nextSnapshot(merged, wallMs)], response: null };
 }
 
@@ -166,11 +185,20 @@ export function summaryOf(state: PartitionState | undefined): StateSummary {
     leaderEpoch = NO_LEADER_EPOCH,
     startOffset = NO_START_OFFSET,
     stateBatches = [],
+    totals = NO_TOTALS,
+    acquiredCount = 0,
   } = state ?? {};
   const deliveryCompleteCount = startOffset === NO_START_OFFSET
     ? -1
     : completeCount(stateBatches);
-  return { stateEpoch, leaderEpoch, startOffset, deliveryCompleteCount };
+  return {
+    stateEpoch,
+    leaderEpoch,
+    startOffset,
+    deliveryCompleteCount,
+    totals,
+    acquiredCount,
+  };
 }
 
 /** A snapshot of the whole state, which makes all its earlier records unnecessary. */
@@ -179,11 +207,12 @@ export function nextSnapshot(
   wallMs: number,
 ): StateRecord {
   const { key, snapshotEpoch, createTimestamp, stateBatches } = state;
+  const { acquiredCount: _, ...summary } = summaryOf(state);
   return {
     kind: "snapshot",
     key,
     value: {
-      ...summaryOf(state),
+      ...summary,
       snapshotEpoch: snapshotEpoch + 1,
       createTimestamp,
       writeTimestamp: wallMs,
@@ -205,6 +234,7 @@ function updateOf(
       startOffset: Math.max(write.startOffset, state.startOffset),
       deliveryCompleteCount: write.deliveryCompleteCount,
       stateBatches: [...write.stateBatches],
+      totals: write.totals ?? state.totals,
     },
   };
 }

@@ -1,6 +1,6 @@
 import { deepEqual, equal, throws } from "node:assert/strict";
 import type { Decision } from "../../shards/shard_content.ts";
-import { coordinatorKeyOf, DeliveryState } from "../state_batch.ts";
+import { coordinatorKeyOf, DeliveryState, NO_TOTALS } from "../state_batch.ts";
 import {
   decideInitialize,
   decideRead,
@@ -59,7 +59,12 @@ Deno.test("a reset fences the leader until it has read again", () => {
   const { initialize, read, write } = coordinator();
   initialize(6, 40);
   throws(() => write({ stateEpoch: 6 }), { errorName: "FENCED_STATE_EPOCH" });
-  deepEqual(read(3), { stateEpoch: 6, startOffset: 40, stateBatches: [] });
+  deepEqual(read(3), {
+    stateEpoch: 6,
+    startOffset: 40,
+    stateBatches: [],
+    totals: NO_TOTALS,
+  });
   throws(() => write({ stateEpoch: 5 }), { errorName: "FENCED_STATE_EPOCH" });
   throws(() => initialize(5), { errorName: "FENCED_STATE_EPOCH" });
 });
@@ -84,6 +89,7 @@ Deno.test("delayed retries undo nothing", () => {
   initialize(5);
   deepEqual(read(3), {
     stateEpoch: 5,
+    totals: NO_TOTALS,
     startOffset: 10,
     stateBatches: [accepted],
   });

@@ -20,6 +20,8 @@ import { Reader } from "../../../platform/wire/reader.ts";
 import { Writer } from "../../../platform/wire/writer.ts";
 import {
   coordinatorKeyOf,
+  type DeliveryTotals,
+  NO_TOTALS,
   type SharePartitionKey,
   type StateBatch,
   type StoredState,
@@ -52,6 +54,9 @@ export interface PartitionState {
   startOffset: number;
   /** Ascending, without overlaps, and at or after the start offset. */
   readonly stateBatches: StateBatch[];
+  totals: DeliveryTotals;
+  /** As the leader last reported it; only in memory. */
+  acquiredCount: number;
   /** Updates since the last snapshot. */
   updateCount: number;
 }
@@ -85,6 +90,10 @@ export function applyStateRecord(
       leaderEpoch,
       startOffset,
       stateBatches: [],
+      totals: NO_TOTALS,
+      acquiredCount: states.get(name)?.stateEpoch === stateEpoch
+        ? states.get(name)!.acquiredCount
+        : 0,
       updateCount: -1,
     });
   }
@@ -93,12 +102,27 @@ export function applyStateRecord(
   if (state !== undefined) applyUpdate(state, value);
 }
 
-/** The leader epoch and the start offset never decrease. */
+/** The later of two totals, field by field: a delayed retry must not lower them. */
+export function mergeTotals(
+  a: DeliveryTotals,
+  b: DeliveryTotals = NO_TOTALS,
+): DeliveryTotals {
+  return {
+    retried: Math.max(a.retried, b.retried),
+    deadLettered: Math.max(a.deadLettered, b.deadLettered),
+    discarded: Math.max(a.discarded, b.discarded),
+    expired: Math.max(a.expired, b.expired),
+    lastLossMs: Math.max(a.lastLossMs, b.lastLossMs),
+  };
+}
+
+/** The leader epoch, the start offset and the totals never decrease. */
 export function applyUpdate(
   state: PartitionState,
   update: StoredState & { readonly leaderEpoch: number },
 ): void {
   state.updateCount++;
+  state.totals = mergeTotals(state.totals, update.totals);
   state.leaderEpoch = Math.max(state.leaderEpoch, update.leaderEpoch);
   state.startOffset = Math.max(state.startOffset, update.startOffset);
   for (const batch of update.stateBatches) {

@@ -25,9 +25,17 @@ export const shareConsumerConfig = configTable({
   },
   "share.lock.renewal.enable": {
     type: "boolean",
-    default: false,
+    default: true,
     importance: "medium",
     doc:
       "Renews the locks of unacknowledged records for up to `max.poll.interval.ms` (kq only).",
+  },
+  "share.failure.backoff.max.ms": {
+    type: "int",
+    default: 120_000,
+    min: 0,
+    importance: "medium",
+    doc:
+      "The longest that a `for await` loop delays the retry of a failed record; 0 disables all backoff (kq only).",
   },
 });

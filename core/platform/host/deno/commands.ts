@@ -49,28 +49,58 @@ export interface Job {
 }
 
 /**
- * Starts a program in a process group of its own, which Ctrl-C does not reach.
- *
- * @param input Its standard input.
- * @throws {HostError} If it cannot be started.
+ * Reads `+ID` and `-ID` as process groups start and end. Its input ends when this process
+ * does, even by SIGKILL; it then ends the groups that are left.
  */
-export function startJob(
-  [program, ...args]: readonly string[],
-  env: Readonly<Record<string, string>>,
-  input: Uint8Array,
-): Job {
-  try {
-    const child = new Deno.Command(program, {
-      args,
-      env,
-      stdin: "piped",
-      detached: true,
-    }).spawn();
+const WATCHDOG = `
+groups=' '
+while read -r line; do
+  id=\${line#?}
+  case $line in
+  +*) groups="$groups$id " ;;
+  *) groups="\${groups%% $id *} \${groups#* $id }" ;;
+  esac
+done
+[ "$groups" != ' ' ] || exit 0
+for id in $groups; do kill -TERM "-$id"; done
+sleep 1
+for id in $groups; do kill -KILL "-$id"; done`;
+
+/** Starts jobs that do not outlive this process. */
+export class JobRunner {
+  readonly #watchdog: Deno.ChildProcess;
+  readonly #lines: WritableStreamDefaultWriter<Uint8Array>;
+
+  /** @throws {HostError} If there is no shell. */
+  constructor() {
+    this.#watchdog = spawnDetached(["/bin/sh", "-c", WATCHDOG], {
+      stdout: "null",
+      stderr: "null",
+    });
+    this.#lines = this.#watchdog.stdin.getWriter();
+  }
+
+  /**
+   * Starts a program in a process group of its own, which Ctrl-C does not reach.
+   *
+   * @param input Its standard input.
+   * @throws {HostError} If it cannot be started.
+   */
+  start(
+    words: readonly string[],
+    env: Readonly<Record<string, string>>,
+    input: Uint8Array,
+  ): Job {
+    const child = spawnDetached(words, { env });
+    this.#notify(`+${child.pid}`);
     const writer = child.stdin.getWriter();
     // The program need not read its input.
     writer.write(input).then(() => writer.close()).catch(() => {});
     return {
-      ended: child.status.then(({ code }) => code),
+      ended: child.status.then(({ code }) => {
+        this.#notify(`-${child.pid}`);
+        return code;
+      }),
       signal: (name) => {
         try {
           Deno.kill(-child.pid, name);
@@ -81,6 +111,31 @@ export function startJob(
         }
       },
     };
+  }
+
+  /** Ends the jobs that still run. */
+  async close(): Promise<void> {
+    await this.#lines.close().catch(() => {});
+    await this.#watchdog.status;
+  }
+
+  #notify(line: string): void {
+    // Jobs also run if the watchdog was killed.
+    this.#lines.write(new TextEncoder().encode(`${line}\n`)).catch(() => {});
+  }
+}
+
+function spawnDetached(
+  [program, ...args]: readonly string[],
+  options: Deno.CommandOptions,
+): Deno.ChildProcess {
+  try {
+    return new Deno.Command(program, {
+      ...options,
+      args,
+      stdin: "piped",
+      detached: true,
+    }).spawn();
   } catch (error) {
     throw hostError(`run ${JSON.stringify(program)}`, error);
   }

@@ -7,7 +7,7 @@ import { systemHost } from "../system_host.ts";
 
 /** This machine, without its disks. */
 export function nodeHost(): ClientHost {
-  return { ...systemHost, net: new NodeNet() };
+  return { ...systemHost, net: new NodeNet(), warn: nodeWarning };
 }
 
 /** A line on stderr, in the way that programs can silence or listen to. */

@@ -5,6 +5,7 @@
 // v1 adds `lag`.
 
 import { type Infer, message } from "../schema.ts";
+import { acquiredCount, deliveryTotals, kqFlag } from "./share_extensions.ts";
 
 export const describeShareGroupOffsetsRequest = message({
   key: 90,
@@ -12,6 +13,8 @@ export const describeShareGroupOffsetsRequest = message({
   versions: [0, 1],
   flexibleSince: 0,
   fields: {
+    /** kq only: requests `totals` and `acquiredCount`. */
+    wantsCounts: kqFlag,
     groups: {
       array: {
         groupId: "string",
@@ -45,6 +48,8 @@ export const describeShareGroupOffsetsResponse = message({
               array: {
                 partitionIndex: "int32",
                 startOffset: "int64",
+                totals: deliveryTotals,
+                acquiredCount,
                 leaderEpoch: "int32",
                 lag: { type: "int64", since: 1, default: -1, ignorable: true },
                 errorCode: "int16",

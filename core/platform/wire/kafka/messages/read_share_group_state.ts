@@ -2,6 +2,7 @@
 // from its coordinator (KIP-932).
 
 import { type Infer, message } from "../schema.ts";
+import { deliveryTotals } from "./share_extensions.ts";
 
 export const readShareGroupStateRequest = message({
   key: 84,
@@ -40,6 +41,7 @@ export const readShareGroupStateResponse = message({
             errorMessage: { type: "string", nullableSince: 0, default: null },
             stateEpoch: "int32",
             startOffset: "int64",
+            totals: deliveryTotals,
             stateBatches: {
               array: {
                 firstOffset: "int64",

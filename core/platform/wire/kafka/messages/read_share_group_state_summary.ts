@@ -4,6 +4,7 @@
 // v1 adds `deliveryCompleteCount`.
 
 import { type Infer, message } from "../schema.ts";
+import { acquiredCount, deliveryTotals } from "./share_extensions.ts";
 
 export const readShareGroupStateSummaryRequest = message({
   key: 87,
@@ -43,6 +44,8 @@ export const readShareGroupStateSummaryResponse = message({
             stateEpoch: "int32",
             leaderEpoch: "int32",
             startOffset: "int64",
+            totals: deliveryTotals,
+            acquiredCount,
             deliveryCompleteCount: {
               type: "int32",
               since: 1,

@@ -6,6 +6,7 @@
 // v2 adds `isRenewAck` and `acquisitionLockTimeoutMs`.
 
 import { type Infer, message } from "../schema.ts";
+import { kqFlag } from "./share_extensions.ts";
 
 export const shareAcknowledgeRequest = message({
   key: 79,
@@ -29,6 +30,8 @@ export const shareAcknowledgeRequest = message({
                 firstOffset: "int64",
                 lastOffset: "int64",
                 acknowledgeTypes: { array: "int8" },
+                /** kq only: a release of records that the application never saw, which refunds their attempt. */
+                isUnseen: kqFlag,
               },
             },
           },

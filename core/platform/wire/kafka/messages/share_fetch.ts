@@ -7,6 +7,7 @@
 // v2 adds `shareAcquireMode` and `isRenewAck`.
 
 import { type Infer, message } from "../schema.ts";
+import { kqFlag } from "./share_extensions.ts";
 
 export const shareFetchRequest = message({
   key: 78,
@@ -26,6 +27,8 @@ export const shareFetchRequest = message({
     shareAcquireMode: { type: "int8", since: 2, default: 0, ignorable: true },
     /** Some acknowledgement renews a lock (type 4). */
     isRenewAck: { type: "bool", since: 2, default: false },
+    /** kq only: requests `refundsUnseen` in the response. */
+    wantsRefunds: kqFlag,
     topics: {
       array: {
         topicId: "uuid",
@@ -38,6 +41,8 @@ export const shareFetchRequest = message({
                 firstOffset: "int64",
                 lastOffset: "int64",
                 acknowledgeTypes: { array: "int8" },
+                /** kq only: a release of records that the application never saw, which refunds their attempt. */
+                isUnseen: kqFlag,
               },
             },
           },
@@ -63,6 +68,8 @@ export const shareFetchResponse = message({
     errorCode: "int16",
     errorMessage: { type: "string", nullableSince: 0, default: null },
     acquisitionLockTimeoutMs: { type: "int32", since: 1 },
+    /** kq only: the broker honors `isUnseen`. */
+    refundsUnseen: kqFlag,
     responses: {
       array: {
         topicId: "uuid",

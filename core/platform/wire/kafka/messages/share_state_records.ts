@@ -4,6 +4,7 @@
 // holds changes to the snapshot with the same `snapshotEpoch`.
 
 import { type Infer, message, struct } from "../schema.ts";
+import { deliveryTotals } from "./share_extensions.ts";
 
 const sharePartition = struct({
   groupId: "string",
@@ -36,6 +37,7 @@ export const shareSnapshotValue = message({
     deliveryCompleteCount: { type: "int32", tag: 0, default: -1 },
     createTimestamp: "int64",
     writeTimestamp: "int64",
+    totals: deliveryTotals,
     stateBatches: { array: stateBatch },
   },
 });
@@ -56,6 +58,7 @@ export const shareUpdateValue = message({
     startOffset: "int64",
     deliveryCompleteCount: { type: "int32", tag: 0, default: -1 },
     stateBatches: { array: stateBatch },
+    totals: deliveryTotals,
   },
 });
 

@@ -4,6 +4,7 @@
 // v1 adds `deliveryCompleteCount`.
 
 import { type Infer, message } from "../schema.ts";
+import { acquiredCount, deliveryTotals } from "./share_extensions.ts";
 
 export const writeShareGroupStateRequest = message({
   key: 85,
@@ -21,6 +22,8 @@ export const writeShareGroupStateRequest = message({
             stateEpoch: "int32",
             leaderEpoch: "int32",
             startOffset: "int64",
+            totals: deliveryTotals,
+            acquiredCount,
             deliveryCompleteCount: {
               type: "int32",
               since: 1,

@@ -1,0 +1,69 @@
+// Acknowledges the records of a share consumer's `for await` loop, and reports what the
+// loop body cannot see: records that are out of attempts, and unconfirmed accepts.
+
+import type { Cluster } from "../cluster.ts";
+import type { ShareRecord } from "./acquired_records.ts";
+import { FailureBackoff } from "./failure_backoff.ts";
+import type { HeldRecords } from "./held_records.ts";
+import { deliveryText, RecordFates } from "./record_fates.ts";
+import type { ShareSettings } from "./share_settings.ts";
+
+export class LoopOutcomes {
+  readonly backoff: FailureBackoff;
+  readonly #cluster: Cluster;
+  readonly #held: HeldRecords;
+  readonly #fates: RecordFates;
+  readonly #reports = new Set<Promise<void>>();
+  /** Neighboring records share their outcome. */
+  #lastOutcome: Promise<Error | null> | null = null;
+
+  constructor(cluster: Cluster, settings: ShareSettings, held: HeldRecords) {
+    this.#cluster = cluster;
+    this.#held = held;
+    this.#fates = new RecordFates(cluster, settings.groupId);
+    this.backoff = new FailureBackoff(
+      cluster.host.clock,
+      settings.failureBackoffMaxMs,
+    );
+  }
+
+  accept(record: ShareRecord): void {
+    const outcome = this.#held.acknowledge(record, "accept");
+    this.backoff.succeeded();
+    if (outcome === this.#lastOutcome) return;
+    this.#lastOutcome = outcome;
+    outcome.then((error) => {
+      if (error === null) return;
+      this.#cluster.host.warn?.(
+        `Finished records from ${
+          deliveryText(record)
+        } may be delivered again: ${error.message}`,
+      );
+    });
+  }
+
+  /** Releases a record after its retry delay. */
+  fail(record: ShareRecord): void {
+    const wasProbing = this.backoff.isProbing;
+    this.backoff.failed(record, () => {
+      if (this.#held.has(record)) this.#held.acknowledge(record, "release");
+    });
+    const { host } = this.#cluster;
+    if (this.backoff.isProbing && !wasProbing) {
+      host.warn?.(
+        "Records keep failing; the loop slows down until one succeeds",
+      );
+    }
+    if (record.deliveryCount === 1) return;
+    const report = this.#fates.of(record, "release").then((fate) => {
+      this.#reports.delete(report);
+      if (fate !== null) host.warn?.(`${deliveryText(record)}: ${fate.text}`);
+    });
+    this.#reports.add(report);
+  }
+
+  /** Waits for the acknowledgements and reports so far. */
+  async settled(): Promise<void> {
+    await Promise.all([this.#held.settled(), ...this.#reports]);
+  }
+}

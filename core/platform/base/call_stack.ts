@@ -1,0 +1,30 @@
+// Identifies the functions on the call stack, by V8's stack trace API.
+
+interface CallSite {
+  getFileName(): string | null | undefined;
+  getFunctionName(): string | null;
+  /** Deno does not have these two. */
+  getEnclosingLineNumber?(): number | null;
+  getEnclosingColumnNumber?(): number | null;
+}
+
+/**
+ * An id for the calling function and for each of its callers; `null` where the runtime
+ * cannot tell functions apart. After an `await`, the callers are those that await it.
+ */
+export function callStack(): (string | null)[] {
+  const errors = Error as { prepareStackTrace?: unknown };
+  const original = errors.prepareStackTrace;
+  errors.prepareStackTrace = (_: Error, sites: CallSite[]) => sites;
+  const sites: unknown = new Error().stack;
+  errors.prepareStackTrace = original;
+  return Array.isArray(sites) ? sites.slice(1).map(idOf) : [];
+}
+
+function idOf(site: CallSite): string | null {
+  const line = site.getEnclosingLineNumber?.();
+  const name = line
+    ? `${line}:${site.getEnclosingColumnNumber?.()}`
+    : site.getFunctionName();
+  return name ? `${site.getFileName()}:${name}` : null;
+}
