@@ -22,6 +22,10 @@ import {
   sumOf,
 } from "../../core/tools/admin/groups.ts";
 import { type GroupRate, groupRates, unreadAges } from "./_lag_seconds.ts";
+import {
+  SHARE_COUNT_FIELDS,
+  shareCountsOf,
+} from "../../core/tools/admin/share_counts.ts";
 import { sayingWaits } from "../../core/tools/admin/wait_reporter.ts";
 
 /** How long the rates are measured, where there is something to measure. */
@@ -35,7 +39,8 @@ export default command({
     `commit every 5 s need --sample 10s. "?" means that nothing was ` +
     "committed during\n" +
     `the sample, and "never" that the lag is not shrinking. For a share group, COMMITTED is the\n` +
-    "start offset, and the lag counts the records that are not finished yet.",
+    "start offset, and the lag counts the records that are not finished yet. Its retried,\n" +
+    "dead-lettered, discarded and expired records are totals since its offsets were last reset.",
   args: [{
     name: "GROUP",
     doc: "A group; with --regex, a pattern",
@@ -131,6 +136,7 @@ function documentOf(
     producedPerSecond: rounded(rate?.producedPerSecond),
     drainSeconds: rounded(rate?.drainSeconds),
     isDraining: rate === null ? null : rate.drainSeconds !== null,
+    ...shareCountsOf(partitions),
     members: group.members.map((member) => ({
       memberId: member.memberId,
       instanceId: member.instanceId,
@@ -150,6 +156,7 @@ function documentOf(
       end: row.end,
       lag: row.lag,
       lagSeconds: ageOf(row),
+      ...shareCountsOf([row]),
       metadata: row.metadata,
       memberId: row.member?.memberId ?? null,
       member: row.member === null ? null : memberLabel(row.member),
@@ -226,6 +233,12 @@ async function print(
     },
     members: { columns: MEMBER_COLUMNS, rows: of("members") },
     offsets: { columns: PARTITION_COLUMNS, rows: of("partitions") },
+    counts: {
+      columns: ["group", "topic", "partition", ...SHARE_COUNT_FIELDS].map((
+        field,
+      ) => ({ field })),
+      rows: of("partitions").filter((row) => "inFlight" in row),
+    },
   };
   const nameField = "group";
   if (format === "table" || format === "wide") {
@@ -234,7 +247,9 @@ async function print(
     );
     let isFirst = true;
     for (
-      const name of asked.length > 0 ? asked : ["state", "offsets"] as const
+      const name of asked.length > 0
+        ? asked
+        : ["state", "offsets", "counts"] as const
     ) {
       if (tables[name].rows.length === 0) continue;
       if (!isFirst) await out.line("");

@@ -5,13 +5,12 @@ import {
   type DeadLetterSource,
   deadLetterSource,
   headerText,
-  REDRIVE_GROUP,
   RedriveProgress,
 } from "../../core/tools/admin/dead_letters.ts";
 import { type Bounds, boundsOf } from "../../core/tools/admin/groups.ts";
 import { partitionsOf } from "../../core/tools/admin/topic_partitions.ts";
 import type { CommandContext } from "../../core/tools/cli/command.ts";
-import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { ExitCode, exitCodeOf } from "../../core/tools/cli/exit_code.ts";
 import type { Condition } from "../../core/tools/cli/expressions/record_condition.ts";
 import type { TopicSpec } from "../../core/tools/cli/expressions/topic_spec.ts";
 import type { PrintedRecord } from "../../core/tools/cli/formats/printed_record.ts";
@@ -27,21 +26,25 @@ import {
 } from "../../core/client/metadata.ts";
 import type { Producer } from "../../core/client/producer.ts";
 import type { Originals, Restored } from "./_originals.ts";
+import { type NamedSources, SourceCheck } from "./_sources.ts";
+import { errorText } from "../../core/tools/admin/connect.ts";
 import { RangeReader } from "../../core/client/range_reader.ts";
 import { incompleteRead } from "../../core/tools/admin/incomplete_read.ts";
 
 const COUNT_HEADER = "kq.redrive.count";
 
-interface RedriveOptions {
+interface RedriveOptions extends NamedSources {
   readonly consumer: Consumer;
   readonly originals: Originals;
   /** `null` in a dry run. */
   readonly producer: Producer | null;
-  readonly groups: readonly string[];
+
   readonly conditions: readonly Condition[];
   readonly target: string | undefined;
   readonly countMax: number;
   readonly isTracked: boolean;
+  /** The consumer group that records the progress. */
+  readonly progressGroup: string;
 }
 
 interface Chosen {
@@ -59,12 +62,14 @@ export class Redrive {
   readonly #context: CommandContext;
   readonly #options: RedriveOptions;
   readonly #admin: Admin;
+  readonly #sources: SourceCheck;
   #chosenCount = 0;
 
   constructor(context: CommandContext, options: RedriveOptions) {
     this.#context = context;
     this.#options = options;
     this.#admin = new Admin(options.consumer.cluster);
+    this.#sources = new SourceCheck(this.#admin, options);
   }
 
   /** Reads up to the end offsets as of now, so that records that fail again are not sent twice. */
@@ -73,15 +78,16 @@ export class Redrive {
     const partitions = await partitionsOf(admin, [spec]);
     const bounds = await boundsOf(admin, partitions);
     const stored = new Map<string, RedriveProgress>();
-    if (this.#options.isTracked) {
+    const { isTracked, progressGroup } = this.#options;
+    if (isTracked) {
       const [{ error, value }] = await admin.listGroupOffsets([{
-        group: REDRIVE_GROUP,
+        group: progressGroup,
         partitions,
       }]);
-      if (error !== null) throw error;
+      if (error !== null) throw progressError(progressGroup, error);
       for (const each of value!) {
         if (each.error !== null) throw each.error;
-        stored.set(partitionKey(each), progressOf(each));
+        stored.set(partitionKey(each), progressOf(progressGroup, each));
       }
     }
     for (const place of partitions) {
@@ -155,10 +161,15 @@ export class Redrive {
   async #choose(
     letter: PrintedRecord,
   ): Promise<Pick<Chosen, "source" | "restored"> | null> {
-    const { groups, conditions, originals } = this.#options;
+    const { groups, conditions, originals, target, sourceTopics } =
+      this.#options;
     const source = deadLetterSource(letter.headers);
     if (groups.length > 0 && !groups.includes(source?.group ?? "")) return null;
-    const restored = source && await originals.restore(letter, source);
+    const problem = source &&
+      await this.#sources.problemOf(source, letter.topic);
+    const restored = source && problem === null
+      ? await originals.restore(letter, source)
+      : null;
     const fields = new RecordFields(
       restored === null ? letter : {
         ...letter,
@@ -167,14 +178,38 @@ export class Redrive {
       },
     );
     if (!conditions.every((condition) => condition(fields))) return null;
-    if (source !== null && restored !== null) return { source, restored };
-    this.#fail(
-      letter,
-      source === null
-        ? "not a dead letter: it has no __dlq.errors headers"
-        : `offset ${source.offset} of ${source.topic}:${source.partition} is gone, and the dead letter has no copy of it`,
-    );
-    return null;
+    if (source === null) {
+      return this.#fail(
+        letter,
+        "not a dead letter: it has no __dlq.errors headers",
+      );
+    }
+    const topic = JSON.stringify(source.topic);
+    if (problem !== null) {
+      return this.#fail(
+        letter,
+        `not sent: it names ${topic} as its source, but ${problem}; if you trust it, pass --source`,
+      );
+    }
+    const gone =
+      `offset ${source.offset} of ${source.topic}:${source.partition} is gone`;
+    if (restored === null) {
+      return this.#fail(
+        letter,
+        `${gone}, and the dead letter has no copy of it`,
+      );
+    }
+    // Nothing confirms a copy, and its writer may have no Write permission on the source.
+    if (
+      restored.readFrom === "dead letter" && target === undefined &&
+      !sourceTopics.includes(source.topic)
+    ) {
+      return this.#fail(
+        letter,
+        `${gone}; to send the dead letter's copy, pass --source ${source.topic} or --to`,
+      );
+    }
+    return { source, restored };
   }
 
   async #send(
@@ -182,7 +217,10 @@ export class Redrive {
     chosen: readonly Chosen[],
     progress: RedriveProgress,
   ): Promise<void> {
-    const { producer, target, isTracked } = this.#options;
+    if (chosen.length === 0) return;
+    const { producer, target } = this.#options;
+    // What cannot be recorded would be sent again by every run.
+    await this.#commit(place, progress);
     const results = await Promise.all(
       chosen.map(({ source, restored: { key, value, headers } }) =>
         producer?.send({
@@ -216,23 +254,40 @@ export class Redrive {
           : `${result.topic}:${result.partition}:${result.offset}`,
       });
     });
-    if (producer === null || !isTracked || chosen.length === 0) return;
-    const { offset, metadata } = progress;
-    const [{ error }] = await this.#admin.alterGroupOffsets(REDRIVE_GROUP, [{
-      ...place,
-      offset,
-      metadata,
-    }]);
-    if (error !== null) throw error;
+    await this.#commit(place, progress);
   }
 
-  #fail({ topic, partition, offset }: PrintedRecord, reason: string): void {
+  async #commit(
+    place: TopicPartition,
+    { offset, metadata }: RedriveProgress,
+  ): Promise<void> {
+    const { producer, isTracked, progressGroup } = this.#options;
+    if (producer === null || !isTracked) return;
+    const [{ error }] = await this.#admin.alterGroupOffsets(progressGroup, [
+      { ...place, offset, metadata },
+    ]).catch((error) => [{ error: asError(error) }]);
+    if (error !== null) throw progressError(progressGroup, error);
+  }
+
+  #fail({ topic, partition, offset }: PrintedRecord, reason: string): null {
     this.failedCount++;
     this.#context.fail(`${topic}:${partition} offset ${offset}: ${reason}`);
+    return null;
   }
 }
 
+function progressError(group: string, error: Error): ExitError {
+  return new ExitError(
+    exitCodeOf(error),
+    `cannot record the progress in group ${group}: ${
+      errorText(error).replace(/\.$/, "")
+    }; ` +
+      "that needs Read on the group, so choose another with --progress-group, or use --untracked",
+  );
+}
+
 function progressOf(
+  group: string,
   { topic, partition, offset, metadata }: TopicPartition & {
     offset: number;
     metadata: string;
@@ -243,7 +298,7 @@ function progressOf(
   } catch (error) {
     throw new ExitError(
       ExitCode.FAILED,
-      `group ${REDRIVE_GROUP}, ${topic}:${partition}: ${
+      `group ${group}, ${topic}:${partition}: ${
         asError(error).message
       }; use --untracked`,
     );

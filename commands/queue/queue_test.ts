@@ -113,7 +113,9 @@ scenario(
       '{"key":null,"value":null}\n',
     );
     await scene.kq("produce dlq.t", "no headers\n");
-    const { exitCode, stderr } = await scene.attempt("queue redrive dlq.t");
+    const { exitCode, stderr } = await scene.attempt(
+      "queue redrive dlq.t --source t",
+    );
     equal(exitCode, 1);
     match(
       stderr,
@@ -195,6 +197,79 @@ scenario(
       "consume t --share -g g --from-beginning -n 1",
     );
     match(stderr, /does not move the start offsets of group g/);
+  },
+);
+
+scenario("queue redrive does not follow forged headers", async (scene) => {
+  await scene.kq("produce secret", "confidential\n");
+  await scene.kq("config set group g errors.deadletterqueue.topic.name=dlq.t");
+  await scene.kq("offset seek g t 1 --share --execute");
+  await scene.kq("offset seek other secret 1 --share --execute");
+  for (
+    const [group, topic] of [["g", "secret"], ["other", "secret"], ["g", "t"]]
+  ) {
+    const headers = Object.entries({ group, topic, partition: 0, offset: 0 })
+      .map(([name, value]) => `-H __dlq.errors.${name}=${value}`);
+    await scene.kq(`produce dlq.t ${headers.join(" ")}`, "forged\n");
+  }
+  const { exitCode, stderr } = await scene.attempt("queue redrive dlq.t");
+  equal(exitCode, 1);
+  match(
+    stderr,
+    /does not read that topic.*\n.*not the dead-letter topic of.*\n.*pass --source t or --to/,
+  );
+  equal(await scene.kq("consume secret --until-end"), "confidential\n");
+  equal(await scene.kq("consume t -s 3 --until-end"), "");
+});
+
+scenario(
+  "queue redrive sends nothing if it cannot record its progress",
+  async (scene) => {
+    await scene.kq(
+      "config set group g errors.deadletterqueue.topic.name=dlq.t",
+    );
+    await scene.kq(
+      "queue work t -g g --from-beginning --until-empty",
+      "",
+      "exit 65",
+    );
+    // A share group takes no commits.
+    const { stderr } = await scene.attempt(
+      "queue redrive dlq.t --progress-group g",
+    );
+    match(stderr, /cannot record the progress in group g/);
+    equal(await scene.kq("consume t -s 3 --until-end"), "");
+    deepEqual(await scene.field("group describe g", "deadLettered"), [3]);
+  },
+);
+
+scenario(
+  "group describe, wait group and doctor report discarded and expired records",
+  async (scene) => {
+    await scene.attempt(
+      "queue work t -g g --from-beginning -n 1",
+      "",
+      "exit 65",
+    );
+    await scene.kq("topic purge t --yes");
+    const [group] = JSON.parse(await scene.kq("group describe g -o json"));
+    deepEqual([group.lag, group.inFlight, group.discarded, group.expired], [
+      0,
+      0,
+      1,
+      2,
+    ]);
+    match(
+      await scene.kq("group describe g"),
+      /DISCARDED +EXPIRED\ng +t +0 +0 +0 +0 +1 +2\n/,
+    );
+    match(
+      (await scene.attempt("wait group g --lag 0")).stderr,
+      /1 discarded and 2 expired/,
+    );
+    const { stdout } = await scene.attempt("doctor --only queues");
+    match(stdout, /"g" has discarded 1 /);
+    match(stdout, /deleted 2 /);
   },
 );
 

@@ -4,6 +4,7 @@ import {
   connectionFlags,
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
+import { REDRIVE_GROUP } from "../../core/tools/admin/dead_letters.ts";
 import { command } from "../../core/tools/cli/command.ts";
 import { clientConfig } from "../../core/tools/cli/connection.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
@@ -27,8 +28,10 @@ const RECORD_BYTES_MAX = 32 * 1024 * 1024;
 export default command({
   details:
     "Writes the record of each dead letter to its source partition again, where every group of\n" +
-    "that topic receives it. The record is read from the source topic, with its headers; if it is\n" +
-    "gone there, the dead letter's copy is sent.\n\n" +
+    "that topic receives it. The record is read from the source topic, with its headers.\n\n" +
+    "Any producer can write a dead letter's headers, so its source must be a topic that its share\n" +
+    "group reads. If the record is gone there, the dead letter's copy is sent only with --source\n" +
+    "or --to.\n\n" +
     "The group kq-redrive records which dead letters were sent, so a second run skips them.\n" +
     "Filters see the record's key, value and headers, and the dead letter's headers, offset and\n" +
     "timestamp.",
@@ -68,6 +71,19 @@ export default command({
       kind: "text",
       value: "TOPIC",
       doc: "Send to this topic instead of the source topic",
+    },
+    source: {
+      kind: "text",
+      many: true,
+      value: "TOPIC",
+      doc:
+        "Trust dead letters that name this source topic, including their copy of the record",
+    },
+    "progress-group": {
+      kind: "text",
+      value: "GROUP",
+      doc:
+        "The consumer group that records the progress; needs Read on it (default kq-redrive)",
     },
     untracked: {
       kind: "switch",
@@ -110,6 +126,8 @@ export default command({
       originals: new Originals(sources),
       producer,
       groups: flags.group,
+      sourceTopics: flags.source,
+      progressGroup: flags["progress-group"] ?? REDRIVE_GROUP,
       conditions,
       target: flags.to,
       countMax: flags["max-messages"] ?? Infinity,

@@ -1,6 +1,6 @@
 // kq wait group
 
-import { command } from "../../core/tools/cli/command.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import { connectionFlags } from "../../core/tools/cli/args/flags.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin, GroupDescription } from "../../core/client/admin.ts";
@@ -8,6 +8,7 @@ import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 import { withAdmin } from "../../core/tools/admin/connect.ts";
 import { SHARE } from "../../core/tools/admin/group_positions.ts";
 import { groupLags, isActive, sumOf } from "../../core/tools/admin/groups.ts";
+import { shareCountsOf } from "../../core/tools/admin/share_counts.ts";
 import { waitFlags, waitUntil } from "./_waiting.ts";
 
 export default command({
@@ -61,7 +62,9 @@ export default command({
                 memberCount: flags.members ?? 1,
               })
               : null) ??
-              (lag === undefined ? null : await tooFarBehind(admin, name, lag));
+              (lag === undefined
+                ? null
+                : await tooFarBehind(context, admin, name, lag));
             if (reason !== null) return reason;
           }
           return null;
@@ -94,6 +97,7 @@ function isSettled(group: GroupDescription | null, memberCount: number) {
 }
 
 async function tooFarBehind(
+  { note }: CommandContext,
   admin: Admin,
   name: string,
   lagMax: number,
@@ -112,7 +116,14 @@ async function tooFarBehind(
       ? `group ${name} has no start offset in some of its partitions yet`
       : `group ${name} has not committed offsets for all its partitions`;
   }
-  return lag <= lagMax ? null : `group ${name} is ${lag} records behind`;
+  if (lag > lagMax) return `group ${name} is ${lag} records behind`;
+  const { discarded = 0, expired = 0 } = shareCountsOf(found.partitions) ?? {};
+  if (discarded + expired > 0) {
+    note(
+      `group ${name} has not processed ${discarded} discarded and ${expired} expired records; see kq group describe`,
+    );
+  }
+  return null;
 }
 
 function isMissing(error: Error): boolean {

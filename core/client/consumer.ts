@@ -429,6 +429,10 @@ export class Consumer {
     const position = this.#positions.get(partitionKey(record));
     if (position !== undefined && position.offset > record.offset) {
       position.seek(record.offset);
+      // A program that loops again at once must not retry without a pause.
+      const { host, settings } = this.cluster;
+      position.retryAtMs = host.clock.monotonicMs() +
+        settings.retryBackoff.firstMs;
     }
   }
 

@@ -8,6 +8,7 @@ import { type Column, column, figure, Table } from "../parts/table.tsx";
 import { link, type Params } from "../place.ts";
 import { useCall } from "../use_call.ts";
 import { GroupList, GroupState } from "./group_list.tsx";
+import { DeadLetters, type QueueCounts, QueueTiles } from "./group_queue.tsx";
 import { Reset } from "./group_reset.tsx";
 
 interface Lag {
@@ -30,7 +31,7 @@ interface Member {
   readonly partitions: readonly string[];
 }
 
-interface Described extends Lag {
+interface Described extends Lag, QueueCounts {
   readonly error?: string;
   readonly state: string;
   readonly type: string;
@@ -119,6 +120,7 @@ function Group({ name }: { name: string }) {
                 "Coordinator": `broker ${group.coordinator}`,
               }}
             />
+            <QueueTiles of={group} />
             <Table
               rows={group.partitions}
               columns={isShare ? SHARE_OFFSET_COLUMNS : OFFSET_COLUMNS}
@@ -140,6 +142,7 @@ function Group({ name }: { name: string }) {
           onChanged={described.again}
         />
       )}
+      {isShare && <DeadLetters group={name} />}
       {isShare && <Configs type="group" name={name} />}
     </>
   );

@@ -2,6 +2,7 @@
 // offsets of share groups.
 
 import type { Admin, GroupDescription } from "../../client/admin.ts";
+import type { ShareCounts } from "../../client/admin/types.ts";
 import type { GroupResult } from "../../client/coordinator_calls.ts";
 import type { CommittedOffset } from "../../client/group/group_offsets.ts";
 
@@ -14,6 +15,7 @@ export interface GroupPosition extends CommittedOffset {
    * `null` if the broker does not report them.
    */
   readonly lag?: number | null;
+  readonly counts?: ShareCounts;
 }
 
 /**

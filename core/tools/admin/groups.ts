@@ -8,6 +8,7 @@ import type {
   GroupDescription,
   GroupMemberDescription,
 } from "../../client/admin.ts";
+import type { ShareCounts } from "../../client/admin/types.ts";
 import { exactOffset } from "../../client/group/group_offsets.ts";
 import { OffsetAt } from "../../client/list_offsets.ts";
 import { partitionKey, type TopicPartition } from "../../client/metadata.ts";
@@ -87,6 +88,8 @@ export interface PartitionLag extends TopicPartition {
   /** Records to the end; `null` if either is not known. */
   readonly lag: number | null;
   readonly member: GroupMemberDescription | null;
+  /** Only of share groups on kq. */
+  readonly counts?: ShareCounts;
 }
 
 export interface GroupLag {
@@ -140,6 +143,7 @@ export async function groupLags(
         metadata,
         lag,
         member: null,
+        ...found.counts && { counts: found.counts },
       });
     }
     for (const member of value!.members) {
@@ -167,7 +171,13 @@ export async function groupLags(
           row.lag ?? Infinity,
           Math.max(end - Math.max(Number(row.committed), start ?? 0), 0),
         );
-      return { ...row, start, end, lag };
+      // A leader notices deleted records only when the group fetches.
+      const unnoticed = Number(row.committed ?? Infinity) < (start ?? 0)
+        ? (row.lag ?? 0) - (lag ?? 0)
+        : 0;
+      const counts = row.counts &&
+        { ...row.counts, expired: row.counts.expired + Math.max(unnoticed, 0) };
+      return { ...row, start, end, lag, ...counts && { counts } };
     });
     return {
       group: whole.group,

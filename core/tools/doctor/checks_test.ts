@@ -396,6 +396,17 @@ const BREAKAGES: Record<string, Breakage> = {
       /does not have errors.deadletterqueue.group.enable=true/,
     );
   },
+  queues: async (scene, found) => {
+    await scene.broker();
+    await scene.kq("produce t", "a\nb\n");
+    await scene.kq("offset seek g t 0 --share --execute");
+    strictEqual(await found(), "");
+    await scene.kq("topic purge t --yes");
+    match(
+      await found(),
+      /has deleted 2 of the unprocessed records of share group "g"/,
+    );
+  },
   transactions: async (scene, found) => {
     await scene.broker(["transaction.partition.verification.enable=false"]);
     await scene.kq("produce t", "a\n");

@@ -4,6 +4,7 @@ import { partitionKey } from "../../client/metadata.ts";
 import { type Check, commandOn, type Findings, ofEach } from "./check.ts";
 import type { ExaminedCluster } from "./examined_cluster.ts";
 import { SHARE } from "../admin/group_positions.ts";
+import { queueFindings } from "./queue_check.ts";
 import { deadLetterFindings } from "./dead_letter_check.ts";
 import { type GroupLag, sumOf } from "../admin/groups.ts";
 import {
@@ -33,6 +34,9 @@ export const readerChecks: readonly Check[] = [{
 }, {
   name: "dead-letters",
   ofCluster: deadLetterFindings,
+}, {
+  name: "queues",
+  ofCluster: queueFindings,
 }, {
   name: "transactions",
   ofCluster: hangingTransactions,

@@ -11,6 +11,8 @@ interface Allowed {
   readonly values?: readonly string[];
   /** The switch with which it changes something. */
   readonly writesBy?: string;
+  /** The switch without which it changes something. */
+  readonly readsBy?: string;
   /** True if it always changes something. It then takes exactly one topic as argument. */
   readonly changesTopic?: boolean;
 }
@@ -49,6 +51,11 @@ export const ALLOWED_CALLS: ReadonlyMap<string, Allowed> = new Map([
     values: ["topic", "to-offset", "to-datetime", "shift-by"],
     writesBy: "execute",
   }],
+  ["queue redrive", {
+    switches: ["dry-run"],
+    values: ["group"],
+    readsBy: "dry-run",
+  }],
   ["schema list", {}],
   ["user list", {}],
   ["acl list", {}],
@@ -69,8 +76,13 @@ export function callOf(body: Uint8Array): Call & { readonly writes: boolean } {
       `Only these commands run here: ${[...ALLOWED_CALLS.keys()].join(", ")}.`,
     );
   }
-  const { switches = [], values = [], writesBy, changesTopic = false } =
-    allowed;
+  const {
+    switches = [],
+    values = [],
+    writesBy,
+    readsBy,
+    changesTopic = false,
+  } = allowed;
   if (changesTopic && args.length !== 1) {
     throw new HttpStatusError(
       403,
@@ -97,6 +109,7 @@ export function callOf(body: Uint8Array): Call & { readonly writes: boolean } {
     flags,
     ...input !== "" && { input },
     writes: changesTopic ||
+      (readsBy !== undefined && flags[readsBy] !== true) ||
       (writesBy !== undefined && flags[writesBy] === true),
   };
 }

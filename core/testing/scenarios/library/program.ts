@@ -183,6 +183,7 @@ export class Program {
         if (!(error instanceof HandlerError)) {
           return void (this.#failure = error);
         }
+        await sleep(this.#machine.host.clock, 500);
       }
     }
   }

@@ -1,0 +1,73 @@
+// Checks the source that a dead letter names. Any producer of the dead-letter topic can write
+// its headers, and a redrive reads and writes that source with the operator's permissions.
+
+import { errorText } from "../../core/tools/admin/connect.ts";
+import type { DeadLetterSource } from "../../core/tools/admin/dead_letters.ts";
+import { type Admin, ConfigResourceType } from "../../core/client/admin.ts";
+
+const DEAD_LETTER_TOPIC = "errors.deadletterqueue.topic.name";
+
+/** What the operator has named on the command line. */
+export interface NamedSources {
+  readonly groups: readonly string[];
+  readonly sourceTopics: readonly string[];
+}
+
+export class SourceCheck {
+  readonly #admin: Admin;
+  readonly #named: NamedSources;
+  /** By group: the topics that it has fetched from, or why it cannot vouch for any. */
+  readonly #topics = new Map<string, ReadonlySet<string> | string>();
+
+  constructor(admin: Admin, named: NamedSources) {
+    this.#admin = admin;
+    this.#named = named;
+  }
+
+  /** @returns Why the source must not be read or written; `null` if it may. */
+  async problemOf(
+    { topic, group }: DeadLetterSource,
+    deadLetterTopic: string,
+  ): Promise<string | null> {
+    if (this.#named.sourceTopics.includes(topic)) return null;
+    if (group === null) return "it names no share group";
+    if (!this.#topics.has(group)) {
+      this.#topics.set(group, await this.#topicsOf(group, deadLetterTopic));
+    }
+    const topics = this.#topics.get(group)!;
+    if (typeof topics === "string") return topics;
+    return topics.has(topic)
+      ? null
+      : `share group ${JSON.stringify(group)} does not read that topic`;
+  }
+
+  async #topicsOf(
+    group: string,
+    deadLetterTopic: string,
+  ): Promise<ReadonlySet<string> | string> {
+    const name = `share group ${JSON.stringify(group)}`;
+    if (!this.#named.groups.includes(group)) {
+      const [{ error, entries }] = await this.#admin.describeConfigs(
+        [{ type: ConfigResourceType.group, name: group }],
+        { keys: [DEAD_LETTER_TOPIC] },
+      );
+      if (error !== null) {
+        return `cannot read the settings of ${name}, which --group does not name: ${
+          errorText(error)
+        }`;
+      }
+      if (entries[0]?.value !== deadLetterTopic) {
+        return `${deadLetterTopic} is not the dead-letter topic of ${name}, which --group does not name`;
+      }
+    }
+    const [{ error, value }] = await this.#admin.listShareGroupOffsets([group]);
+    if (error !== null) return `cannot describe ${name}: ${errorText(error)}`;
+    // A subscription needs only Describe on the topic, and starts an added partition at 0.
+    // Any other start offset comes from a fetch or a reset, which need Read.
+    return new Set(
+      value!.filter(({ partition, startOffset }) =>
+        startOffset > 0 || (startOffset === 0 && partition === 0)
+      ).map(({ topic }) => topic),
+    );
+  }
+}
