@@ -11,9 +11,6 @@ import process from "node:process";
 const consumer = createShareConsumer({
   "bootstrap.servers": process.env.KAFKA_BOOTSTRAP_SERVERS ?? "localhost:9092",
   "group.id": "mailers",
-  "share.acquire.mode": "record_limit",
-  "max.poll.records": 10,
-  "share.lock.renewal.enable": true,
 });
 process.once("SIGTERM", () => consumer.close());
 

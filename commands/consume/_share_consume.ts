@@ -1,35 +1,13 @@
-// `consume --share`: reads as a member of a share group. A record is accepted after it has
-// been written to standard output, so each is printed at least once.
-
-import { errorText } from "../../core/tools/admin/connect.ts";
-import {
-  ShareReader,
-  type ShareReading,
-} from "../../core/tools/admin/share_reading.ts";
-import { untilInterrupted } from "../../core/tools/admin/wait_reporter.ts";
+// `consume --share`: reads as a member of a share group.
 import type { CommandContext } from "../../core/tools/cli/command.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { checkTopicName } from "../../core/tools/cli/expressions/topic_spec.ts";
 import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
-import { sleep } from "../../core/platform/host/host.ts";
+import {
+  printShareRecords,
+  type ShareConsuming,
+} from "../shared/share_consume.ts";
 import type { RecordPrinter } from "./_record_printer.ts";
-
-const POLL_MS = 500;
-const POLL_RECORDS = 500;
-/**
- * A write to a pipe succeeds although the reader, such as `head`, may never read it. So the first
- * records go out in doubling batches, and the reader gets a moment to leave after each.
- */
-const CAUTIOUS_RECORDS = 2000;
-const READER_GRACE_MS = 40;
-
-export interface ShareConsuming extends ShareReading {
-  readonly printer: RecordPrinter;
-  readonly countMax: number;
-  readonly idleMs: number;
-  /** Stops when the group has finished all records. */
-  readonly untilEmpty: boolean;
-}
 
 const BY_BROKER =
   "the broker chooses a share group's records; see kq offset reset";
@@ -66,67 +44,23 @@ export function checkShareFlags(
 /** @returns The exit code. */
 export async function readAsShareGroup(
   context: CommandContext,
-  request: ShareConsuming,
+  { printer, ...request }: Omit<ShareConsuming, "print"> & {
+    readonly printer: RecordPrinter;
+  },
 ): Promise<number> {
-  const { interrupted, out, host: { clock } } = context;
-  const { printer, idleMs } = request;
-  const reader = new ShareReader(context, request);
-  const { consumer } = reader;
-  interrupted.addEventListener("abort", () => consumer.wakeup());
-  const pollRecords = Number(
-    request.config.get("max.poll.records") ?? POLL_RECORDS,
-  );
-  let leftCount = request.countMax;
-  let isIdle = false;
-  let printedCount = 0;
-  try {
-    await untilInterrupted(context, reader.start());
-    let lastMs = clock.monotonicMs();
-    while (!interrupted.aborted && leftCount > 0 && !isIdle) {
-      const isCautious = leftCount === Infinity && !out.isTerminal &&
-        printedCount < CAUTIOUS_RECORDS;
-      const records = await reader.poll(
-        Math.min(POLL_MS, idleMs),
-        Math.min(
-          isCautious ? Math.max(printedCount, 1) : leftCount,
-          pollRecords,
-        ),
-      );
-      if (records.length === 0) {
-        out.checkReader();
-        if (request.untilEmpty && await reader.isEmpty()) break;
-        isIdle = clock.monotonicMs() - lastMs >= idleMs;
-        continue;
-      }
-      const wanted = records.slice(0, leftCount);
-      for (const record of wanted) await printer.print(record);
-      await out.flush();
-      if (isCautious) await sleep(clock, READER_GRACE_MS);
-      // If the reader has left, it is unknown how much of a batch it read. Closing releases the batch.
-      if (leftCount === Infinity && wanted.length > 1) out.checkReader();
-      printedCount += wanted.length;
-      leftCount -= wanted.length;
-      lastMs = clock.monotonicMs();
-      Promise.all(new Set(wanted.map((record) => consumer.acknowledge(record))))
-        .then((errors) => {
-          const error = errors.find((each) => each !== null);
-          if (error) {
-            context.note(
-              `${errorText(error)}; printed records may be delivered again`,
-            );
-          }
-        });
-      if (leftCount === Infinity) out.checkReader();
-    }
-  } finally {
-    await reader.close();
-  }
+  const { isIdle } = await printShareRecords(context, {
+    ...request,
+    print: async (record) => {
+      await printer.print(record);
+      return "accept";
+    },
+  });
   await printer.end();
   if (isIdle) {
     throw new ExitError(
       ExitCode.TIMED_OUT,
-      `no record received for ${idleMs} ms`,
+      `no record received for ${request.idleMs} ms`,
     );
   }
-  return interrupted.aborted ? ExitCode.INTERRUPTED : ExitCode.DONE;
+  return context.interrupted.aborted ? ExitCode.INTERRUPTED : ExitCode.DONE;
 }

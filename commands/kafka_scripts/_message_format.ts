@@ -8,8 +8,8 @@ import type { Record as KafkaRecord } from "../../core/platform/record/record.ts
 
 /** Gives the bytes to print for a record. */
 export type MessageFormat = (
-  record: KafkaRecord,
-  chunk: RecordChunk,
+  record: KafkaRecord & { readonly deliveryCount?: number },
+  chunk: Omit<RecordChunk, "records">,
 ) => Uint8Array;
 
 /** By class name: the size of a value, and its text. */
@@ -67,7 +67,7 @@ export function messageFormat(
   const joined = (parts: readonly Uint8Array[], between: Uint8Array) =>
     parts.flatMap((part, index) => index === 0 ? [part] : [between, part]);
   const fields = Object.entries<
-    (record: KafkaRecord, chunk: RecordChunk) => string | Uint8Array
+    (...args: Parameters<MessageFormat>) => string | Uint8Array
   >({
     timestamp: ({ timestampMs, wideTimestampMs }, { timestampType }) =>
       timestampMs < 0
@@ -75,7 +75,8 @@ export function messageFormat(
         : `${timestampType}:${wideTimestampMs ?? timestampMs}`,
     partition: (_, { partition }) => `Partition:${partition}`,
     offset: ({ offset }) => `Offset:${offset}`,
-    delivery: () => "Delivery:NOT_PRESENT",
+    delivery: ({ deliveryCount }) =>
+      `Delivery:${deliveryCount ?? "NOT_PRESENT"}`,
     epoch: (_, { leaderEpoch }) =>
       `Epoch:${leaderEpoch < 0 ? "NOT_PRESENT" : leaderEpoch}`,
     headers: ({ headers }) =>

@@ -1,12 +1,9 @@
 // kafka-console-consumer.sh
 
-import {
-  parseKeyValues,
-  topicPattern,
-} from "../../core/tools/admin/connect.ts";
+import { topicPattern } from "../../core/tools/admin/connect.ts";
 import type { FlagValues } from "../../core/tools/cli/args/flags.ts";
 import { command, type CommandContext } from "../../core/tools/cli/command.ts";
-import { readNamedFile } from "../../core/tools/cli/read_text.ts";
+
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import { asError } from "../../core/client/client_error.ts";
 import type { RecordChunk } from "../../core/client/consumer.ts";
@@ -15,10 +12,10 @@ import {
   type GroupConsumer,
 } from "../../core/client/group_consumer.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
-import { parseProperties } from "../../core/platform/config/properties.ts";
+
 import { PrintedOffsets } from "../shared/printed_offsets.ts";
-import { type MessageFormat, messageFormat } from "./_message_format.ts";
-import { offsetsFormat } from "./_offsets_format.ts";
+import type { MessageFormat } from "./_message_format.ts";
+import { formatOf, FORMATTER_FLAGS } from "./_formatter.ts";
 import {
   actionOf,
   configOf,
@@ -47,20 +44,7 @@ const FLAGS = {
     min: -1,
   },
   "isolation-level": text("read_uncommitted (default) or read_committed"),
-  "formatter": text(
-    "Kafka's DefaultMessageFormatter or OffsetsMessageFormatter",
-  ),
-  "formatter-property": {
-    ...texts(
-      "print.key, print.value, print.timestamp, print.partition, print.offset, print.headers, key.separator, line.separator, headers.separator or null.literal, as KEY=VALUE",
-    ),
-    also: ["property"],
-  },
-  "formatter-config": text("A file with formatter properties"),
-  "key-deserializer": text(
-    "Kafka's String, UUID, Short, Integer, Long or Double deserializer",
-  ),
-  "value-deserializer": text("The same for values"),
+  ...FORMATTER_FLAGS,
   "skip-message-on-error": on("Skip a record that cannot be printed"),
   "command-property": {
     ...texts("A consumer setting, KEY=VALUE"),
@@ -128,31 +112,6 @@ export default command({
     }
   },
 });
-
-function formatOf(
-  context: CommandContext,
-  flags: Flags,
-): MessageFormat {
-  const formatter = flags.formatter?.split(/[.$]/).at(-1);
-  if (formatter === "OffsetsMessageFormatter") return offsetsFormat;
-  if (formatter !== undefined && formatter !== "DefaultMessageFormatter") {
-    throw new UsageError(
-      `--formatter ${flags.formatter}: kq runs no Java classes; see kq consume --format and --decode`,
-    );
-  }
-  const path = flags["formatter-config"];
-  const properties = new Map([
-    ...path === undefined
-      ? []
-      : parseProperties(readNamedFile(context, path), path).texts,
-    ...parseKeyValues("--formatter-property", flags["formatter-property"]),
-  ]);
-  for (const part of ["key", "value"] as const) {
-    const name = flags[`${part}-deserializer`];
-    if (name !== undefined) properties.set(`${part}.deserializer`, name);
-  }
-  return messageFormat(properties);
-}
 
 function skipping(
   { fail }: CommandContext,

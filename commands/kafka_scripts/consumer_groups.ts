@@ -8,38 +8,22 @@ import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import { inOrder } from "../../core/client/group/consumer_protocol.ts";
 import {
+  assignmentText,
+  coordinatorText,
+  deleteGroups,
+  RESET_FLAGS,
+  resetOffsets,
+} from "./_groups.ts";
+import {
   actionOf,
-  callKq,
   connected,
   exceptionText,
   expectAll,
   on,
-  passOn,
   serverFlags,
   table,
-  text,
-  texts,
   whole,
 } from "./_script.ts";
-
-const RESET_FLAGS = {
-  "topic": texts("A topic, or some of its partitions (orders:0,2)"),
-  "all-topics": on("All topics for which the group has offsets"),
-  "to-earliest": on("Reset to the earliest offset"),
-  "to-latest": on("Reset to the latest offset"),
-  "to-current": on("Reset to the committed offset"),
-  "to-offset": text("Reset to this offset"),
-  "to-datetime": text(
-    "Reset to a time, such as 2024-05-01T12:00:00.000; UTC unless it has an offset",
-  ),
-  "by-duration": text("Reset to a duration before now, such as PT1H"),
-  "shift-by": text("Shift by this many records"),
-  "from-file": text("Reset to the offsets in a CSV file"),
-  "all-groups": on("All consumer groups"),
-  "group": texts("A consumer group"),
-  "execute": on("Apply the reset"),
-  "dry-run": on("Only show the reset (default)"),
-} as const;
 
 const FLAGS = {
   "list": on("List consumer groups"),
@@ -88,17 +72,23 @@ export default command({
     if (args.length > 0 && action !== "list") {
       throw new UsageError(`unexpected argument ${JSON.stringify(args[0])}`);
     }
-    if (action === "reset-offsets") return resetOffsets(context, flags);
+    if (action === "reset-offsets") {
+      return resetOffsets(context, "consumer", flags);
+    }
     return connected(context, flags, async (admin) => {
       if (action === "list") return await list(context, admin, flags, args);
       const names = flags["all-groups"]
         ? (await consumerGroups(admin)).map(({ group }) => group)
         : flags.group;
-      const act = {
-        describe,
-        "delete": deleteGroups,
-        "delete-offsets": deleteOffsets,
-      }[action];
+      if (action === "delete") {
+        return await deleteGroups(
+          context,
+          admin,
+          "consumer",
+          [...names].sort(),
+        );
+      }
+      const act = action === "describe" ? describe : deleteOffsets;
       await act(context, admin, flags, [...names].sort());
     });
   },
@@ -162,7 +152,7 @@ async function describe(
       );
       continue;
     }
-    const { group, state, members, assignor, coordinator } = result.group;
+    const { group, state, members, assignor } = result.group;
     if (state === "Empty") {
       note(`\nConsumer group '${group}' has no active members.`);
     } else if (state !== "Stable") {
@@ -171,9 +161,6 @@ async function describe(
     if (flags.members) {
       await out.text(`\n${membersTable(result, flags.verbose === true)}`);
     } else if (flags.state) {
-      const node = (await admin.describeCluster()).nodes.find(({ id }) =>
-        id === coordinator
-      );
       await out.text(`\n${
         table([15, 25, 20, 20, 0], [
           [
@@ -185,7 +172,7 @@ async function describe(
           ],
           [
             group,
-            `${node?.host}:${node?.port}  (${coordinator})`,
+            await coordinatorText(admin, result.group),
             assignor || null,
             state,
             members.length,
@@ -254,56 +241,15 @@ function membersTable(
     ]),
     ...members.map(
       ({ memberId, instanceId, host, clientId, partitions, epoch }) => {
-        const assignment = [
-          ...Map.groupBy(
-            inOrder(partitions),
-            ({ topic }) => topic,
-          ),
-        ]
-          .map(([topic, own]) =>
-            `${topic}:${own.map(({ partition }) => partition)}`
-          ).join(";");
         return shown<unknown>([group, memberId], instanceId, [
           host,
           clientId,
           partitions.length,
-        ], [epoch, assignment || null, null, null]);
+        ], [epoch, assignmentText(partitions), null, null]);
       },
     ),
   ]);
   return isVerbose ? lines : lines.replaceAll("\n", " \n");
-}
-
-async function deleteGroups(
-  { out }: CommandContext,
-  admin: Admin,
-  _: Flags,
-  names: string[],
-): Promise<void> {
-  const results = await admin.deleteGroups(names);
-  const deleted = names.filter((_, index) => results[index].error === null).map(
-    (name) => `'${name}'`,
-  ).join(", ");
-  if (results.every(({ error }) => error === null)) {
-    return await out.line(
-      `Deletion of requested consumer groups (${deleted}) was successful.`,
-    );
-  }
-  await out.line("\nError: Deletion of some consumer groups failed:");
-  for (const [index, { error }] of results.entries()) {
-    if (error !== null) {
-      await out.line(
-        `* Group '${names[index]}' could not be deleted due to: ${
-          exceptionText(error)
-        }`,
-      );
-    }
-  }
-  if (deleted !== "") {
-    await out.line(
-      `\nThese consumer groups were deleted successfully: ${deleted}`,
-    );
-  }
 }
 
 async function deleteOffsets(
@@ -341,46 +287,4 @@ async function deleteOffsets(
       ]),
     ])
   }`);
-}
-
-async function resetOffsets(
-  context: CommandContext,
-  flags: Flags,
-): Promise<number> {
-  const time = flags["to-datetime"]?.replace(/(T[\d:.]+)$/, "$1Z");
-  // For kq a negative offset counts from the end; Kafka moves it to the earliest.
-  const offset = flags["to-offset"]?.replace(/^-\d+$/, "0").replace(/^\+/, "");
-  const given = { ...flags, "to-datetime": time, "to-offset": offset };
-  const names = Object.keys(RESET_FLAGS) as (keyof Flags)[];
-  const { code, output } = await callKq(context, flags, [
-    "offset",
-    "reset",
-    "--output=json",
-    ...passOn(given, ...names),
-  ]);
-  if (output === "") return code;
-  const changes: {
-    group: string;
-    topic: string;
-    partition: number;
-    new: number;
-    error?: string;
-  }[] = JSON.parse(output);
-  const rows = changes.filter(({ error }) => error === undefined).map((
-    each,
-  ) => [each.group, each.topic, each.partition, each.new]);
-  await context.out.text(
-    flags.export
-      ? `${
-        rows.map((row) => `${row.slice(flags.group.length === 1 ? 1 : 0)}\n`)
-          .join("")
-      }\n`
-      : `\n${
-        table([15, 15, 10, 0], [
-          ["GROUP", "TOPIC", "PARTITION", "NEW-OFFSET"],
-          ...rows,
-        ])
-      }`,
-  );
-  return code;
 }

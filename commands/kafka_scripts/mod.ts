@@ -34,6 +34,11 @@ export const kafkaScripts: CommandTable = [
     load: () => import("./console_producer.ts"),
   },
   {
+    name: "kafka-console-share-consumer.sh",
+    summary: "Print the records of a topic as a member of a share group",
+    load: () => import("./console_share_consumer.ts"),
+  },
+  {
     name: "kafka-consumer-groups.sh",
     summary: "List, describe and delete groups, and reset their offsets",
     load: () => import("./consumer_groups.ts"),
@@ -92,6 +97,11 @@ export const kafkaScripts: CommandTable = [
     name: "kafka-server-stop.sh",
     summary: "Stop the nodes that kafka-server-start.sh started",
     load: () => import("./server_stop.ts"),
+  },
+  {
+    name: "kafka-share-groups.sh",
+    summary: "List, describe and delete share groups, and reset their offsets",
+    load: () => import("./share_groups.ts"),
   },
   {
     name: "kafka-storage.sh",

@@ -251,7 +251,7 @@ scenario(
       "",
       "exit 65",
     );
-    await scene.kq("topic purge t --yes");
+    await scene.kq("topic purge t --all --yes");
     const [group] = JSON.parse(await scene.kq("group describe g -o json"));
     deepEqual([group.lag, group.inFlight, group.discarded, group.expired], [
       0,

@@ -476,8 +476,8 @@ Deno.test("Producer fails records where there is no room for max.block.ms", asyn
     const p = producer({ "buffer.memory": "20000", "max.block.ms": "500" });
     await p.send({ topic: "t", value: "0" });
     fake.broker(1).script(apiKeys.Produce, "silence");
-    p.sendNoWait({ topic: "t", value: new Uint8Array(15_000) });
-    p.sendNoWait({ topic: "t", value: new Uint8Array(15_000) });
+    p.sendNoWait({ topic: "t", value: new Uint8Array(15_000) }, () => {});
+    p.sendNoWait({ topic: "t", value: new Uint8Array(15_000) }, () => {});
     await rejects(p.send({ topic: "t", value: "1" }), {
       errorName: "REQUEST_TIMED_OUT",
       message: /No buffer space for a record of topic t within 500 ms/,

@@ -15,6 +15,7 @@ const SCRIPT_OF_CLASS: ReadonlyMap<string, string> = new Map([
   ["ConfigCommand", "kafka-configs.sh"],
   ["ConsoleConsumer", "kafka-console-consumer.sh"],
   ["ConsoleProducer", "kafka-console-producer.sh"],
+  ["ConsoleShareConsumer", "kafka-console-share-consumer.sh"],
   ["ConsumerGroupCommand", "kafka-consumer-groups.sh"],
   ["ConsumerPerformance", "kafka-consumer-perf-test.sh"],
   ["DeleteRecordsCommand", "kafka-delete-records.sh"],
@@ -27,6 +28,7 @@ const SCRIPT_OF_CLASS: ReadonlyMap<string, string> = new Map([
   ["MetadataQuorumCommand", "kafka-metadata-quorum.sh"],
   ["ProducerPerformance", "kafka-producer-perf-test.sh"],
   ["ReassignPartitionsCommand", "kafka-reassign-partitions.sh"],
+  ["ShareGroupCommand", "kafka-share-groups.sh"],
   ["StorageTool", "kafka-storage.sh"],
   ["TopicCommand", "kafka-topics.sh"],
 ]);

@@ -401,7 +401,7 @@ const BREAKAGES: Record<string, Breakage> = {
     await scene.kq("produce t", "a\nb\n");
     await scene.kq("offset seek g t 0 --share --execute");
     strictEqual(await found(), "");
-    await scene.kq("topic purge t --yes");
+    await scene.kq("topic purge t --all --yes");
     match(
       await found(),
       /has deleted 2 of the unprocessed records of share group "g"/,

@@ -111,6 +111,7 @@ async function compare(tools: JavaTools, directory: string): Promise<number> {
         "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
       "super.users": "User:ANONYMOUS",
       "offsets.topic.num.partitions": "1",
+      "share.coordinator.state.topic.num.partitions": "1",
       "auto.leader.rebalance.enable": "false",
       "group.initial.rebalance.delay.ms": "0",
     },
