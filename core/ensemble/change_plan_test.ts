@@ -35,6 +35,7 @@ function statusWith(modes: Modes, observers: number[] = []): EnsembleStatus {
       mode,
       members: mode === null ? null : members,
       zxid: mode === null ? null : 0x100000000n,
+      setAsideCount: null,
       latencyMinMs: null,
       latencyAvgMs: null,
       latencyMaxMs: null,

@@ -45,6 +45,8 @@ export interface CoordinatorOptions {
   readonly config: CoordinatorConfig;
   /** `null` or left out for a server that is alone. */
   readonly membership?: Membership | null;
+  /** See `PeerOptions.foundsWithAllVoters`. */
+  readonly foundsWithAllVoters?: boolean;
   /** The users that may authenticate with SASL; none if omitted. */
   readonly logins?: SaslUsers;
   /** How servers authenticate to each other; not at all if omitted. */
@@ -255,6 +257,7 @@ class Starting {
       config: () => active,
       changes,
       isAloneEnough: !config.standaloneEnabled,
+      foundsWithAllVoters: this.#options.foundsWithAllVoters,
       mayVoteUnknowing: this.#isInitial(),
       timing: {
         tickMs: config.tickTime,

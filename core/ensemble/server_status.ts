@@ -30,6 +30,8 @@ export interface ServerStatus {
   readonly fsyncMaxMs: number | null;
   readonly uptimeMs: number | null;
   readonly version: string | null;
+  /** Diverged histories that it keeps; only kq reports them. */
+  readonly setAsideCount: number | null;
   /** Who is in its ensemble; `null` if it does not say, or is alone. */
   readonly members: QuorumConfig | null;
   /** Why it could not be asked. */
@@ -93,6 +95,7 @@ function statusOf(
     fsyncMaxMs: numberOf(mntr.get("zk_max_fsynctime")),
     uptimeMs: numberOf(mntr.get("zk_uptime")),
     version: version ?? null,
+    setAsideCount: numberOf(mntr.get("zk_set_aside_histories")),
     members: membersOf(conf),
     error: mode === null ? "does not serve now" : null,
   };

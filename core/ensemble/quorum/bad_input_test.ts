@@ -13,6 +13,7 @@ import { Configurations } from "./configurations.ts";
 import { ElectionLinks } from "./election_links.ts";
 import { Elector } from "./elector.ts";
 import { Epochs } from "./epochs.ts";
+import { HistoryGuard } from "./history_guard.ts";
 import { LeaderRole } from "./leader_role.ts";
 import { encodeInt, encodeLearnerInfo } from "./packet_data.ts";
 import { PacketStream, PacketType } from "./packet_stream.ts";
@@ -142,6 +143,7 @@ Deno.test("bad input 42: what makes no sense on the quorum port ends its connect
     const store = await ZnodeStore.open(host, "/data", { historyCount: 10 });
     const lines: string[] = [];
     const role = new LeaderRole({
+      guard: new HistoryGuard(host, store, () => {}),
       host,
       selfId: 3,
       configs: new Configurations({ selfId: 3, active: CONFIG }),

@@ -8,6 +8,9 @@
 // A server that joins late learns from those that already have a leader: it follows
 // once a majority, including the leader itself, report the same leader.
 //
+// A server without data is mute: it might help a stale minority to a quorum. Once it has heard
+// from every voter, no better history exists, so it endorses the best vote among them.
+//
 // Source: ZooKeeper documentation, "ZooKeeper Internals: Leader Election";
 // observed between ZooKeeper 3.8 servers.
 
@@ -53,6 +56,10 @@ interface Election {
   readonly votes: Map<number, Received>;
   /** What those say who have a leader. */
   readonly settled: Map<number, Received>;
+  /** The last notification of each voter that is looking for a leader too. */
+  readonly heard: Map<number, Notification>;
+  /** What a mute server votes for in place of `own`, once it has heard from every voter. */
+  endorsed: Vote | null;
   readonly resolve: (vote: Vote) => void;
   cancelFinal: (() => void) | null;
   cancelResend: () => void;
@@ -66,6 +73,7 @@ export class Elector {
   #election: Election | null = null;
   #state: PeerState = "looking";
   #current: Vote;
+  #hasEndorsed = false;
 
   constructor(options: ElectorOptions) {
     this.#options = options;
@@ -75,6 +83,11 @@ export class Elector {
   /** The leader that was found last. */
   get current(): Vote {
     return this.#current;
+  }
+
+  /** Whether this server, though mute, voted in the last election. */
+  get hasEndorsed(): boolean {
+    return this.#hasEndorsed;
   }
 
   get electionEpoch(): bigint {
@@ -107,6 +120,8 @@ export class Elector {
       proposal: own,
       votes: new Map(),
       settled: new Map(),
+      heard: new Map(),
+      endorsed: null,
       resolve,
       cancelFinal: null,
       cancelResend: () => {},
@@ -125,7 +140,13 @@ export class Elector {
   /** Takes a leader that was agreed on without an election. */
   assume(vote: Vote): void {
     this.#current = pick(vote);
+    this.#hasEndorsed = false;
     this.#state = this.#roleUnder(vote.leader);
+  }
+
+  /** Sends the current leader and configuration to a server that has not asked. */
+  announce(id: number): void {
+    this.#tell(id);
   }
 
   /** Gives up an election that is in progress; its promise never resolves. */
@@ -142,28 +163,37 @@ export class Elector {
       if (isLooking || !configs.isVoter(id)) this.#tell(id);
       if (election === null || !configs.isVoter(id)) return;
     }
-    // One that does not vote, though it could, has nothing to say.
-    const isMute = notification.zxid < 0n;
-    const isLate = notification.electionEpoch < this.#electionEpoch;
-    if (isLooking && (isMute || isLate)) return this.#tell(id);
+    if (isLooking) {
+      this.#receiveLooking(election, id, notification);
+      return this.#maybeEndorse(election);
+    }
+    election.heard.delete(id);
     if (!configs.isVoter(notification.leader)) return;
-    if (isLooking) this.#receiveVote(election, id, notification);
-    else if (notification.state !== "observing") {
+    if (notification.state !== "observing") {
       this.#receiveSettled(election, id, notification);
     }
   }
 
-  #receiveVote(election: Election, id: number, vote: Notification): void {
-    const isVoter = this.#isVoter();
+  #receiveLooking(election: Election, id: number, vote: Notification): void {
+    const { selfId, configs } = this.#options;
+    const isNews = election.heard.get(id)?.electionEpoch !== vote.electionEpoch;
+    const isMute = vote.zxid < 0n;
+    if (isMute || vote.electionEpoch < this.#electionEpoch) {
+      election.heard.set(id, vote);
+      // Two servers that do not vote would respond to each other forever.
+      if (isNews || (!isMute && this.#isVoter())) this.#tell(id);
+      return;
+    }
+    if (!configs.isVoter(vote.leader)) return;
+    if (vote.leader === selfId && isBetter(vote, election.own)) {
+      // A vote for a history that this server no longer has.
+      return this.#advance(election, vote.electionEpoch + 1n);
+    }
     if (vote.electionEpoch > this.#electionEpoch) {
-      this.#electionEpoch = vote.electionEpoch;
-      election.votes.clear();
-      if (isVoter) {
-        election.proposal = isBetter(vote, election.own) ? vote : election.own;
-        this.#vote(election);
-        this.#tellAll(election);
-      }
-    } else if (isVoter && isBetter(vote, election.proposal)) {
+      this.#advance(election, vote.electionEpoch);
+    }
+    election.heard.set(id, vote);
+    if (this.#isVoter() && isBetter(vote, election.proposal)) {
       election.proposal = pick(vote);
       this.#vote(election);
       this.#tellAll(election);
@@ -235,6 +265,8 @@ export class Elector {
 
   #found(election: Election, vote: Vote): void {
     if (this.#election !== election) return;
+    this.#hasEndorsed = election.endorsed !== null &&
+      election.proposal.leader === vote.leader;
     this.#end(election);
     this.#current = pick(vote);
     this.#state = this.#roleUnder(vote.leader);
@@ -250,11 +282,13 @@ export class Elector {
 
   #isVoter(): boolean {
     const { selfId, configs, hasSay } = this.#options;
-    return configs.isVoter(selfId) && hasSay();
+    return configs.isVoter(selfId) &&
+      (hasSay() || this.#election?.endorsed != null);
   }
 
   #begin(election: Election): void {
     const { own } = election;
+    election.endorsed = this.#endorsement(election);
     const isVoter = this.#isVoter();
     election.cancelFinal?.();
     election.cancelFinal = null;
@@ -262,12 +296,44 @@ export class Elector {
     election.settled.clear();
     // One that does not vote proposes nobody.
     election.proposal = isVoter
-      ? own
+      ? election.endorsed ?? own
       : { leader: own.leader, zxid: -1n, peerEpoch: -1n };
     if (isVoter) this.#vote(election);
     this.#tellAll(election);
     // Who votes alone hears from nobody.
     if (isVoter) this.#count(election);
+  }
+
+  /** The best vote of all voters; `null` unless this server is mute and has heard from each. */
+  #endorsement({ own, heard }: Election): Vote | null {
+    const { selfId, configs, hasSay } = this.#options;
+    if (hasSay() || !configs.isVoter(selfId)) return null;
+    let best = own;
+    for (const id of configs.voters()) {
+      if (id === selfId) continue;
+      const vote = heard.get(id);
+      if (vote === undefined) return null;
+      if (configs.isVoter(vote.leader) && isBetter(vote, best)) best = vote;
+    }
+    return pick(best);
+  }
+
+  #maybeEndorse(election: Election): void {
+    if (this.#election !== election || election.endorsed !== null) return;
+    if (this.#endorsement(election) === null) return;
+    this.#begin(election);
+    for (const [id, vote] of election.heard) {
+      const isCurrent = vote.electionEpoch === this.#electionEpoch;
+      if (isCurrent && vote.zxid >= 0n) election.votes.set(id, vote);
+    }
+    if (this.#election === election) this.#count(election);
+  }
+
+  /** Starts over in a later election. What was heard before may be of a server's lost disk. */
+  #advance(election: Election, electionEpoch: bigint): void {
+    this.#electionEpoch = electionEpoch;
+    election.heard.clear();
+    this.#begin(election);
   }
 
   #end(election: Election): void {

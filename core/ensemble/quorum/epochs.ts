@@ -83,6 +83,12 @@ export class Epochs {
     this.#current = epoch;
   }
 
+  /** Writes both files again, after the history was replaced by one that ends at `lastZxid`. */
+  async restart(lastZxid: bigint): Promise<void> {
+    await this.accept(this.#accepted);
+    await this.enter(lastZxid >> 32n);
+  }
+
   async #write(name: EpochName, epoch: bigint): Promise<void> {
     if (this.#failure !== null) throw this.#failure;
     try {

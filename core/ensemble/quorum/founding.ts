@@ -35,6 +35,8 @@ export class Founding {
   readonly #promised = new Map<number, bigint>();
   /** The epoch once it is decided; perhaps it is not durable here yet. */
   #epoch: bigint | null = null;
+  /** Whether a later epoch is being promised, to end this one. */
+  #isSkipping = false;
   readonly #ackedEpoch = new Set<number>();
   readonly #ackedHistory = new Set<number>();
   readonly #epochChosen = new Gate<bigint>();
@@ -79,17 +81,26 @@ export class Founding {
 
   /** A server has promised no epoch beyond this one. */
   promise(id: number, epoch: bigint): void {
-    const { configs: { active }, epochs, fail } = this.#options;
+    const { configs: { active, lastSeen }, epochs, fail } = this.#options;
     if (this.#epoch !== null) {
       // That voter could never follow this leader; the next election has a higher epoch.
-      if (epoch > this.#epoch && active.isVoter(id)) {
-        fail(new RoleEnd(`server ${id} has promised the later epoch ${epoch}`));
+      if (epoch <= this.#epoch) return;
+      const end = new RoleEnd(
+        `server ${id} has promised the later epoch ${epoch}`,
+      );
+      if (active.isVoter(id)) fail(end);
+      else if (this.isEstablished && !this.#isSkipping) {
+        // A server without a vote cannot raise the next epoch itself.
+        this.#isSkipping = true;
+        epochs.accept(epoch).then(() => fail(end), fail);
       }
       return;
     }
     this.#promised.set(id, epoch);
     if (!active.isQuorum(this.#promised.keys())) return;
-    let chosen = 0n;
+    // A configuration may come from a history that this server lacks. Its version is a
+    // zxid, and the next one must be higher.
+    let chosen = (lastSeen.version >> 32n) + 1n;
     for (const each of this.#promised.values()) {
       if (each >= chosen) chosen = each + 1n;
     }

@@ -35,15 +35,16 @@ import { Broadcast, type Outstanding } from "./broadcast.ts";
 import { designatedLeader, requestedConfig } from "./next_config.ts";
 import { Founding } from "./founding.ts";
 import { Gate } from "./gate.ts";
+import type { Lineage } from "./lineage.ts";
 import { LearnerLink, problemOf } from "./learner_link.ts";
 import {
-  decodeInt,
+  decodeAckEpoch,
   decodeLearnerInfo,
   decodeRequest,
   decodeSessions,
-  encodeInt,
+  encodeLeaderInfo,
+  encodeLong,
   encodeRevalidated,
-  PROTOCOL_VERSION,
   unexpected,
 } from "./packet_data.ts";
 import {
@@ -66,6 +67,9 @@ import {
 import { admitServer } from "./quorum_login.ts";
 import { WARN } from "../../platform/base/logger.ts";
 
+/** How often the learners compare their trees with the leader's. */
+const COMPARE_INTERVAL_MS = 10_000;
+
 /** Leads the ensemble for one epoch. */
 export class LeaderRole implements Replica {
   readonly role = "leader";
@@ -86,6 +90,8 @@ export class LeaderRole implements Replica {
   readonly #dones = new Map<bigint, (outcome: Outcome) => void>();
   /** Who leads from now on, by agreement. */
   #successor: number | null = null;
+  /** Includes this epoch, once that is chosen. */
+  #lineage: Lineage | null = null;
   #order: RequestOrder | null = null;
   #listener: Listener | null = null;
   /** Where learners connect, as they know it. */
@@ -135,11 +141,16 @@ export class LeaderRole implements Replica {
    * @throws {HostError} If the own disk or port has failed.
    */
   async run(): Promise<never> {
-    const { host, epochs, timing, selfId, store } = this.#options;
+    const { host, epochs, guard, timing, selfId, store } = this.#options;
     try {
       await this.#listen();
       this.#stops.push(host.clock.after(initLimitMs(timing), () => {
         if (this.#founding.isEstablished) return;
+        this.stop(new RoleEnd("too few followers connected in time"));
+      }));
+      // Its voters may have elected another server after all.
+      this.#stops.push(host.clock.after(2 * syncLimitMs(timing), () => {
+        if (this.#lineage !== null) return;
         this.stop(new RoleEnd("too few followers connected in time"));
       }));
       const founding = this.#founding;
@@ -148,12 +159,15 @@ export class LeaderRole implements Replica {
         founding.epochChosen,
         this.#ended.passed,
       ]);
+      const lineage = this.#lineage ??= guard.propose(epoch);
       founding.chooseConfig(epoch);
       founding.ackEpoch(selfId);
       await Promise.race([founding.epochAgreed, this.#ended.passed]);
+      await guard.enter(lineage);
       await epochs.enter(epoch);
       founding.ackHistory(selfId);
       await Promise.race([founding.established, this.#ended.passed]);
+      guard.lead();
       store.tree.restoreZxid(epochStart(epoch));
       this.#activateConfig(epoch);
       if (this.#successor === null) this.#serve(epoch);
@@ -186,6 +200,11 @@ export class LeaderRole implements Replica {
     for (const proposal of this.#broadcast.outstanding()) {
       this.#options.store.apply(proposal);
     }
+  }
+
+  /** Has every learner compare its tree with this one. */
+  sendDigest(): void {
+    if (this.#links.size > 0) this.#ping(this.tree.digest);
   }
 
   submit(request: ClientRequest, done: (outcome: Outcome) => void): void {
@@ -288,14 +307,15 @@ export class LeaderRole implements Replica {
     link.send(
       PacketType.leaderInfo,
       epochStart(epoch),
-      encodeInt(PROTOCOL_VERSION),
+      encodeLeaderInfo(this.#lineage ??= this.#options.guard.propose(epoch)),
     );
     const ack = await this.#hear(link);
     if (ack.type !== PacketType.ackEpoch) throw unexpected(ack, "ACKEPOCH");
-    founding.compare(link.id, BigInt(decodeInt(ack.data)), ack.zxid);
+    const { currentEpoch, wantsTree } = decodeAckEpoch(ack.data);
+    founding.compare(link.id, BigInt(currentEpoch), ack.zxid);
     await founding.epochAgreed;
     const sentZxid = this.tree.lastZxid;
-    link.sendHistory(this.#options.store, ack.zxid);
+    link.sendHistory(this.#options.store, ack.zxid, wantsTree);
     link.send(
       PacketType.newLeader,
       epochStart(epoch),
@@ -311,7 +331,11 @@ export class LeaderRole implements Replica {
     this.#noteProgress(link, sentZxid);
     if (link.isFollower) founding.ackHistory(link.id);
     await this.#started.passed;
-    link.send(PacketType.upToDate, epochStart(epoch));
+    link.send(
+      PacketType.upToDate,
+      epochStart(epoch),
+      encodeLong(this.tree.digest),
+    );
   }
 
   /** What is in progress and what is proposed from now on. */
@@ -399,6 +423,7 @@ export class LeaderRole implements Replica {
     }));
     this.#stops.push(
       repeatEvery(host.clock, timing.tickMs / 2, () => this.#checkQuorum()),
+      repeatEvery(host.clock, COMPARE_INTERVAL_MS, () => this.sendDigest()),
     );
     serving(this, epoch);
   }
@@ -536,10 +561,10 @@ export class LeaderRole implements Replica {
     return this.#options.configs.isQuorum(ids);
   }
 
-  #ping(): void {
+  #ping(digest: bigint | null = null): void {
     const round = ++this.#syncs.round;
     for (const link of this.#links.values()) {
-      if (link.isSynced) link.ping(round, this.tree.lastZxid);
+      if (link.isSynced) link.ping(round, this.tree.lastZxid, digest);
     }
   }
 

@@ -8,6 +8,7 @@ import { OpCode } from "../../platform/wire/zookeeper/records.ts";
 import { ZnodeStore } from "../storage/znode_store.ts";
 import { Configurations } from "./configurations.ts";
 import { Epochs } from "./epochs.ts";
+import { HistoryGuard } from "./history_guard.ts";
 import { LeaderRole } from "./leader_role.ts";
 import {
   encodeInt,
@@ -71,6 +72,7 @@ async function withLeader(
     const store = await ZnodeStore.open(host, "/data", { historyCount: 10 });
     const serving = Promise.withResolvers<void>();
     const role = new LeaderRole({
+      guard: new HistoryGuard(host, store, () => {}),
       host,
       selfId: 3,
       configs: new Configurations({ selfId: 3, active: CONFIG }),

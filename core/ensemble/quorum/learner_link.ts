@@ -62,9 +62,14 @@ export class LearnerLink {
     else this.#held.push({ type, zxid, data });
   }
 
-  ping(round: number, zxid: bigint): void {
+  /** @param digest Of the tree at `zxid`, for the learner to compare with its own. */
+  ping(round: number, zxid: bigint, digest: bigint | null): void {
     this.#pingRounds.push(round);
-    this.send(PacketType.ping, zxid);
+    this.send(
+      PacketType.ping,
+      zxid,
+      digest === null ? null : encodeLong(digest),
+    );
   }
 
   pingReturned(): void {
@@ -85,8 +90,12 @@ export class LearnerLink {
   }
 
   /** Sends what the learner lacks of what is committed; takes back what only it has. */
-  sendHistory({ history, tree }: ZnodeStore, zxid: bigint): void {
-    const missing = history.since(zxid);
+  sendHistory(
+    { history, tree }: ZnodeStore,
+    zxid: bigint,
+    wantsTree: boolean,
+  ): void {
+    const missing = wantsTree ? null : history.since(zxid);
     const isEpochStart = (zxid & 0xffffffffn) === 0n;
     if (missing === null) {
       this.send(PacketType.snap, tree.lastZxid);

@@ -21,11 +21,13 @@ import {
 import { decodeProposal, type Proposal } from "../proposal.ts";
 import type { ZnodeTree } from "../tree/znode_tree.ts";
 import { putConfigZnode } from "../tree/config_znode.ts";
+import type { Lineage } from "./lineage.ts";
 import { OwnRequests } from "./own_requests.ts";
 import {
+  decodeLeaderInfo,
   decodeLong,
   decodeRevalidated,
-  encodeInt,
+  encodeAckEpoch,
   encodeLearnerInfo,
   encodeRequest,
   encodeSessions,
@@ -55,6 +57,8 @@ const NO_ZXID = -1n;
 interface Proposed {
   readonly proposal: Proposal;
   isDurable: boolean;
+  /** The digest of the leader's tree after this transaction, if it sent one. */
+  leaderDigest?: bigint;
 }
 
 /** Follows or observes one leader for one epoch. */
@@ -80,6 +84,8 @@ export class LearnerRole implements Replica {
   #proposedZxid: bigint;
   #isAcknowledging = false;
   #isServing = false;
+  /** Whether this leader's tree has replaced a diverged history. */
+  #wasReplaced = false;
   #heardMs = 0;
   #isEnded = false;
   #failure: unknown = null;
@@ -128,8 +134,8 @@ export class LearnerRole implements Replica {
       );
       this.#stream = stream;
       if (this.#isEnded) throw new RoleEnd("the server is stopping");
-      const epoch = await this.#register(stream);
-      await this.#getInStep(stream, epoch);
+      const { epoch, lineage } = await this.#register(stream);
+      await this.#getInStep(stream, epoch, lineage);
       this.#serve(epoch);
       for (;;) this.#handle(await this.#receive(stream));
     } catch (error) {
@@ -186,9 +192,11 @@ export class LearnerRole implements Replica {
     return promise;
   }
 
-  /** @returns The leader's epoch, promised durably. */
-  async #register(stream: PacketStream): Promise<bigint> {
-    const { epochs, selfId, store, configs } = this.#options;
+  /** @returns The leader's epoch, promised durably, and its lineage if it sends one. */
+  async #register(
+    stream: PacketStream,
+  ): Promise<{ epoch: bigint; lineage: Lineage | null }> {
+    const { epochs, guard, selfId, store, configs } = this.#options;
     stream.send(
       this.role === "follower"
         ? PacketType.followerInfo
@@ -213,16 +221,28 @@ export class LearnerRole implements Replica {
     // One that was in this epoch before does not count as new to it.
     const current = epoch > epochs.accepted ? Number(epochs.current) : -1;
     if (epoch > epochs.accepted) await epochs.accept(epoch);
-    // What nobody has had makes the leader send its whole tree.
-    const zxid = store.needsTree || this.#options.isMute()
+    const lineage = decodeLeaderInfo(info.data);
+    const wantsTree = lineage !== null &&
+      guard.compareLineage(this.#leader.id, lineage);
+    // A zxid that no server has makes any leader send its whole tree.
+    const zxid = store.needsTree || this.#options.isMute() ||
+        (lineage === null && guard.isDiverged)
       ? NO_ZXID
       : store.lastLoggedZxid;
-    stream.send(PacketType.ackEpoch, zxid, encodeInt(current));
-    return epoch;
+    stream.send(
+      PacketType.ackEpoch,
+      zxid,
+      encodeAckEpoch({ currentEpoch: current, wantsTree }),
+    );
+    return { epoch, lineage };
   }
 
-  async #getInStep(stream: PacketStream, epoch: bigint): Promise<void> {
-    const { store, epochs, configs } = this.#options;
+  async #getInStep(
+    stream: PacketStream,
+    epoch: bigint,
+    lineage: Lineage | null,
+  ): Promise<void> {
+    const { store, epochs, guard, configs } = this.#options;
     const first = await this.#receive(stream);
     this.#tellStep(first);
     switch (first.type) {
@@ -232,11 +252,12 @@ export class LearnerRole implements Replica {
         await store.truncateTo(first.zxid);
         break;
       case PacketType.snap:
-        await store.replaceTree(await receiveSnapshot(stream, first.zxid));
+        await this.#takeTree(await receiveSnapshot(stream, first.zxid));
         break;
       default:
         throw unexpected(first, "DIFF, TRUNC or SNAP");
     }
+    if (lineage !== null) await guard.enter(lineage);
     this.#committedZxid = store.tree.lastZxid;
     this.#proposedZxid = store.lastLoggedZxid;
     this.#putConfig();
@@ -256,10 +277,38 @@ export class LearnerRole implements Replica {
         stream.send(PacketType.ack, epochStart(epoch));
         // A tree that was sent while changes went on has some of them already:
         // nobody may see it before all of them are applied.
+        this.#expectDigest(packet);
         await store.durable();
+        if (this.#isEnded) throw this.#failure;
         return;
       } else this.#handle(packet);
     }
+  }
+
+  async #takeTree(tree: ZnodeTree): Promise<void> {
+    const { store, epochs, guard } = this.#options;
+    if (!guard.isDiverged) return await store.replaceTree(tree);
+    await guard.setAside(tree);
+    await epochs.restart(tree.lastZxid);
+    this.#wasReplaced = true;
+  }
+
+  /** A packet's digest is that of the tree after all commits that came before the packet. */
+  #expectDigest({ data }: QuorumPacket): void {
+    if (!data?.length) return;
+    const digest = decodeLong(data).value;
+    if (this.#committedCount === 0) this.#compareDigest(digest);
+    else this.#proposed[this.#committedCount - 1].leaderDigest = digest;
+  }
+
+  #compareDigest(digest: bigint): void {
+    const { guard } = this.#options;
+    const reason = guard.compareDigest(
+      this.#leader.id,
+      digest,
+      this.#wasReplaced,
+    );
+    if (reason !== null) this.stop(new RoleEnd(reason));
   }
 
   #tellStep({ type, zxid }: QuorumPacket): void {
@@ -315,6 +364,7 @@ export class LearnerRole implements Replica {
         return this.#activate(proposal.context.zxid, value);
       }
       case PacketType.ping:
+        this.#expectDigest(packet);
         return this.#replyToPing(packet);
       case PacketType.sync:
         return this.#synced();
@@ -420,7 +470,9 @@ export class LearnerRole implements Replica {
   #applyReady(): void {
     let count = 0;
     while (count < this.#committedCount && this.#proposed[count].isDurable) {
-      this.#apply(this.#proposed[count++].proposal);
+      const { proposal, leaderDigest } = this.#proposed[count++];
+      this.#apply(proposal);
+      if (leaderDigest !== undefined) this.#compareDigest(leaderDigest);
     }
     if (count === 0) return;
     this.#proposed.splice(0, count);

@@ -82,7 +82,8 @@ export function designatedLeader(
     if (better.length === 0) break;
     candidates = better;
   }
-  return candidates[0];
+  // The only voter has no successor, also if its address changes.
+  return candidates[0] ?? self.id;
 }
 
 /**

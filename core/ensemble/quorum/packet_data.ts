@@ -1,11 +1,15 @@
 // What packets of the quorum port carry besides their type and zxid.
 //
+// kq appends a lineage to LEADERINFO and a flag to ACKEPOCH, and puts a digest into UPTODATE
+// and some PINGs. ZooKeeper reads none of these.
+//
 // Source: observed between ZooKeeper 3.8 servers; testdata/quorum/.
 
 import { DecodeError, Reader } from "../../platform/wire/reader.ts";
 import { Writer } from "../../platform/wire/writer.ts";
-import { NO_BYTES } from "../../platform/base/bytes.ts";
+import { concatBytes, NO_BYTES } from "../../platform/base/bytes.ts";
 import type { ClientRequest } from "../server/replica.ts";
+import { decodeLineage, encodeLineage, type Lineage } from "./lineage.ts";
 import type { QuorumPacket } from "./packet_stream.ts";
 
 /** The version of the protocol, which both sides state. */
@@ -37,6 +41,32 @@ export function decodeLearnerInfo(data: Uint8Array | null): LearnerInfo {
     protocolVersion: reader.int32(),
     configVersion: reader.remaining >= 8 ? reader.bigInt64() : 0n,
   };
+}
+
+export function encodeLeaderInfo(lineage: Lineage): Uint8Array {
+  return concatBytes([encodeInt(PROTOCOL_VERSION), encodeLineage(lineage)]);
+}
+
+/** @returns `null` if the leader sent no lineage. @throws {DecodeError} */
+export function decodeLeaderInfo(data: Uint8Array | null): Lineage | null {
+  return data && data.length > 4 ? decodeLineage(data.subarray(4)) : null;
+}
+
+export interface AckEpoch {
+  /** -1 if the learner has promised the leader's epoch before. */
+  readonly currentEpoch: number;
+  /** Whether the leader must send its whole tree, whatever the zxid. */
+  readonly wantsTree: boolean;
+}
+
+export function encodeAckEpoch(ack: AckEpoch): Uint8Array {
+  const epoch = encodeInt(ack.currentEpoch);
+  return ack.wantsTree ? concatBytes([epoch, Uint8Array.of(1)]) : epoch;
+}
+
+/** @throws {DecodeError} */
+export function decodeAckEpoch(data: Uint8Array | null): AckEpoch {
+  return { currentEpoch: decodeInt(data), wantsTree: data![4] === 1 };
 }
 
 export function encodeInt(value: number): Uint8Array {

@@ -18,12 +18,13 @@ import {
 import { watchDisk } from "./disk_watch.ts";
 import { ElectionLinks } from "./election_links.ts";
 import { Elector } from "./elector.ts";
+import { HistoryGuard } from "./history_guard.ts";
 import { LeaderRole } from "./leader_role.ts";
 import { LearnerRole } from "./learner_role.ts";
 import { QuorumConfig } from "./quorum_config.ts";
 import {
   Handover,
-  initLimitMs,
+  repeatEvery,
   RoleEnd,
   type RoleOptions,
   syncLimitMs,
@@ -37,7 +38,8 @@ import {
 import { WARN } from "../../platform/base/logger.ts";
 
 export interface PeerOptions
-  extends Omit<RoleOptions, "events" | "serving" | "configs" | "isMute"> {
+  extends
+    Omit<RoleOptions, "events" | "serving" | "configs" | "isMute" | "guard"> {
   /** The configuration that the server starts with. */
   readonly config: () => QuorumConfig;
   /** How that changes; left out where it does not. */
@@ -47,6 +49,11 @@ export interface PeerOptions
    * one whose disk was lost might help those to a quorum that have missed most of it.
    */
   readonly mayVoteUnknowing?: boolean;
+  /**
+   * Whether a server without data waits for every voter before it founds an ensemble,
+   * because the missing one may hold an existing ensemble's data.
+   */
+  readonly foundsWithAllVoters?: boolean;
   readonly clients: ClientService;
   /** The own disk has failed: the server must end. */
   readonly onFailure: (error: unknown) => void;
@@ -61,6 +68,7 @@ const ROLE_BACKOFF_MS = 20;
 export class Peer {
   /** The members of the ensemble, as this server knows them. */
   readonly configs: Configurations;
+  readonly guard: HistoryGuard;
   readonly #options: PeerOptions;
   readonly #links: ElectionLinks;
   readonly #elector: Elector;
@@ -81,6 +89,10 @@ export class Peer {
       active: config(),
     });
     this.configs = configs;
+    const { store, epochs, foundsWithAllVoters, mayVoteUnknowing } = options;
+    this.guard = new HistoryGuard(host, store, logger);
+    this.#isMute = foundsWithAllVoters === true && mayVoteUnknowing !== true &&
+      store.lastLoggedZxid <= 0n && epochs.current === 0n;
     configs.tell(() => this.#reconfigured());
     this.#links = new ElectionLinks({
       host,
@@ -99,6 +111,11 @@ export class Peer {
         this.#links.send(id, encodeNotification(notification)),
       connectAll: () => this.#links.connectAll(),
     });
+  }
+
+  /** Whether it has no data, and votes only once it has heard from every voter. */
+  get isMute(): boolean {
+    return this.#isMute;
   }
 
   get state(): PeerState {
@@ -133,7 +150,10 @@ export class Peer {
   #received(id: number, message: Uint8Array): void {
     try {
       const notification = decodeNotification(message);
-      this.#adopt(id, notification);
+      const { config } = notification;
+      if (this.configs.isChangeable && config !== "") {
+        this.learnConfig(id, QuorumConfig.parse(config));
+      }
       this.#listenTo(id, notification);
       this.#elector.receive(id, notification);
     } catch (error) {
@@ -145,13 +165,22 @@ export class Peer {
     }
   }
 
-  /** Who looks for a leader believes whoever knows of a newer configuration. */
-  #adopt(id: number, { config }: Notification): void {
+  /**
+   * Takes over a newer configuration that is in force on another server. A follower gets it
+   * from its leader instead.
+   */
+  learnConfig(id: number, theirs: QuorumConfig): void {
     const { configs } = this;
-    const isLooking = this.#elector.state === "looking";
-    if (!isLooking || !configs.isChangeable || config === "") return;
-    const theirs = QuorumConfig.parse(config);
-    if (theirs.version <= configs.active.version) return;
+    if (!configs.isChangeable || theirs.version <= configs.active.version) {
+      return;
+    }
+    const role = this.#role;
+    if (
+      role instanceof LeaderRole && theirs.version > configs.lastSeen.version
+    ) {
+      // This leader's voters have returned from old snapshots, and were replaced since.
+      role.stop(new RoleEnd(`server ${id} knows newer voters`));
+    } else if (this.#elector.state !== "looking") return;
     this.#options.logger(
       `Took configuration ${theirs.version.toString(16)} from server ${id}`,
     );
@@ -167,8 +196,8 @@ export class Peer {
     if (!knowsNothing || (zxid <= 0n && peerEpoch <= 0n)) return;
     logger(
       `Server ${id} has data and this one has none: it is new, or has lost ` +
-        "its disk. It votes after it has synchronized, or from the next " +
-        `start if its data directory has a file "initialize"`,
+        "its disk. It votes once every voter runs, after it has synchronized, " +
+        `or from the next start if its data directory has a file "initialize"`,
       WARN,
     );
     this.#isMute = true;
@@ -236,15 +265,17 @@ export class Peer {
     const { selfId, store, epochs, logger, clients, timing } = this.#options;
     // One that was named, not elected, may have gone before it knew.
     const patienceMs = this.#agreedLeader === null
-      ? initLimitMs(timing)
+      ? syncLimitMs(timing)
       : 2 * timing.tickMs;
     const stopReading = this.#readAlone();
     const leader = await this.#nextLeader().finally(stopReading);
     if (leader === null) return;
+    const stops: (() => void)[] = [];
     const options: RoleOptions = {
       ...this.#options,
+      guard: this.guard,
       configs: this.configs,
-      isMute: () => this.#isMute,
+      isMute: () => this.#isMute && !this.#elector.hasEndorsed,
       events: clients,
       serving: (replica, epoch) => {
         // It has all that its leader has.
@@ -252,6 +283,11 @@ export class Peer {
         this.#elector.settle(this.#elector.state, epoch);
         logger(`${describe(replica.role)} in epoch ${epoch}`);
         clients.serve(replica);
+        const { clock } = this.#options.host;
+        stops.push(
+          repeatEvery(clock, timing.tickMs, () => this.guard.noteCommitted()),
+          repeatEvery(clock, syncLimitMs(timing), () => this.#announce()),
+        );
       },
     };
     const member = this.configs.member(leader);
@@ -279,10 +315,23 @@ export class Peer {
       }
     } finally {
       stopWatching();
+      for (const stop of stops) stop();
+      if (stops.length > 0) this.guard.noteCommitted();
       this.#role = null;
       clients.serve(null);
       this.#elector.settle("looking");
       if (store.failure === null) await role.settle();
+    }
+  }
+
+  /** A voter that does not follow may lead the voters of an older configuration, and ask nobody. */
+  #announce(): void {
+    const role = this.#role;
+    if (!(role instanceof LeaderRole) || !this.configs.isChangeable) return;
+    const linked = new Set([role.serverId]);
+    for (const { id } of role.links()) linked.add(id);
+    for (const id of this.configs.voters().difference(linked)) {
+      this.#elector.announce(id);
     }
   }
 

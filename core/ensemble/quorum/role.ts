@@ -4,6 +4,7 @@ import type { Clock } from "../../platform/host/host.ts";
 import type { Rules } from "../tree/rules.ts";
 import type { Replica, ReplicaEvents } from "../server/replica.ts";
 import type { ZnodeStore } from "../storage/znode_store.ts";
+import type { HistoryGuard } from "./history_guard.ts";
 import type { Epochs } from "./epochs.ts";
 import type { Configurations } from "./configurations.ts";
 import type { QuorumLoginOptions } from "./quorum_login.ts";
@@ -27,6 +28,7 @@ export interface RoleOptions extends QuorumLoginOptions {
   readonly timing: QuorumTiming;
   readonly store: ZnodeStore;
   readonly epochs: Epochs;
+  readonly guard: HistoryGuard;
   readonly events: ReplicaEvents;
   /** Whether to listen on all addresses, not only on the one that the others use. */
   readonly listensOnAll: boolean;

@@ -27,6 +27,7 @@ export function monitorFacts(view: ServerView): Fact[] {
     ...gauges(view),
     ...leaderFacts(view),
     ...counters(view),
+    ...comparisons(view),
     ...durations("fsynctime", view.store.fsyncs),
     ...durations("snapshottime", view.store.snapshots),
   ];
@@ -108,6 +109,14 @@ function counters({ service: { counts }, store }: ServerView): Fact[] {
     ["connection_rejected", counts.rejectedCount],
     ["snap_count", store.snapshots.count],
     ["commit_count", store.appliedCount],
+  ];
+}
+
+function comparisons({ peer, store }: ServerView): Fact[] {
+  return peer === null ? [] : [
+    ["digest_mismatches_count", peer.guard.mismatchCount],
+    // kq's own.
+    ["set_aside_histories", store.setAsideHistories().length],
   ];
 }
 

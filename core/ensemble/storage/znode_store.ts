@@ -20,6 +20,7 @@ import { purgeFiles } from "./purge.ts";
 import { logFiles, snapshotFiles, type SnapshotPacking } from "./data_files.ts";
 import { type Folders, recover, type Recovered } from "./recovery.ts";
 import { restrictDataFiles } from "./restrict_files.ts";
+import { listSetAside, moveAside, type SetAsideHistory } from "./set_aside.ts";
 import { writeSnapshot } from "./snapshot_file.ts";
 import type { LoggedTxn } from "../tree/txn.ts";
 import { encodePayload, TxnLogFile } from "./txn_log.ts";
@@ -328,14 +329,30 @@ export class ZnodeStore {
     this.history.reset(tree.lastZxid);
   }
 
+  /** As `replaceTree`, but keeps the files in another folder. @returns That folder. */
+  async setAside(reason: string, tree: ZnodeTree): Promise<string> {
+    await this.settled();
+    this.#queue.resume(null);
+    const path = await this.#once(() =>
+      moveAside(this.#opened.host, this.#folders, reason)
+    );
+    await this.replaceTree(tree);
+    return path;
+  }
+
+  /** Lists the folders of `setAside` that have not been removed. */
+  setAsideHistories(): SetAsideHistory[] {
+    return listSetAside(this.#opened.host.disk, parentDirectory(this.files));
+  }
+
   get #folders(): Folders {
     return { snapshots: this.files, logs: this.logs };
   }
 
   /** A change of the files that has failed half-way is the last one. */
-  async #once(change: () => Promise<void>): Promise<void> {
+  async #once<T>(change: () => Promise<T>): Promise<T> {
     try {
-      await change();
+      return await change();
     } catch (error) {
       this.#failure = error;
       throw error;

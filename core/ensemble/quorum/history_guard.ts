@@ -1,0 +1,175 @@
+// What one server knows about its history beyond the log, and the result of comparing it
+// with the leader's. Two files lie beside the snapshots; ZooKeeper ignores them.
+//
+//   lineage         the epochs of the history (lineage.ts); durable before their transactions
+//   committedZxid   a transaction known to be committed; not synced, so it may be older
+//
+// Each is a CRC-32 and its content. A missing or corrupt file only means that less is known.
+
+import { concatBytes } from "../../platform/base/bytes.ts";
+import { crc32 } from "../../platform/base/crc32.ts";
+import { ERROR, type Logger } from "../../platform/base/logger.ts";
+import type { Host } from "../../platform/host/host.ts";
+import {
+  readWhole,
+  replaceFile,
+  writeFileUnsynced,
+} from "../../log/replace_file.ts";
+import type { ZnodeStore } from "../storage/znode_store.ts";
+import type { ZnodeTree } from "../tree/znode_tree.ts";
+import {
+  compareHistory,
+  decodeLineage,
+  encodeLineage,
+  extendLineage,
+  type Lineage,
+} from "./lineage.ts";
+import { decodeInt, decodeLong, encodeInt, encodeLong } from "./packet_data.ts";
+
+export class HistoryGuard {
+  /** How many of the leaders' digests were compared with this server's. */
+  comparisonCount = 0;
+  /** How many of them differed. */
+  mismatchCount = 0;
+  /** Whether the last one did. */
+  isDifferent = false;
+  readonly #host: Host;
+  readonly #store: ZnodeStore;
+  readonly #logger: Logger;
+  #lineage: Lineage;
+  #committedZxid: bigint;
+  /** Why the history must be set aside at the next synchronization. */
+  #divergence: string | null = null;
+
+  constructor(host: Host, store: ZnodeStore, logger: Logger) {
+    this.#host = host;
+    this.#store = store;
+    this.#logger = logger;
+    this.#lineage = decodeLineage(this.#read("lineage") ?? new Uint8Array());
+    const committed = this.#read("committedZxid");
+    this.#committedZxid = committed === null ? 0n : decodeLong(committed).value;
+  }
+
+  /** Whether the leader's tree has to replace this server's history. */
+  get isDiverged(): boolean {
+    return this.#divergence !== null;
+  }
+
+  /** The lineage with which this server would lead an epoch. */
+  propose(epoch: bigint): Lineage {
+    return extendLineage(this.#lineage, {
+      epoch,
+      id: decodeLong(this.#host.randomBytes(8)).value,
+      previousZxid: this.#store.lastLoggedZxid,
+    });
+  }
+
+  /**
+   * Compares this server's history with a leader's, before anything is changed.
+   *
+   * @returns Whether the leader must send its whole tree.
+   */
+  compareLineage(leaderId: number, leader: Lineage): boolean {
+    const lastZxid = this.#store.lastLoggedZxid;
+    // Half of a first synchronization would pass for an old history.
+    if (lastZxid <= 0n) return leader.at(-1)!.previousZxid > 0n;
+    const verdict = compareHistory({
+      lineage: this.#lineage,
+      lastZxid,
+      committedZxid: this.#committedZxid > lastZxid
+        ? lastZxid
+        : this.#committedZxid,
+    }, leader);
+    if (verdict === "diverged") {
+      this.#divergence = `it has committed changes up to 0x${
+        lastZxid.toString(16)
+      } that the leader, server ${leaderId}, does not have`;
+    } else if (!this.isDifferent) this.#divergence = null;
+    return verdict !== "compatible" || this.isDiverged;
+  }
+
+  /**
+   * Compares the tree with the leader's at the same transaction.
+   *
+   * @param wasReplaced Whether this leader's tree has already replaced a diverged one.
+   *   Replacing it again and again would only fill the disk.
+   * @returns Why the server must synchronize again; `null` if it need not.
+   */
+  compareDigest(
+    leaderId: number,
+    digest: bigint,
+    wasReplaced: boolean,
+  ): string | null {
+    const { tree } = this.#store;
+    const wasDifferent = this.isDifferent;
+    this.comparisonCount++;
+    this.isDifferent = tree.digest !== digest;
+    if (!this.isDifferent) return this.#divergence = null;
+    this.mismatchCount++;
+    const reason = `its digest at 0x${
+      tree.lastZxid.toString(16)
+    } differs from that of the leader, server ${leaderId}`;
+    if (!wasReplaced) return this.#divergence = reason;
+    if (wasDifferent) return null;
+    this.#logger(
+      `This server's metadata has diverged again: ${reason}; check the memory and disks of both`,
+      ERROR,
+    );
+    return null;
+  }
+
+  /** Keeps the diverged history in a folder of its own, and continues with the leader's tree. */
+  async setAside(tree: ZnodeTree): Promise<void> {
+    const reason = this.#divergence!;
+    const path = await this.#store.setAside(reason, tree);
+    this.#divergence = null;
+    this.isDifferent = false;
+    this.#lineage = [];
+    this.#committedZxid = 0n;
+    this.#logger(
+      `This server's metadata has diverged from the quorum's: ${reason}. It was moved to "${path}", ` +
+        "and the server continues with the leader's; see docs/disaster-recovery.md",
+      ERROR,
+    );
+  }
+
+  /** Stores the lineage of the epoch's leader. The log must be a prefix of that history. */
+  async enter(lineage: Lineage): Promise<void> {
+    const path = `${this.#store.files}/lineage`;
+    await replaceFile(this.#host.disk, path, seal(encodeLineage(lineage)));
+    this.#lineage = lineage;
+  }
+
+  /** This server leads, so its history is the quorum's. */
+  lead(): void {
+    this.#divergence = null;
+    this.isDifferent = false;
+  }
+
+  /** Records what is applied as committed. Call it only while the server serves. */
+  noteCommitted(): void {
+    const { history, files, writing } = this.#store;
+    if (history.lastZxid === this.#committedZxid) return;
+    // A disk that hangs must not block the event loop.
+    if (writing !== null) return;
+    this.#committedZxid = history.lastZxid;
+    const bytes = seal(encodeLong(this.#committedZxid));
+    try {
+      writeFileUnsynced(this.#host.disk, `${files}/committedZxid`, bytes);
+    } catch (error) {
+      // The transaction log reports a failed disk.
+      if (!(error instanceof Error && error.name === "HostError")) throw error;
+    }
+  }
+
+  #read(name: string): Uint8Array | null {
+    const bytes = readWhole(this.#host.disk, `${this.#store.files}/${name}`);
+    if (bytes === null || bytes.length <= 4) return null;
+    const content = bytes.subarray(4);
+    return decodeInt(bytes) === (crc32(content) | 0) ? content : null;
+  }
+}
+
+function seal(content: Uint8Array): Uint8Array {
+  return concatBytes([encodeInt(crc32(content) | 0), content]);
+}
