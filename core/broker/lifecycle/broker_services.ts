@@ -119,7 +119,7 @@ export class BrokerServices {
       allocateProducerIds: async () => {
         const block = await cluster.allocateProducerIds();
         // Before any id is used: a restored coordinator would allocate them again.
-        await options.keeper.save();
+        await options.keeper.saveProducerIds(block.firstId + block.count - 1);
         return block;
       },
     });

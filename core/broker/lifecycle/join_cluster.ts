@@ -161,6 +161,7 @@ export async function joinCluster(
     joined,
     logDirs: recovered,
     isEmbedded: hasEmbeddedCoordinator(config),
+    hasControllers: instance.options.quorum?.kind === "controllers",
     onRecovery: (reason) => instance.restart(reason),
   });
   instance.onClose(() => keeper.close());

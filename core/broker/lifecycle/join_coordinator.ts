@@ -137,7 +137,8 @@ async function compareAndRecover(
   if (hasControllers && verdict === "otherHistory") {
     throw new ConfigError(
       `The controllers hold another cluster with the id ${clusterId} than the one that broker ${brokerId} belongs to; nothing was changed. ` +
-        'If they lost their data, stop all nodes, delete the folder "coordinator" on each controller, and start the brokers that have data first',
+        "Keep this node's data: it may be the only copy. If the controllers lost theirs, stop the nodes that created the new cluster, " +
+        "move their data directories aside, and start them again together with this one",
       { key: "log.dirs" },
     );
   }

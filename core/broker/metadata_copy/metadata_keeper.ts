@@ -17,7 +17,8 @@ import {
   snapshotOf,
 } from "../../replication/controller/metadata_recovery/snapshot.ts";
 import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
-import { type Host, HostError } from "../../platform/host/host.ts";
+import { type Host, HostError, sleep } from "../../platform/host/host.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { LogDirs } from "../../log/directories/log_dirs.ts";
 import type { ClusterImage } from "../../replication/metadata/cluster_image.ts";
 import { savedTopic } from "../../replication/metadata/saved_topic.ts";
@@ -53,6 +54,8 @@ interface MetadataKeeperOptions {
   readonly logDirs: LogDirs;
   readonly joined: Joined;
   readonly isEmbedded: boolean;
+  /** KRaft-style controllers check the cluster id, so empty ones are no mistake in the settings. */
+  readonly hasControllers: boolean;
   /** Called when the broker has to restart for a recovery. */
   readonly onRecovery: (reason: string) => void;
   readonly logger: Logger;
@@ -73,6 +76,10 @@ export class MetadataKeeper {
   #saved = "";
   #markedTopics: ClusterImage["topics"] = new Map();
   #savedMark: HistoryMark | null = null;
+  /** The last producer id that this broker was given; the cache may not show it yet. */
+  #allocatedProducerId = -1;
+  /** The last producer id in a file whose counter the coordinator has confirmed. */
+  #savedProducerId = -1;
   #hasFailed = false;
   #cancelTimer: (() => void) | null = null;
   #stopFollowing = () => {};
@@ -137,6 +144,28 @@ export class MetadataKeeper {
     });
   }
 
+  /**
+   * Resolves when a restored coordinator would no longer allocate ids up to `lastId` again.
+   * Waits for as long as the coordinator takes.
+   *
+   * @throws {KafkaError} COORDINATOR_LOAD_IN_PROGRESS, which producers retry, if no log
+   *   directory takes the copy.
+   */
+  async saveProducerIds(lastId: number): Promise<void> {
+    this.#allocatedProducerId = Math.max(this.#allocatedProducerId, lastId);
+    for (;;) {
+      await this.save();
+      if (this.#savedProducerId >= lastId) return;
+      if (this.#hasFailed || this.#isClosed) {
+        throw new KafkaError(
+          "COORDINATOR_LOAD_IN_PROGRESS",
+          "The broker cannot save a new block of producer ids.",
+        );
+      }
+      await sleep(this.#options.host.clock, DELAY_MS);
+    }
+  }
+
   close(): void {
     this.#isClosed = true;
     this.#cancelTimer?.();
@@ -155,6 +184,7 @@ export class MetadataKeeper {
     ) {
       verdict = "older";
     }
+    if (verdict === "empty" && this.#options.hasControllers) verdict = "older";
     const keeps = "The broker keeps its data and does not use this coordinator";
     switch (verdict) {
       case "current":
@@ -230,18 +260,22 @@ export class MetadataKeeper {
     if (this.#isClosed || this.#mark === null) return;
     await this.#briefly(this.cache.refresh());
     const { topics, controllerEpoch } = cluster.image;
-    const snapshot = encodeSnapshot(
-      snapshotOf(
-        [...topics.values()].map(savedTopic),
-        controllerEpoch,
-        this.cache,
-      ),
+    const known = snapshotOf(
+      [...topics.values()].map(savedTopic),
+      controllerEpoch,
+      this.cache,
     );
+    const lastProducerId = Math.max(
+      known.lastProducerId,
+      this.#allocatedProducerId,
+    );
+    const snapshot = encodeSnapshot({ ...known, lastProducerId });
     if (snapshot !== this.#marked && !this.#isMarking) {
       await this.#briefly(this.#advanceMark(snapshot, topics));
     }
     const { brokerId, clusterId } = cluster;
     const mark = this.#mark;
+    const isMarked = snapshot === this.#marked;
     if (snapshot === this.#saved && mark === this.#savedMark) return;
     const head = { clusterId, brokerId, isEmbedded, mark };
     const results = await Promise.allSettled(
@@ -254,6 +288,9 @@ export class MetadataKeeper {
           )
         ),
     );
+    if (isMarked && results.some(({ status }) => status === "fulfilled")) {
+      this.#savedProducerId = lastProducerId;
+    }
     for (const result of results) {
       if (result.status === "rejected") throw result.reason;
     }
