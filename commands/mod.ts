@@ -30,6 +30,16 @@ export const commands: CommandTable = [
     load: () => import("./broker/add.ts"),
   },
   {
+    name: "kraft status",
+    summary: "Compare the voters' metadata, and show the quorum's leader",
+    load: () => import("./kraft/status.ts"),
+  },
+  {
+    name: "kraft remove-voter",
+    summary: "Remove a controller from the quorum",
+    load: () => import("./kraft/remove_voter.ts"),
+  },
+  {
     name: "kraft export",
     summary: "Prepare a stopped node's data for Apache Kafka",
     load: () => import("./kraft/export.ts"),

@@ -29,6 +29,7 @@ import {
   runScenario,
   type Scenario,
 } from "../core/testing/scenarios/scenario.ts";
+import { votersScenario } from "../core/testing/scenarios/voters.ts";
 import { badDaysScenario } from "../core/testing/scenarios/cluster/bad_days.ts";
 
 export const scenarios: readonly Scenario[] = [
@@ -43,6 +44,7 @@ export const scenarios: readonly Scenario[] = [
   clusterScenario,
   metadataRecoveryScenario,
   badDaysScenario,
+  votersScenario,
   tieredScenario,
   backupScenario,
   shareScenario,

@@ -5,6 +5,8 @@ import {
   namedBrokerConfig,
 } from "../../core/tools/admin/broker_config.ts";
 import { readParticipant } from "../../core/broker/lifecycle/join_coordinator.ts";
+import { KraftNode } from "../../core/broker/kraft/node.ts";
+import { kraftSettings } from "../../core/platform/config/broker/kraft_settings.ts";
 import { outputFlags } from "../../core/tools/cli/args/flags.ts";
 import { command } from "../../core/tools/cli/command.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
@@ -56,10 +58,11 @@ export default command({
     if (ids !== undefined && !/^\d{1,9}(,\d{1,9})*$/.test(ids)) {
       throw new UsageError("--wait-for: expected broker ids, such as 1,2,3");
     }
-    const { config } = namedBrokerConfig(context, args[0], flags);
-    if (!config["zookeeper.connect"]) {
+    const { config, texts } = namedBrokerConfig(context, args[0], flags);
+    const settings = kraftSettings(config);
+    if (settings === null && !config["zookeeper.connect"]) {
       throw new UsageError(
-        "zookeeper.connect is not set; a broker with an embedded coordinator or with KRaft-style controllers recovers its metadata when it starts",
+        "zookeeper.connect is not set; a broker with an embedded coordinator recovers its metadata when it starts",
       );
     }
     const broker = readParticipant(host, config, note);
@@ -69,8 +72,18 @@ export default command({
         "log.dirs holds no data of a broker (no meta.properties with a cluster id); run this on a broker that still has its data",
       );
     }
-    const login = coordinatorLogin(javaLogins(context));
-    const znodes = await brokerZnodes(host, config, note, login);
+    const jaas = javaLogins(context);
+    const znodes = settings === null
+      ? await brokerZnodes(host, config, note, coordinatorLogin(jaas))
+      : await KraftNode.connectAsTool({
+        host,
+        config,
+        texts,
+        settings,
+        jaas,
+        logger: note,
+        signal: context.interrupted,
+      });
     try {
       const { clusterId } = await readCoordinatorState(znodes, broker.brokerId);
       if (clusterId !== null && clusterId !== broker.clusterId) {

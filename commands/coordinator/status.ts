@@ -53,6 +53,14 @@ export default command({
       throw new ExitError(ExitCode.FAILED, "no quorum: no server is serving");
     }
     context.note(summary(status));
+    for (const { address, setAsideCount } of servers) {
+      if (!setAsideCount) continue;
+      context.note(
+        `${
+          serverText(address)
+        } has set aside metadata that diverged; see docs/disaster-recovery.md`,
+      );
+    }
   },
 });
 
@@ -88,6 +96,7 @@ function rowOf(server: ServerStatus, { leader }: EnsembleStatus): Row {
     znodes: server.znodeCount,
     fsyncAvgMs: server.fsyncAvgMs,
     fsyncMaxMs: server.fsyncMaxMs,
+    setAside: server.setAsideCount,
     uptimeMs: server.uptimeMs,
     version: server.version,
     configVersion: members === null ? null : members.version.toString(16),

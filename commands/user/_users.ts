@@ -24,6 +24,7 @@ import { Secret } from "../../core/platform/config/secret.ts";
 import type { ZnodeClient } from "../../core/platform/coordination/znode_client.ts";
 import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 import { withAdmin } from "../../core/tools/admin/connect.ts";
+import { nodeUserOf } from "../../core/tools/admin/voters.ts";
 import { withZnodes } from "../shared/with_znodes.ts";
 import { type ZkTlsFlags, zkTlsFlags } from "../shared/zk_tls.ts";
 
@@ -78,6 +79,32 @@ interface Users {
   list(): Promise<ScramUser[]>;
   setPasswords(passwords: readonly UserPassword[]): Promise<ItemResult[]>;
   delete(users: readonly ScramUser[]): Promise<ItemResult[]>;
+  /** The user with which the nodes of a running KRaft-style cluster authenticate to each other. */
+  nodeUser?(): Promise<string | null>;
+}
+
+/** For the commands that can lock the nodes out. */
+export const forceFlag = {
+  force: {
+    kind: "switch",
+    doc: "Also if the nodes authenticate to each other as this user",
+  },
+} as const satisfies FlagRows;
+
+/** @throws {ExitError} If the nodes need one of these users as it is. */
+export async function protectNodeUser(
+  users: Users,
+  names: readonly string[],
+): Promise<void> {
+  const name = await users.nodeUser?.();
+  if (!name || !names.includes(name)) return;
+  throw new ExitError(
+    ExitCode.REFUSED,
+    `the nodes authenticate to each other as ${
+      JSON.stringify(name)
+    }, so this would cause an outage; ` +
+      `move them to a second user first ("Rotate the nodes' password" in docs/kraft.md), or pass --force`,
+  );
 }
 
 /** Runs `use` with the users that the flags mean. */
@@ -105,6 +132,7 @@ export async function withUsers<T>(
       list: () => admin.listUsers(),
       setPasswords: (passwords) => admin.setPasswords(passwords),
       delete: (users) => admin.deleteUsers(users),
+      nodeUser: () => nodeUserOf(admin),
     }));
 }
 

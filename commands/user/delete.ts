@@ -9,7 +9,7 @@ import {
   reportItems,
   requireConfirmation,
 } from "../../core/tools/admin/connect.ts";
-import { userFlags, withUsers } from "./_users.ts";
+import { forceFlag, protectNodeUser, userFlags, withUsers } from "./_users.ts";
 
 export default command({
   details: "Deletes users' SCRAM credentials, so that they can no longer " +
@@ -23,6 +23,7 @@ export default command({
       kind: "switch",
       doc: "Do not fail if a user does not exist",
     },
+    ...forceFlag,
     ...outputFlags,
     ...userFlags,
   },
@@ -34,6 +35,12 @@ export default command({
         (await users.list()).map((user) => [user.name, user]),
       );
       const found = names.flatMap((name) => known.get(name) ?? []);
+      if (!flags.force) {
+        await protectNodeUser(
+          users,
+          found.map(({ name }) => name),
+        );
+      }
       const question = `Delete ${names.join(", ")}?`;
       if (
         found.length > 0

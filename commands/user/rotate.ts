@@ -4,9 +4,11 @@ import { command } from "../../core/tools/cli/command.ts";
 import { outputFlags } from "../../core/tools/cli/args/flags.ts";
 import {
   credentialsOf,
+  forceFlag,
   newPassword,
   passwordFlags,
   printLogin,
+  protectNodeUser,
   requireDone,
   requireUser,
   userFlags,
@@ -19,7 +21,7 @@ export default command({
     "connections stay until connections.max.reauth.ms requires " +
     "re-authentication.",
   args: [{ name: "USER", doc: "An existing user" }],
-  flags: { ...passwordFlags, ...outputFlags, ...userFlags },
+  flags: { ...passwordFlags, ...forceFlag, ...outputFlags, ...userFlags },
   examples: [
     "kq user rotate alice",
     "kq user rotate alice --password-file - < secret.txt",
@@ -31,6 +33,7 @@ export default command({
     );
     await withUsers(context, flags, async (users) => {
       const former = requireUser(await users.list(), name);
+      if (!flags.force) await protectNodeUser(users, [name]);
       const credentials = credentialsOf(flags, former.credentials);
       requireDone(await users.setPasswords([{ name, password, credentials }]));
       await printLogin(context, flags.output, {

@@ -356,6 +356,7 @@ export const newerRequests: readonly AccessRequest[] = [
       partitions: [{ partitionIndex: 0 }],
     }],
   }),
+  request("DescribeVoters", 0, { compare: false }),
   request("UpdateFeatures", 2, { featureUpdates: [] }),
   request("AddRaftVoter", 0, {
     clusterId: null,

@@ -27,7 +27,7 @@ import {
   sleep,
 } from "../../platform/host/host.ts";
 import type { NodeAdoption } from "../kraft/node_context.ts";
-import { METADATA_COPY } from "../../log/directories/kraft_directory.ts";
+import { hasBrokerData } from "../kraft/storage.ts";
 import { createOperation } from "../../replication/metadata/saved_topic.ts";
 import { KQ_ROOT } from "../../replication/metadata/tombstones.ts";
 import {
@@ -85,7 +85,7 @@ export function prepareAdoption(options: AdoptionOptions): Adoption {
     logChanges(options, data);
   }
   const hasServed = marker?.state === "adopted" ||
-    node.directories.some((path) => disk.stat(`${path}/${METADATA_COPY}`));
+    hasBrokerData(disk, node.config);
   return new Adoption(options, data, hasServed && data === null);
 }
 
@@ -156,7 +156,10 @@ class Adoption implements NodeAdoption {
   }
 
   /** @throws {ConfigError} If this node's data cannot be part of the ensemble's cluster. */
-  async join(znodes: ZnodeClient): Promise<void> {
+  async join(
+    znodes: ZnodeClient,
+    voterCount = this.#options.node.voterCount,
+  ): Promise<void> {
     if (await znodes.exists(EXPORT) !== null) {
       throw new ConfigError(
         `This cluster is being exported to Apache Kafka; ${FINISH_EXPORT}`,
@@ -164,19 +167,19 @@ class Adoption implements NodeAdoption {
     }
     // If the ensemble has lost such a node's cluster, a metadata recovery is due.
     if (this.#hasServed) return;
-    await this.#awaitOutcome(znodes);
+    await this.#awaitOutcome(znodes, voterCount);
     if (this.#data !== null) await this.#accept(znodes, this.#data);
     this.#data = null;
     this.#hasServed = true;
   }
 
-  async #awaitOutcome(znodes: ZnodeClient): Promise<void> {
+  async #awaitOutcome(znodes: ZnodeClient, voterCount: number): Promise<void> {
     const { host: { clock }, node, logger } = this.#options;
     const startMs = clock.monotonicMs();
     let hasReported = !node.settings.isController;
     let logged = "";
     while ((await missingOf(znodes, [ORIGIN, CLUSTER_ID])).size === 2) {
-      if (!hasReported) await this.#report(znodes);
+      if (!hasReported) await this.#report(znodes, voterCount);
       hasReported = true;
       const reason = await this.#step(znodes);
       if (reason === null) continue;
@@ -188,8 +191,8 @@ class Adoption implements NodeAdoption {
     }
   }
 
-  get #ownReport(): VoterReport {
-    const { settings: { nodeId }, voterCount } = this.#options.node;
+  #ownReport(voterCount: number): VoterReport {
+    const { nodeId } = this.#options.node.settings;
     const log = this.#data?.log;
     return {
       nodeId,
@@ -200,9 +203,9 @@ class Adoption implements NodeAdoption {
     };
   }
 
-  async #report(znodes: ZnodeClient): Promise<void> {
+  async #report(znodes: ZnodeClient, voterCount: number): Promise<void> {
     const path = `${ADOPTION}/${this.#options.node.settings.nodeId}`;
-    const data = encodeJson({ version: 1, ...this.#ownReport });
+    const data = encodeJson({ version: 1, ...this.#ownReport(voterCount) });
     await Promise.all([
       createIfMissing(znodes, KQ_ROOT),
       createIfMissing(znodes, ADOPTION),

@@ -307,15 +307,20 @@ Deno.test("empty voters do not outvote the one with data", async () => {
     await write(nodes[0], ordersCluster([1, 2, 3]));
     const first = nodes.slice(0, 2).map((node) => node.start().catch(String));
     await sleep(nodes[0].sim.host.clock, 10_000);
-    match(nodes[1].lines.join("\n"), /1 of 3 voters reported a metadata log/);
+    match(nodes[1].lines.join("\n"), /all of the controllers 1, 2, 3 must run/);
     await rejects(nodes[2].start(), /a minority may lack committed changes/);
     for (const error of await Promise.all(first)) {
       match(String(error), /a minority/);
     }
   });
   await withNodes(THREE, async ([late, ...empty]) => {
-    for (const node of empty) node.settings["cluster.id"] = KAFKA_CLUSTER_ID;
-    await all(empty, (node) => node.start());
+    for (const node of [late, ...empty]) {
+      node.settings["cluster.id"] = KAFKA_CLUSTER_ID;
+    }
+    // A new cluster needs all voters, so Kafka's volume is mounted after the first start.
+    await all([late, ...empty], (node) => node.start());
+    await late.stop();
+    late.sim.host.disk.removeTree("/data");
     await write(late, ordersCluster([1, 2, 3]));
     const before = filesOf(late);
     await rejects(late.start(), /started a cluster without it/);

@@ -20,7 +20,7 @@ export interface VoterReport {
 
 type SourceChoice =
   | { readonly kind: "adopt"; readonly source: VoterReport }
-  /** No voter of a majority has a metadata log. */
+  /** No voter has a metadata log. */
   | { readonly kind: "new" }
   | { readonly kind: "wait"; readonly reason: string }
   | { readonly kind: "reject"; readonly reason: string };
@@ -35,7 +35,10 @@ export function chooseSource(reports: readonly VoterReport[]): SourceChoice {
   const { voterCount, voterIds, clusterId } = best;
   const majority = Math.floor(voterCount / 2) + 1;
   if (best.position.endOffset === 0) {
-    if (reports.length >= majority) return { kind: "new" };
+    // Any missing voter may have the only metadata log.
+    if (reports.some((each) => reports.length >= each.voterCount)) {
+      return { kind: "new" };
+    }
     const reason = `${reports.length} of ${voterCount} voters have started`;
     return { kind: "wait", reason };
   }

@@ -17,7 +17,7 @@ import { LOCK_FILE } from "../../log/directories/checkpoint_kinds.ts";
 export interface LocalNode {
   readonly config: BrokerConfig;
   readonly settings: KraftSettings;
-  /** By the configuration; a dynamic quorum has its voters in the metadata log. */
+  /** By the configuration. A dynamic quorum may have other voters than bootstrap servers. */
   readonly voterCount: number;
   /** Holds `__cluster_metadata-0`. */
   readonly metadataDirectory: string;

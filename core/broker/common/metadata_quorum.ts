@@ -12,6 +12,8 @@ import type {
   InferInput,
   MessageSchema,
 } from "../../platform/wire/kafka/schema.ts";
+import type { DescribeVotersResponse } from "../../platform/wire/kafka/messages/describe_voters.ts";
+import type { ServerView } from "../../ensemble/server/server_view.ts";
 import type { Failure } from "./error_response.ts";
 
 /** The controllers of a KRaft-style node. */
@@ -29,6 +31,12 @@ export interface ControllerQuorum {
     version: number,
     request: InferInput<Q>,
   ): Promise<InferInput<R>>;
+  /** Asks every controller for its state; needs no leader. */
+  describeVoters(
+    compares: boolean,
+  ): Promise<Pick<DescribeVotersResponse, "voters" | "nodeUser">>;
+  /** The ensemble member in this process; `null` without the controller role. */
+  localController(): ServerView | null;
 }
 
 /** The embedded coordinator: a quorum whose only voter is the broker. */

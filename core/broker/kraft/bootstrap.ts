@@ -21,6 +21,11 @@ import {
   parseConfig,
   parseObject,
 } from "../../replication/metadata/znode_layout.ts";
+import {
+  COUNTERS,
+  find,
+  RECOVERY,
+} from "../../replication/controller/metadata_recovery/history.ts";
 import { isZkError } from "../../platform/wire/zookeeper/errors.ts";
 
 const QUORUM = `${KQ_ROOT}/quorum`;
@@ -29,11 +34,16 @@ const USERS = "/config/users";
 /** SCRAM credentials in their stored form, by user and mechanism. */
 export type ScramUsers = ReadonlyMap<string, ConfigOverrides>;
 
-/** Does nothing if the quorum is initialized, or already holds a cluster. */
+/**
+ * Does nothing if the quorum is initialized, or already holds a cluster.
+ *
+ * @param awaitsRecovery Whether a broker has the data of a cluster that the quorum has lost.
+ */
 export async function bootstrapQuorum(
   znodes: ZnodeClient,
   clusterId: string | null,
   users: ScramUsers,
+  awaitsRecovery: boolean,
 ): Promise<void> {
   const parents = [KQ_ROOT, "/config", USERS];
   for (;;) {
@@ -44,7 +54,11 @@ export async function bootstrapQuorum(
         .map((path) => createOperation(path)),
       createOperation(
         QUORUM,
-        encodeJson({ version: 1, cluster_id: clusterId }),
+        encodeJson({
+          version: 1,
+          cluster_id: clusterId,
+          ...awaitsRecovery && { awaits_recovery: true },
+        }),
       ),
       ...[...users].map(([name, credentials]) =>
         createOperation(userPath(name), encodeConfig(credentials))
@@ -61,6 +75,27 @@ export async function bootstrapQuorum(
 
 export function isBootstrapped(tree: ZnodeTree): boolean {
   return tree.get(QUORUM) !== null || tree.get(CLUSTER_ID) !== null;
+}
+
+/** Whether a broker without data has to wait, because it would create a second cluster. */
+export async function isRecoveryDue(znodes: ZnodeClient): Promise<boolean> {
+  const [quorum, id] = await Promise.all([
+    find(znodes, QUORUM),
+    znodes.exists(CLUSTER_ID),
+  ]);
+  return id === null && quorum !== null &&
+    parseObject(QUORUM, quorum.data).awaits_recovery === true;
+}
+
+/**
+ * When the tree's cluster was created, as `History.origin`. It is 0 until a broker has
+ * joined: before that, the creation may be uncommitted, or part of a recovery.
+ */
+export function originIn(tree: ZnodeTree): number {
+  if (tree.get(COUNTERS) === null || tree.get(RECOVERY) !== null) return 0;
+  const root = tree.get(KQ_ROOT)!.data;
+  const origin = root?.length ? parseObject(KQ_ROOT, root).origin : undefined;
+  return Number(origin ?? tree.get(CLUSTER_ID)?.ctimeMs ?? 0);
 }
 
 /** `null` until the first broker registers, if no controller was given an id. */

@@ -28,7 +28,12 @@ type KeyedSchema = MessageSchema & { readonly key: number };
 export interface ControllerState {
   readonly context: NodeContext;
   readonly net: QuorumNet;
-  readonly listeners: { self(listenerName: string): Promise<Voter> };
+  readonly listeners: {
+    self(listenerName: string): Promise<Voter>;
+    hasAdvertisedHost(): boolean;
+  };
+  readonly isNew: boolean;
+  readonly hasBrokerData: boolean;
   readonly candidateIds: number[] | null;
   readonly access: Access | null;
   readonly isReady: boolean;
@@ -36,6 +41,7 @@ export interface ControllerState {
   readonly voters: Voter[] | null;
   readonly znodes: ZnodeClient;
   readonly localSession: ZooKeeperOptions;
+  fail(error: unknown): void;
 }
 
 /** A connection to a controller listener. */

@@ -19,7 +19,7 @@ import {
   describeClusterFailure,
   EndpointType,
 } from "../handlers/describe_cluster.ts";
-import { leaderIdOf } from "../../ensemble/server/server_view.ts";
+import { leaderIdOf, leaderRoleOf } from "../../ensemble/server/server_view.ts";
 import type { Connection } from "../../platform/host/host.ts";
 import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
@@ -53,6 +53,9 @@ import {
   controllerApi,
   type ControllerState,
 } from "./controller_api.ts";
+import { isOtherOrigin, twoClustersText } from "./controller_report.ts";
+import { describeController } from "./describe_controller.ts";
+import { rejectSecondCluster } from "./quorum_watch.ts";
 import { quorumApis } from "./quorum_apis.ts";
 import { ANY_NODE } from "./quorum_net.ts";
 
@@ -120,8 +123,9 @@ const openQuorumChannel = controllerApi(
   {
     requires: "ClusterAction",
     handle: (request, { controller, client }) => {
-      const { net, context: { host: { clock }, settings } } = controller;
+      const { net, view, context: { host: { clock } } } = controller;
       checkChannelRequest(request, controller);
+      if (request.sendDigest && view !== null) leaderRoleOf(view)?.sendDigest();
       if (request.channel !== Channel.none) {
         const expiresMs = client!.login?.expiresMs ?? null;
         client!.connection.handOver((io) => {
@@ -132,22 +136,17 @@ const openQuorumChannel = controllerApi(
           net.accept(request.channel, onClose(io, cancel));
         });
       }
-      return {
-        errorCode: ErrorCode.NONE,
-        clusterId: net.clusterId,
-        nodeId: settings.nodeId,
-        voters: controller.voters,
-        candidateIds: controller.candidateIds,
-      };
+      return describeController(controller, request.channel === Channel.none);
     },
     failure: (failure) => failure,
   },
 );
 
 function checkChannelRequest(
-  { clusterId, nodeId, channel }: OpenQuorumChannelRequest,
-  { net, isReady, context: { settings } }: ControllerState,
+  { clusterId, nodeId, channel, sender, originMs }: OpenQuorumChannelRequest,
+  controller: ControllerState,
 ): void {
+  const { net, isReady, context: { settings } } = controller;
   const name = `controller ${settings.nodeId}`;
   if (
     clusterId !== null && net.clusterId !== null && clusterId !== net.clusterId
@@ -163,7 +162,25 @@ function checkChannelRequest(
       `this is ${name}, not ${nodeId}; correct controller.quorum.voters`,
     );
   }
+  const isOtherCluster = isOtherOrigin(net.originMs(), originMs);
+  if (!isOtherCluster) net.learnAddress(sender);
   if (channel === Channel.none) return;
+  if (isOtherCluster) {
+    try {
+      if (channel === Channel.election) {
+        rejectSecondCluster(controller, { nodeId: sender.id, originMs });
+      }
+    } catch (error) {
+      controller.fail(error);
+    }
+    throw new KafkaError(
+      "INCONSISTENT_CLUSTER_ID",
+      twoClustersText(
+        { name, originMs: net.originMs() },
+        { name: `controller ${sender.id}`, originMs },
+      ),
+    );
+  }
   if (channel === Channel.session ? !isReady : !net.accepts(channel)) {
     throw new KafkaError(
       "COORDINATOR_LOAD_IN_PROGRESS",

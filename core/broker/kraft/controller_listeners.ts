@@ -105,9 +105,7 @@ export class ControllerListeners {
     name = this.#controller.context.settings.listenerName,
   ): Promise<Voter> {
     const { host: { net }, settings, logger } = this.#controller.context;
-    const { host, port } = this.bound.find(({ listener }) =>
-      listener === name
-    )!;
+    const { host, port } = this.#endpoint(name);
     return {
       id: settings.nodeId,
       host: WILDCARD_HOSTS.includes(host)
@@ -115,6 +113,16 @@ export class ControllerListeners {
         : host,
       port,
     };
+  }
+
+  /** Whether the settings name this controller's host; otherwise `self` asks the machine. */
+  hasAdvertisedHost(): boolean {
+    const { listenerName } = this.#controller.context.settings;
+    return !WILDCARD_HOSTS.includes(this.#endpoint(listenerName).host);
+  }
+
+  #endpoint(name: string): BoundListener {
+    return this.bound.find(({ listener }) => listener === name)!;
   }
 
   async close(): Promise<void> {

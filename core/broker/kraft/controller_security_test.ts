@@ -192,3 +192,31 @@ Deno.test("a secured controller listener without keys or a mechanism stops the s
     );
     deepEqual(world.machine(1).host.disk.list("/data"), []);
   }));
+
+function scram(user: string): Settings {
+  return sasl("SCRAM-SHA-256", `username="${user}" password="${user}-secret"`);
+}
+
+Deno.test("controllers with SCRAM admit each other after they lost their disks", () =>
+  withKraftWorld({ 1: BOTH, 2: BOTH, 3: BOTH }, async (world) => {
+    world.settingsOf = () => scram("node");
+    await world.start();
+    const { clusterId } = world.broker(3);
+    for (const id of [1, 2]) {
+      world.kill(id);
+      world.wipe(id);
+    }
+    await world.start([1, 2]);
+    equal(world.broker(1).clusterId, clusterId);
+  }));
+
+Deno.test("a controller with a leader does not admit its own user once that is deleted", () =>
+  withKraftWorld({ 1: BOTH, 2: "broker" }, async (world) => {
+    world.settingsOf = () => scram("node");
+    await world.start([1]);
+    await world.broker(1).cluster.changeClientEntity(
+      { user: "node" },
+      () => new Map(),
+    );
+    await rejects(world.start([2]), /reject this node: Cannot authenticate/);
+  }));

@@ -24,7 +24,12 @@ import {
   startCoordinator,
 } from "../../ensemble/coordinator_server.ts";
 import type { QuorumConfig } from "../../ensemble/quorum/quorum_config.ts";
-import { roleOf, type ServerView } from "../../ensemble/server/server_view.ts";
+import { repeatEvery } from "../../ensemble/quorum/role.ts";
+import {
+  leaderRoleOf,
+  roleOf,
+  type ServerView,
+} from "../../ensemble/server/server_view.ts";
 import { sleep } from "../../platform/host/host.ts";
 import { readMetaProperties } from "../../log/directories/meta_properties.ts";
 import type { ConfigOverrides } from "../../replication/metadata/cluster_image.ts";
@@ -36,6 +41,8 @@ import {
   bootstrapQuorum,
   clusterIdIn,
   isBootstrapped,
+  originIn,
+  type ScramUsers,
   userConfigIn,
 } from "./bootstrap.ts";
 import { Channel, ensembleOf, memberOf, votersOf } from "./channels.ts";
@@ -44,8 +51,17 @@ import { ControllerListeners } from "./controller_listeners.ts";
 import { ensembleConfig } from "./ensemble_config.ts";
 import type { FormattedStorage } from "./format.ts";
 import type { NodeContext } from "./node_context.ts";
+import { type ControllerReport, holdsQuorum } from "./controller_report.ts";
+import { type NodeUser, nodeUser } from "./node_user.ts";
+import {
+  learnFrom,
+  reportedVoters,
+  surveyControllers,
+  waitReason,
+} from "./quorum_watch.ts";
 import type { QuorumNet } from "./quorum_net.ts";
 import {
+  hasBrokerData,
   hasEpoch,
   hasQuorumData,
   metadataDirectory,
@@ -58,6 +74,10 @@ import { discoverVoters } from "./voter_discovery.ts";
 import { WaitLog } from "./wait_log.ts";
 
 const POLL_MS = 25;
+/** How often a controller without a leader asks the others about their state. */
+const SURVEY_INTERVAL_MS = 1000;
+/** The same for a leader that some bootstrap server does not follow. */
+const LEADER_SURVEY_INTERVAL_MS = 10_000;
 const SESSION_TIMEOUT_MS = 30_000;
 
 export class KraftController implements ControllerState {
@@ -72,12 +92,18 @@ export class KraftController implements ControllerState {
   access: Access | null = null;
   /** Whether it has completed its start. The quorum may have lost its leader since. */
   isReady = false;
+  /** Whether the ensemble's directory was unused at the start. */
+  readonly isNew: boolean;
+  /** Whether the node's broker had a copy of the metadata at the start. */
+  readonly hasBrokerData: boolean;
+  /** Ends the controller: `failed` resolves with the first error. */
+  fail: (error: unknown) => void = () => {};
   readonly #formatted: FormattedStorage | null;
   readonly #directory: string;
-  /** Whether the ensemble's directory was unused at the start. */
-  readonly #isNew: boolean;
-  #fail: (error: unknown) => void = () => {};
+  readonly #nodeUser: NodeUser | null;
   #failure: Error | null = null;
+  #isClosed = false;
+  #stopWatching = () => {};
   #initialVoters: QuorumConfig | null = null;
   #ensemble: RunningCoordinator | null = null;
   #znodes: ZnodeClient | null = null;
@@ -92,9 +118,13 @@ export class KraftController implements ControllerState {
     this.net = net;
     this.#formatted = formatted;
     this.#directory = quorumDirectory(context.host.disk, context.config);
-    this.#isNew = !hasQuorumData(context.host.disk, this.#directory);
+    this.isNew = !hasQuorumData(context.host.disk, this.#directory);
+    this.hasBrokerData = hasBrokerData(context.host.disk, context.config);
+    this.#nodeUser = nodeUser(context);
+    net.originMs = () =>
+      this.view === null ? 0 : originIn(this.view.store.tree);
     this.failed = new Promise((resolve) =>
-      this.#fail = (error) =>
+      this.fail = (error) =>
         resolve(
           this.#failure ??= error instanceof Error
             ? error
@@ -106,7 +136,7 @@ export class KraftController implements ControllerState {
     });
     this.listeners = new ControllerListeners(this, {
       findAccount: (user, mechanism) => credentials.find(user, mechanism),
-      onFatal: this.#fail,
+      onFatal: this.fail,
     });
   }
 
@@ -146,34 +176,63 @@ export class KraftController implements ControllerState {
     const { host, config, settings, logger, adoption } = this.context;
     await this.listeners.bind();
     await adoption?.begin();
-    const members = this.#initialVoters = await this.#findVoters();
     const isDynamic = settings.staticVoters === null;
+    if (isDynamic) this.net.self = await this.listeners.self();
+    else {this.net.self = settings.staticVoters!.find(({ id }) =>
+        id === settings.nodeId
+      )!;}
+    const members = this.#initialVoters = await this.#findVoters();
+    const isForced = host.disk.stat(`${this.#directory}/initialize`) !== null;
+    // Kafka's metadata log is a history, of which a majority has everything.
+    const foundsWithAllVoters = !isForced && !adoption?.log;
     this.#ensemble = await startCoordinator({
       host: { ...host, net: this.net },
       config: ensembleConfig(config, { directory: this.#directory, isDynamic }),
       membership: {
         selfId: settings.nodeId,
         members,
-        joiner: isDynamic ? memberOf(await this.listeners.self()) : undefined,
+        joiner: isDynamic ? memberOf(this.net.self) : undefined,
       },
       release: BUILD_VERSION,
+      foundsWithAllVoters,
       program,
       logger,
     });
-    this.#ensemble.failed.then(this.#fail);
+    this.#ensemble.failed.then(this.fail);
+    // The only voter needs no other controller, but may have been replaced by them.
+    if (members.voterCount === 1 && !isSingleNode(config)) {
+      learnFrom(this, await surveyControllers(this));
+    }
     const znodes = this.#znodes = await this.#openSession();
-    if (adoption) await this.#unlessStopped(adoption.join(znodes));
-    const users = this.#formatted?.users ?? new Map();
-    await this.#unlessStopped(
-      bootstrapQuorum(znodes, this.net.clusterId, users),
-    );
+    if (adoption) {
+      const voterCount = isForced ? 1 : this.voters!.length;
+      await this.#unlessStopped(adoption.join(znodes, voterCount));
+    }
+    await this.#unlessStopped(this.#bootstrap(foundsWithAllVoters));
     await this.#unlessStopped(this.#followClusterId());
     this.access = await this.#unlessStopped(this.#loadAcls());
     this.isReady = true;
+    if (isDynamic && !isSingleNode(config)) this.#watchOtherQuorums();
+  }
+
+  /** Voters that returned from old snapshots may be a majority that has been replaced since. */
+  #watchOtherQuorums(): void {
+    const { host: { clock }, settings: { servers } } = this.context;
+    this.#stopWatching = repeatEvery(clock, LEADER_SURVEY_INTERVAL_MS, () => {
+      const role = leaderRoleOf(this.view!);
+      if (role === null || [...role.links()].length + 1 >= servers.length) {
+        return;
+      }
+      surveyControllers(this).then((reports) => {
+        if (!this.#isClosed) learnFrom(this, reports);
+      }).catch(this.fail);
+    });
   }
 
   async close(): Promise<void> {
     this.isReady = false;
+    this.#isClosed = true;
+    this.#stopWatching();
     this.access?.store.close();
     await this.#znodes?.close();
     await this.listeners.close();
@@ -184,24 +243,64 @@ export class KraftController implements ControllerState {
   async #findVoters(): Promise<QuorumConfig> {
     const { host: { disk }, settings: { staticVoters } } = this.context;
     const stored = readVoters(disk, this.#directory);
-    if (stored !== null && staticVoters === null) return stored;
-    const voters = staticVoters ?? this.#formatted?.voters ??
-      await this.#discoverVoters();
-    const members = ensembleOf(voters);
     // Before the first election nothing can be lost, so a typing error may be corrected.
-    if (stored !== null && hasEpoch(disk, this.#directory)) {
-      checkSameVoters(stored, members, this.#directory);
-    }
+    const hasRun = stored !== null && hasEpoch(disk, this.#directory);
+    if (hasRun && staticVoters === null) return stored;
+    const members = staticVoters === null
+      ? await this.#firstVoters(stored)
+      : ensembleOf(staticVoters);
+    if (hasRun) checkSameVoters(stored, members, this.#directory);
     if (!stored?.hasSameMembers(members)) {
-      await writeInitialVoters(disk, this.#directory, voters);
+      await writeInitialVoters(disk, this.#directory, members);
     }
     return members;
+  }
+
+  /** A quorum that exists counts more than what the storage was formatted with. */
+  async #firstVoters(stored: QuorumConfig | null): Promise<QuorumConfig> {
+    const formatted = this.#formatted?.voters;
+    const own = stored ?? (formatted && ensembleOf(formatted));
+    if (!own) return ensembleOf(await this.#discoverVoters());
+    if (isSingleNode(this.context.config) || this.context.adoption?.log) {
+      return own;
+    }
+    const existing = (await surveyControllers(this)).find(holdsQuorum);
+    return existing === undefined ? own : reportedVoters(existing);
+  }
+
+  /** Initializes a new quorum, once it is known whether a voter's broker has a cluster's data. */
+  async #bootstrap(needsAllVoters: boolean): Promise<void> {
+    const { host: { clock }, settings: { nodeId } } = this.context;
+    const log = new WaitLog(this.context, "Waiting to initialize the quorum");
+    while (!isBootstrapped(this.view!.store.tree) && !this.#isClosed) {
+      const isAlone = this.voters!.every(({ id }) => id === nodeId);
+      const reports = isAlone && isSingleNode(this.context.config)
+        ? []
+        : await surveyControllers(this);
+      const missing = this.voters!.find(({ id }) =>
+        id !== nodeId && !reports.some((report) => report.nodeId === id)
+      );
+      if (missing === undefined || !needsAllVoters) {
+        const awaitsRecovery = this.hasBrokerData ||
+          reports.some(({ status }) => status.hasBrokerData);
+        return await bootstrapQuorum(
+          this.znodes,
+          this.net.clusterId,
+          this.#initialUsers(),
+          awaitsRecovery,
+        );
+      }
+      log.stillWaiting(() =>
+        `controller ${missing.id} must run, because it may hold a cluster's data`
+      );
+      await sleep(clock, SURVEY_INTERVAL_MS);
+    }
   }
 
   async #discoverVoters(): Promise<readonly Voter[]> {
     const { config, settings: { nodeId, servers } } = this.context;
     // The data of an embedded coordinator, whose node never connected to this address.
-    if (!this.#isNew && isSingleNode(config)) {
+    if (!this.isNew && isSingleNode(config)) {
       return [{ ...servers[0], id: nodeId }];
     }
     return await discoverVoters(this.context, {
@@ -214,15 +313,20 @@ export class KraftController implements ControllerState {
   async #openSession(): Promise<ZnodeClient> {
     const { host, signal } = this.context;
     const log = new WaitLog(this.context, "Waiting for the quorum's leader");
-    const ids = this.voters!.map(({ id }) => id).join(", ");
+    let reports: readonly ControllerReport[] = [];
+    let surveyMs = host.clock.monotonicMs() + SURVEY_INTERVAL_MS;
+    const survey = async () => {
+      surveyMs = Infinity;
+      reports = await surveyControllers(this);
+      if (!this.#isClosed) learnFrom(this, reports);
+      surveyMs = host.clock.monotonicMs() + SURVEY_INTERVAL_MS;
+    };
     for (;;) {
       while (roleOf(this.view!) === null) {
         signal.throwIfAborted();
         if (this.#failure !== null) throw this.#failure;
-        log.stillWaiting(() =>
-          `a majority of the controllers ${ids} must run and reach each other` +
-          (this.net.problems.size > 0 ? ` (${this.net.problemText()})` : "")
-        );
+        if (host.clock.monotonicMs() >= surveyMs) survey().catch(this.fail);
+        log.stillWaiting(() => waitReason(this, reports));
         await sleep(host.clock, POLL_MS);
       }
       const session = await lastingZnodes({
@@ -253,7 +357,7 @@ export class KraftController implements ControllerState {
     const { host, config, settings } = this.context;
     const again = () =>
       this.#followClusterId().catch((error) => {
-        if (!isZkError(error, "SESSION_EXPIRED")) this.#fail(error);
+        if (!isZkError(error, "SESSION_EXPIRED")) this.fail(error);
       });
     await this.znodes.exists(CLUSTER_ID, again);
     const clusterId = clusterIdIn(this.view!.store.tree);
@@ -283,7 +387,7 @@ export class KraftController implements ControllerState {
         logger,
         onFailure: (error) => {
           logger(`Cannot follow the ACLs: ${stackOf(error)}`, WARN);
-          this.#fail(error);
+          this.fail(error);
         },
       }),
       settings: {
@@ -297,12 +401,26 @@ export class KraftController implements ControllerState {
   #userConfig(name: string): ConfigOverrides {
     const tree = this.view?.store.tree;
     if (tree !== undefined && isBootstrapped(tree)) {
-      return userConfigIn(tree, name);
+      const stored = userConfigIn(tree, name);
+      // Without a leader, the local copy may be older than the nodes' user.
+      const mayBeStale = roleOf(this.view!) === null &&
+        name === this.#nodeUser?.name;
+      return stored.size === 0 && mayBeStale
+        ? this.#nodeUser!.config()
+        : stored;
     }
-    if (tree === undefined && !this.#isNew) {
+    if (tree === undefined && !this.isNew) {
       throw new Error("the controller is still loading its metadata");
     }
-    return this.#formatted?.users.get(name) ?? new Map();
+    return this.#initialUsers().get(name) ?? new Map();
+  }
+
+  /** A controller with a new disk has only its own login to recognize the others by. */
+  #initialUsers(): ScramUsers {
+    const formatted = this.#formatted?.users ?? new Map();
+    const own = this.#nodeUser;
+    if (own === null || formatted.has(own.name)) return formatted;
+    return new Map([...formatted, [own.name, own.config()]]);
   }
 }
 
@@ -323,7 +441,7 @@ function checkSameVoters(
   const key = "controller.quorum.voters";
   throw new ConfigError(
     `${key}: expected the voters of the quorum in "${directory}" (${before}), got ${now}; ` +
-      "to change the voters, use controller.quorum.bootstrap.servers and " +
+      "to change the voters, use controller.quorum.bootstrap.servers on every node, and " +
       "kafka-metadata-quorum add-controller or remove-controller",
     { key },
   );

@@ -26,10 +26,18 @@ import { readFormattedStorage, rejectKafkaMetadata } from "./format.ts";
 import type { NodeContext } from "./node_context.ts";
 import { QuorumClient } from "./quorum_client.ts";
 import { QuorumNet } from "./quorum_net.ts";
-import { storedClusterId } from "./storage.ts";
+import { isRecoveryDue } from "./bootstrap.ts";
+import { updateVoterAddress } from "./voter_address.ts";
+import { WaitLog } from "./wait_log.ts";
+import { sleep } from "../../platform/host/host.ts";
+import { hasBrokerData, storedClusterId } from "./storage.ts";
 
 const ADD_RAFT_VOTER = exchange(addRaftVoterRequest, addRaftVoterResponse);
 const JOIN_TIMEOUT_MS = 10_000;
+const POLL_MS = 100;
+const TOOL_TIMEOUT_MS = 30_000;
+/** The node id of a tool: no controller has it. */
+const NO_NODE = 2 ** 31;
 
 export class KraftNode {
   readonly quorum: QuorumClient;
@@ -86,6 +94,33 @@ export class KraftNode {
     return new KraftNode(context, net);
   }
 
+  /**
+   * Opens a session with the controllers of a node's settings, for a tool. It starts no
+   * controller, so the node itself may be running.
+   */
+  static async connectAsTool(given: NodeContext): Promise<ZnodeClient> {
+    const settings = {
+      ...given.settings,
+      nodeId: NO_NODE,
+      isController: false,
+    };
+    const context = { ...given, settings };
+    const clusterId = storedClusterId(
+      given.host.disk,
+      given.config,
+      given.settings.nodeId,
+    );
+    const net = new QuorumNet(
+      context,
+      await controllerSecurity(context),
+      clusterId,
+    );
+    return await new QuorumClient(context, net, () => null).connect(
+      given.logger,
+      TOOL_TIMEOUT_MS,
+    );
+  }
+
   /** Resolves when the controller cannot go on; never on a node without one. */
   get failed(): Promise<Error> {
     return this.controller?.failed ?? new Promise(() => {});
@@ -102,6 +137,7 @@ export class KraftNode {
     const znodes = await this.quorum.connect(logger);
     try {
       await this.#context.adoption?.join(znodes);
+      await this.#awaitRecovery(znodes);
     } catch (error) {
       await znodes.close();
       throw error;
@@ -113,12 +149,31 @@ export class KraftNode {
     await this.controller?.close();
   }
 
+  /** A broker without data lets one with data go first into a quorum that has lost the cluster. */
+  async #awaitRecovery(znodes: ZnodeClient): Promise<void> {
+    const { host, config, signal } = this.#context;
+    if (hasBrokerData(host.disk, config)) return;
+    const log = new WaitLog(this.#context, "Waiting for a metadata recovery");
+    while (await isRecoveryDue(znodes)) {
+      signal.throwIfAborted();
+      log.stillWaiting(() =>
+        "the controllers have lost the cluster's metadata; start a broker that has its data"
+      );
+      await sleep(host.clock, POLL_MS);
+    }
+  }
+
   async #start(program?: Program): Promise<void> {
     const { controller } = this;
     if (controller === null) return;
     await controller.start(program);
-    const { config, settings: { nodeId }, logger } = this.#context;
-    if (controller.voters!.some(({ id }) => id === nodeId)) return;
+    const { config, settings: { nodeId, staticVoters }, logger } =
+      this.#context;
+    if (staticVoters !== null) return;
+    if (controller.voters!.some(({ id }) => id === nodeId)) {
+      updateVoterAddress(controller, this.quorum).catch(controller.fail);
+      return;
+    }
     const problem = config["controller.quorum.auto.join.enable"]
       ? await this.#joinVoters(controller)
       : "add it with kafka-metadata-quorum add-controller";

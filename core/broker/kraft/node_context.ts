@@ -29,6 +29,6 @@ export interface NodeAdoption {
   readonly log: MetadataLog | null;
   /** Runs on a controller before it writes its first file. */
   begin(): Promise<void>;
-  /** Resolves when the quorum has the adopted metadata, or is known to be new. */
-  join(znodes: ZnodeClient): Promise<void>;
+  /** Resolves when the quorum has the adopted metadata, or is known to be new. That takes the reports of `voterCount` voters. */
+  join(znodes: ZnodeClient, voterCount?: number): Promise<void>;
 }

@@ -88,14 +88,16 @@ Deno.test("dedicated controllers and brokers take any node ids", () =>
     equal(world.broker(1001).cluster.brokerEpoch, brokerEpoch);
   }));
 
-Deno.test("a minority waits, logs why, and can be stopped", () =>
+Deno.test("a new quorum waits for all voters, logs why, and can be stopped; later a majority is enough", () =>
   withKraftWorld(THREE, async (world) => {
     const started = rejects(world.start([1]), /stopped/);
     await sleep(world.host.clock, 120_000);
-    match(world.lines.join("\n"), /a majority of the controllers 1, 2, 3/);
+    match(world.lines.join("\n"), /all of the controllers 1, 2, 3 must run/);
     ok(world.lines.length < 10);
     await world.stop(1);
     await started;
+    await world.start();
+    for (const id of world.ids) await world.stop(id);
     await world.start([1, 2]);
     await world.untilSettled();
   }));

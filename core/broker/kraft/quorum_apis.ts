@@ -41,7 +41,16 @@ import {
   unregisterControllerResponse,
 } from "../../platform/wire/kafka/messages/unregister_controller.ts";
 import { isZkError, ZkError } from "../../platform/wire/zookeeper/errors.ts";
+import {
+  updateRaftVoterRequest,
+  updateRaftVoterResponse,
+} from "../../platform/wire/kafka/messages/update_raft_voter.ts";
+import {
+  formatAddress,
+  type Voter,
+} from "../../platform/config/broker/kraft_settings.ts";
 import { ensembleOf } from "./channels.ts";
+import { ANY_NODE } from "./quorum_net.ts";
 import { controllerApi, type ControllerState } from "./controller_api.ts";
 
 const DONE = {
@@ -112,18 +121,8 @@ const addRaftVoter = controllerApi(addRaftVoterRequest, addRaftVoterResponse, {
   handle: async (request, { controller }) => {
     const { voterId: id, listeners, timeoutMs } = request;
     checkVoterChange(controller, request.clusterId);
-    const { host: { clock }, settings: { listenerName } } = controller.context;
-    const endpoint = listeners.find(({ name }) =>
-      name.toUpperCase() === listenerName
-    );
-    if (
-      id < 0 || endpoint === undefined || !/^[\w.%:-]+$/.test(endpoint.host)
-    ) {
-      throw new KafkaError(
-        "INVALID_REQUEST",
-        `A new voter needs an id and an address for the listener ${listenerName}.`,
-      );
-    }
+    const { clock } = controller.context.host;
+    const voter = voterOf(controller, id, listeners);
     if (isVoter(controller, id)) {
       throw new KafkaError("DUPLICATE_VOTER", `Node ${id} is already a voter.`);
     }
@@ -137,13 +136,45 @@ const addRaftVoter = controllerApi(addRaftVoterRequest, addRaftVoterResponse, {
       }
       await sleep(clock, POLL_MS);
     }
-    const { host, port } = endpoint;
-    const [joining] = ensembleOf([{ id, host, port }]).toText().split("\n");
-    await changeVoters(controller, { joining, leaving: null });
+    await putVoter(controller, voter);
     return DONE;
   },
   failure: adminFailure,
 });
+
+/** Only a voter sends it, for its own address. */
+const updateRaftVoter = controllerApi(
+  updateRaftVoterRequest,
+  updateRaftVoterResponse,
+  {
+    requires: "ClusterAction",
+    handle: async ({ clusterId, voterId: id, listeners }, { controller }) => {
+      checkVoterChange(controller, clusterId);
+      const voter = voterOf(controller, id, listeners);
+      const stored = controller.voters!.find((each) => each.id === id);
+      if (stored === undefined) {
+        throw new KafkaError("VOTER_NOT_FOUND", `Node ${id} is not a voter.`);
+      }
+      if (formatAddress(stored) === formatAddress(voter)) return DONE;
+      // An address that the others cannot use would cost the quorum this voter.
+      if (controller.voters!.length > 1) {
+        const [reached] = await controller.net.survey([{
+          ...voter,
+          id: ANY_NODE,
+        }]);
+        if (reached?.nodeId !== id) {
+          throw new KafkaError(
+            "INVALID_REQUEST",
+            `Controller ${id} does not respond at ${formatAddress(voter)}.`,
+          );
+        }
+      }
+      await putVoter(controller, voter);
+      return DONE;
+    },
+    failure: adminFailure,
+  },
+);
 
 const removeRaftVoter = controllerApi(
   removeRaftVoterRequest,
@@ -226,6 +257,7 @@ const unregisterController = controllerApi(
 export const quorumApis = [
   describeQuorum,
   addRaftVoter,
+  updateRaftVoter,
   removeRaftVoter,
   unregisterBroker,
   unregisterController,
@@ -268,6 +300,30 @@ function checkVoterChange(
     "The voters of a static quorum (kraft.version 0) cannot change; replace " +
       "controller.quorum.voters with controller.quorum.bootstrap.servers first.",
   );
+}
+
+/** @throws {KafkaError} INVALID_REQUEST without a valid address for the controller listener. */
+function voterOf(
+  { context: { settings: { listenerName } } }: ControllerState,
+  id: number,
+  listeners: readonly { name: string; host: string; port: number }[],
+): Voter {
+  const endpoint = listeners.find(({ name }) =>
+    name.toUpperCase() === listenerName
+  );
+  if (id < 0 || endpoint === undefined || !/^[\w.%:-]+$/.test(endpoint.host)) {
+    throw new KafkaError(
+      "INVALID_REQUEST",
+      `A new voter needs an id and an address for the listener ${listenerName}.`,
+    );
+  }
+  return { id, host: endpoint.host, port: endpoint.port };
+}
+
+/** Adds a voter, or changes its address. */
+function putVoter(controller: ControllerState, voter: Voter): Promise<void> {
+  const [joining] = ensembleOf([voter]).toText().split("\n");
+  return changeVoters(controller, { joining, leaving: null });
 }
 
 async function changeVoters(

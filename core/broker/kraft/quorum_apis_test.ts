@@ -8,10 +8,6 @@ import {
 } from "../../testing/fixtures/kraft_world.ts";
 import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import {
-  addRaftVoterRequest,
-  addRaftVoterResponse,
-} from "../../platform/wire/kafka/messages/add_raft_voter.ts";
-import {
   apiVersionsRequest,
   apiVersionsResponse,
 } from "../../platform/wire/kafka/messages/api_versions.ts";
@@ -24,10 +20,6 @@ import {
   describeQuorumResponse,
 } from "../../platform/wire/kafka/messages/describe_quorum.ts";
 import {
-  removeRaftVoterRequest,
-  removeRaftVoterResponse,
-} from "../../platform/wire/kafka/messages/remove_raft_voter.ts";
-import {
   unregisterBrokerRequest,
   unregisterBrokerResponse,
 } from "../../platform/wire/kafka/messages/unregister_broker.ts";
@@ -35,7 +27,6 @@ import {
   updateFeaturesRequest,
   updateFeaturesResponse,
 } from "../../platform/wire/kafka/messages/update_features.ts";
-import { ZERO_UUID } from "../../platform/wire/kafka/schema.ts";
 import { formatStorage } from "./format.ts";
 
 const BOTH = "broker,controller";
@@ -77,38 +68,6 @@ async function quorumAt(world: KraftWorld, id: number) {
   };
 }
 
-async function addVoter(world: KraftWorld, through: number, voterId: number) {
-  const client = await world.connect(through);
-  return (await client.call([addRaftVoterRequest, addRaftVoterResponse], 1, {
-    clusterId: null,
-    timeoutMs: 3000,
-    voterId,
-    voterDirectoryId: ZERO_UUID,
-    listeners: [{
-      name: "CONTROLLER",
-      host: `n${voterId}`,
-      port: CONTROLLER_PORT,
-    }],
-  })).errorCode;
-}
-
-async function removeVoter(
-  world: KraftWorld,
-  through: number,
-  voterId: number,
-) {
-  const client = await world.connect(through);
-  return (await client.call(
-    [removeRaftVoterRequest, removeRaftVoterResponse],
-    0,
-    {
-      clusterId: null,
-      voterId,
-      voterDirectoryId: ZERO_UUID,
-    },
-  )).errorCode;
-}
-
 function dynamicQuorum(...ids: number[]) {
   return {
     "controller.quorum.voters": "",
@@ -146,7 +105,7 @@ Deno.test("DescribeQuorum shows the leader, and how far a stopped voter lags", (
     equal(stopped.logEndOffset, before.highWatermark);
     ok(after.highWatermark > before.highWatermark);
     ok(stopped.lastFetchTimestamp < world.host.clock.wallMs() - 1000);
-    equal(await removeVoter(world, 4, follower), ErrorCode.UNSUPPORTED_VERSION);
+    equal(await world.removeVoter(4, follower), ErrorCode.UNSUPPORTED_VERSION);
   }));
 
 Deno.test("DescribeCluster lists controllers, and offline brokers until they are unregistered", () =>
@@ -269,21 +228,21 @@ Deno.test("a dynamic quorum grows from one voter to three, and loses its first",
       });
     }
     await world.start([1, 4]);
-    equal(await addVoter(world, 4, 2), ErrorCode.REQUEST_TIMED_OUT);
-    equal(await removeVoter(world, 4, 1), ErrorCode.INVALID_REQUEST);
+    equal(await world.addVoter(4, 2), ErrorCode.REQUEST_TIMED_OUT);
+    equal(await world.removeVoter(4, 1), ErrorCode.INVALID_REQUEST);
     await world.start([2]);
     match(world.lines.join("\n"), /Controller 2 is not a voter/);
     await world.stop(2);
     await world.start([2]);
     deepEqual((await quorumAt(world, 4)).observerIds, [2, 4]);
-    equal(await addVoter(world, 4, 2), ErrorCode.NONE);
-    equal(await addVoter(world, 4, 2), ErrorCode.DUPLICATE_VOTER);
+    equal(await world.addVoter(4, 2), ErrorCode.NONE);
+    equal(await world.addVoter(4, 2), ErrorCode.DUPLICATE_VOTER);
     await world.start([3]);
     deepEqual((await quorumAt(world, 4)).voterIds, [1, 2, 3]);
-    equal(await removeVoter(world, 4, 1), ErrorCode.NONE);
+    equal(await world.removeVoter(4, 1), ErrorCode.NONE);
     // The broker's only bootstrap server is gone, but it has learned the other voters.
     await world.stop(1);
-    equal(await removeVoter(world, 4, 1), ErrorCode.VOTER_NOT_FOUND);
+    equal(await world.removeVoter(4, 1), ErrorCode.VOTER_NOT_FOUND);
     for (const id of [2, 3]) world.kill(id);
     await world.start([2, 3]);
     await world.broker(4).cluster.createTopic({
@@ -303,7 +262,7 @@ Deno.test("a static quorum becomes dynamic in a rolling restart", () =>
       await world.start([id]);
     }
     await world.untilSettled();
-    equal(await removeVoter(world, 1, 3), ErrorCode.NONE);
+    equal(await world.removeVoter(1, 3), ErrorCode.NONE);
     await until(
       world.host,
       async () => (await quorumAt(world, 3)).observerIds.join() === "3",

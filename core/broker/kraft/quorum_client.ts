@@ -14,7 +14,11 @@ import { ConfigError } from "../../platform/config/config_error.ts";
 import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
 import { QuorumConfig } from "../../ensemble/quorum/quorum_config.ts";
 import { CONFIG_PATH } from "../../ensemble/tree/znode_tree.ts";
-import { roleOf } from "../../ensemble/server/server_view.ts";
+import {
+  leaderRoleOf,
+  roleOf,
+  type ServerView,
+} from "../../ensemble/server/server_view.ts";
 import { type Connection, HostError, sleep } from "../../platform/host/host.ts";
 import type { Exchange } from "../../platform/rpc/exchange.ts";
 import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
@@ -26,6 +30,9 @@ import type {
 import { Channel, votersOf } from "./channels.ts";
 import type { KraftController } from "./kraft_controller.ts";
 import { controllerApis } from "./controller_apis.ts";
+import { describeController } from "./describe_controller.ts";
+import { nodeUser } from "./node_user.ts";
+import { collectVoterStates } from "./voter_states.ts";
 import type { NodeContext } from "./node_context.ts";
 import { ANY_NODE, asHostError, type QuorumNet } from "./quorum_net.ts";
 import { WaitLog } from "./wait_log.ts";
@@ -74,10 +81,12 @@ export class QuorumClient implements ControllerQuorum {
    * Opens a session that is renewed when it ends. Waits until the quorum has a leader.
    *
    * @throws {ConfigError} If every controller rejects this node.
+   * @throws {HostError} After `timeoutMs`.
    */
-  async connect(logger: Logger): Promise<ZnodeClient> {
+  async connect(logger: Logger, timeoutMs = Infinity): Promise<ZnodeClient> {
     const { host, signal } = this.#context;
     const log = new WaitLog(this.#context, "Waiting for the controllers");
+    const deadlineMs = host.clock.monotonicMs() + timeoutMs;
     for (;;) {
       signal.throwIfAborted();
       try {
@@ -85,6 +94,7 @@ export class QuorumClient implements ControllerQuorum {
         return await lastingZnodes({ clock: host.clock, open, logger });
       } catch (error) {
         if (!(error instanceof HostError)) throw error;
+        if (host.clock.monotonicMs() >= deadlineMs) throw error;
       }
       const isRejected = this.#local() === null &&
         this.#remoteControllers().every((each) =>
@@ -129,6 +139,36 @@ export class QuorumClient implements ControllerQuorum {
     );
   }
 
+  localController(): ServerView | null {
+    return this.#local()?.view ?? null;
+  }
+
+  async describeVoters(
+    compares: boolean,
+  ): ReturnType<ControllerQuorum["describeVoters"]> {
+    const survey = async (sendsDigest: boolean) => {
+      const local = this.#local();
+      if (local && sendsDigest) leaderRoleOf(local.view!)?.sendDigest();
+      const reports = await this.#net.survey(
+        this.#remoteControllers(),
+        sendsDigest,
+      );
+      if (local === null) return reports;
+      return [{
+        ...describeController(local, true),
+        server: await local.listeners.self(),
+      }, ...reports];
+    };
+    return {
+      voters: await collectVoterStates(
+        this.#context.host.clock,
+        survey,
+        compares,
+      ),
+      nodeUser: nodeUser(this.#context)?.name ?? null,
+    };
+  }
+
   /** @returns `null` if that controller is unreachable or not the leader. */
   async #send<Q extends MessageSchema, R extends MessageSchema>(
     address: Voter,
@@ -140,6 +180,8 @@ export class QuorumClient implements ControllerQuorum {
     try {
       const connection = await this.#net.connectTo(address, SESSION_ATTEMPT_MS);
       io = connection.io;
+      // A controller of an earlier release closes the connection on an API that it lacks.
+      if (connection.versionOf(api.request) < 0) return null;
       const response = await connection.send(api, version, request, {
         timeoutMs: REQUEST_TIMEOUT_MS,
       });

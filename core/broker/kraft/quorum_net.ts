@@ -28,11 +28,15 @@ import {
   ControllerConnection,
   OPEN_QUORUM_CHANNEL,
 } from "./controller_connection.ts";
+import { type ControllerReport, isOtherOrigin } from "./controller_report.ts";
 import type { NodeContext } from "./node_context.ts";
 import { createPipe } from "./pipe.ts";
 
 /** For each step of opening a connection. */
 const CONNECT_TIMEOUT_MS = 5000;
+
+/** The same for a survey, which goes on without the controllers that do not respond. */
+const SURVEY_TIMEOUT_MS = 2000;
 
 /** The id of a controller that is known only by its address. */
 export const ANY_NODE = -1;
@@ -54,11 +58,17 @@ interface OpenChannel {
 export class QuorumNet implements Net {
   /** Sent with each channel request; `null` until this node knows it. */
   clusterId: string | null;
+  /** The local controller and its advertised address, once it listens. */
+  self: Voter | null = null;
+  /** When the local controller's cluster was created; 0 if that is not known. */
+  originMs: () => number = () => 0;
   /** Why the last channel to a controller could not be opened, by its address. */
   readonly problems = new Map<string, HostError>();
   readonly #context: NodeContext;
   readonly #security: LinkSecurity;
   readonly #acceptors = new Map<number, (io: Connection) => void>();
+  /** Where controllers were last seen, by id. A stored address may be out of date. */
+  readonly #seenAt = new Map<number, Voter>();
 
   constructor(
     context: NodeContext,
@@ -115,21 +125,87 @@ export class QuorumNet implements Net {
     return client;
   }
 
+  /** Notes where a controller is. A static quorum is reached only at the configured addresses. */
+  learnAddress(controller: Voter): void {
+    if (controller.id < 0 || this.#context.settings.staticVoters !== null) {
+      return;
+    }
+    this.#seenAt.set(controller.id, controller);
+  }
+
   /** @throws {HostError} `untrusted` if the controller rejects this node. */
-  async open(
+  open(
     target: Voter,
     channel: number,
     timeoutMs = CONNECT_TIMEOUT_MS,
   ): Promise<OpenChannel> {
-    const address = formatAddress(target);
-    try {
-      const opened = await this.#open(target, channel, timeoutMs);
-      this.problems.delete(address);
+    return this.#reach(target, async (address) => {
+      const opened = await this.#open(address, { channel }, timeoutMs);
+      this.problems.delete(formatAddress(address));
       return opened;
-    } catch (error) {
-      if (error instanceof HostError) this.problems.set(address, error);
-      throw error;
+    });
+  }
+
+  /** Asks controllers to describe themselves; leaves out those that do not respond. */
+  async survey(
+    targets: readonly Voter[],
+    sendDigest = false,
+  ): Promise<ControllerReport[]> {
+    const unique = new Map(targets.map((each) => [formatAddress(each), each]));
+    const reports = await Promise.all(
+      unique.values().map((target) =>
+        this.#reach(target, (address) => this.#describe(address, sendDigest))
+          .catch((error) => {
+            if (error instanceof HostError) return [];
+            throw error;
+          })
+      ),
+    );
+    return reports.flat();
+  }
+
+  async #describe(
+    address: Voter,
+    sendDigest: boolean,
+  ): Promise<ControllerReport> {
+    const request = { channel: Channel.none, sendDigest };
+    const { io, controller } = await this.#open(
+      address,
+      request,
+      SURVEY_TIMEOUT_MS,
+    );
+    io.close();
+    const server = { ...address, id: controller.nodeId };
+    // A controller of another cluster with the same id responds here, but opens no channel.
+    if (!isOtherOrigin(this.originMs(), controller.status.originMs)) {
+      this.problems.delete(formatAddress(address));
+      this.learnAddress(server);
     }
+    return { ...controller, server };
+  }
+
+  /** Tries a controller's given address and the one where it was last seen. */
+  async #reach<T>(
+    target: Voter,
+    attempt: (address: Voter) => Promise<T>,
+  ): Promise<T> {
+    const seen = this.#seenAt.get(target.id) ?? target;
+    const addresses = formatAddress(seen) === formatAddress(target)
+      ? [target]
+      : this.problems.has(formatAddress(target))
+      ? [seen, target]
+      : [target, seen];
+    let failure: unknown;
+    for (const address of addresses) {
+      try {
+        return await attempt(address);
+      } catch (error) {
+        if (!(error instanceof HostError)) throw error;
+        this.problems.set(formatAddress(address), error);
+        failure ??= error;
+      }
+    }
+    throw failure;
   }
 
   /** The messages of `problems`, as one line. */
@@ -140,15 +216,17 @@ export class QuorumNet implements Net {
 
   async #open(
     target: Voter,
-    channel: number,
+    request: { readonly channel: number; readonly sendDigest?: boolean },
     timeoutMs: number,
   ): Promise<OpenChannel> {
-    const connection = await this.connectTo(target, timeoutMs);
+    const connection = await this.#connect(target, timeoutMs);
     try {
       const controller = await connection.send(OPEN_QUORUM_CHANNEL, 0, {
         clusterId: this.clusterId,
         nodeId: target.id,
-        channel,
+        sender: this.self ?? undefined,
+        originMs: this.originMs(),
+        ...request,
       });
       if (controller.errorCode === 0) return { io: connection.io, controller };
       const { errorName, message } = KafkaError.ofCode(
@@ -163,9 +241,16 @@ export class QuorumNet implements Net {
   }
 
   /** Opens a connection for Kafka requests. @throws {HostError} As `open`. */
-  async connectTo(
-    address: Address,
+  connectTo(
+    target: Voter,
     timeoutMs = CONNECT_TIMEOUT_MS,
+  ): Promise<ControllerConnection> {
+    return this.#reach(target, (address) => this.#connect(address, timeoutMs));
+  }
+
+  async #connect(
+    address: Address,
+    timeoutMs: number,
   ): Promise<ControllerConnection> {
     try {
       return await ControllerConnection.open(address, {

@@ -9,7 +9,6 @@
 import { encodeUtf8 } from "../../platform/base/bytes.ts";
 import { dataDirectories } from "../../platform/config/broker/broker_checks.ts";
 import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
-import type { Voter } from "../../platform/config/broker/kraft_settings.ts";
 import { ConfigError } from "../../platform/config/config_error.ts";
 import { ConfigFiles } from "../../ensemble/quorum/config_files.ts";
 import type { QuorumConfig } from "../../ensemble/quorum/quorum_config.ts";
@@ -18,9 +17,9 @@ import {
   META_PROPERTIES,
   readMetaProperties,
 } from "../../log/directories/meta_properties.ts";
+import { METADATA_COPY } from "../../log/directories/kraft_directory.ts";
 import { makeDirectoryDurably, replaceFile } from "../../log/replace_file.ts";
 import { randomUuid } from "../../replication/metadata/uuid.ts";
-import { ensembleOf } from "./channels.ts";
 
 const QUORUM_FOLDER = "coordinator";
 
@@ -48,6 +47,13 @@ export function quorumDirectory(disk: Disk, config: BrokerConfig): string {
 /** Whether an ensemble member or the embedded coordinator has used this directory. */
 export function hasQuorumData(disk: Disk, directory: string): boolean {
   return disk.stat(`${directory}/version-2`) !== null;
+}
+
+/** Whether this node's broker has served a cluster: it then has a copy of the metadata. */
+export function hasBrokerData(disk: Disk, config: BrokerConfig): boolean {
+  return nodeDirectories(config).some((path) =>
+    disk.stat(`${path}/${METADATA_COPY}`) !== null
+  );
 }
 
 /** Whether an ensemble member with this directory has ever accepted a leader. */
@@ -119,10 +125,10 @@ export function readVoters(disk: Disk, directory: string): QuorumConfig | null {
 export async function writeInitialVoters(
   disk: Disk,
   directory: string,
-  voters: readonly Voter[],
+  voters: QuorumConfig,
 ): Promise<void> {
   await makeDirectoryDurably(disk, directory);
-  await votersFiles(disk, directory).keepActive(ensembleOf(voters));
+  await votersFiles(disk, directory).keepActive(voters);
 }
 
 function votersFiles(disk: Disk, directory: string): ConfigFiles {

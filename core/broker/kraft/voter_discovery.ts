@@ -10,9 +10,8 @@ import {
   formatAddress,
   type Voter,
 } from "../../platform/config/broker/kraft_settings.ts";
-import { HostError, sleep } from "../../platform/host/host.ts";
+import { sleep } from "../../platform/host/host.ts";
 import type { OpenQuorumChannelResponse } from "../../platform/wire/kafka/messages/open_quorum_channel.ts";
-import { Channel } from "./channels.ts";
 import type { NodeContext } from "./node_context.ts";
 import { ANY_NODE, type QuorumNet } from "./quorum_net.ts";
 import { WaitLog } from "./wait_log.ts";
@@ -73,15 +72,8 @@ export async function discoverVoters(
   for (;;) {
     signal.throwIfAborted();
     const reports = await Promise.all(settings.servers.map(async (address) => {
-      try {
-        const target = { ...address, id: ANY_NODE };
-        const { io, controller } = await options.net.open(target, Channel.none);
-        io.close();
-        return { ...controller, server: { ...address, id: controller.nodeId } };
-      } catch (error) {
-        if (!(error instanceof HostError)) throw error;
-        return null;
-      }
+      const [report] = await options.net.survey([{ ...address, id: ANY_NODE }]);
+      return report ?? null;
     }));
     const step = decideVoters(settings.nodeId, reports, options.mayFormQuorum);
     if (step.voters !== null) {

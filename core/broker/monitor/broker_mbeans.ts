@@ -24,6 +24,7 @@ import { quotaRows } from "./quota_mbeans.ts";
 import { replicaRows } from "./replica_mbeans.ts";
 import { requestRows } from "./request_mbeans.ts";
 import { availabilityRows } from "./availability_mbeans.ts";
+import { voterRows } from "./voter_mbeans.ts";
 import { dataLossRows } from "./data_loss_mbeans.ts";
 
 /** Kafka's numbers. */
@@ -43,6 +44,7 @@ function allRows(broker: Broker): MbeanRow[] {
     ...replicaRows(broker),
     ...dataLossRows(broker),
     ...availabilityRows(broker),
+    ...voterRows(broker),
     ...requestRows(broker),
     ...networkRows(broker),
     ...logRows(broker),

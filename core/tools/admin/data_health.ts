@@ -3,6 +3,7 @@
 import type { Admin } from "../../client/admin.ts";
 import { isNetworkFailure } from "../../client/client_error.ts";
 import { called, figureOf, mbeansOf } from "./broker_metrics.ts";
+import { knownVoterDifferences } from "./voters.ts";
 
 export const DATA_HEALTH_MBEANS: readonly string[] = [
   "kafka.server:type=SessionExpireListener,name=SessionState",
@@ -26,13 +27,16 @@ export async function dataHealth(
   admin: Admin,
   brokerIds: Iterable<number>,
 ): Promise<DataHealth> {
+  const differences = knownVoterDifferences(admin);
   const brokers = await Promise.all(
     [...brokerIds].sort((a, b) => a - b).map(async (id) => ({
       id,
       ...await mbeansOf(admin, id, DATA_HEALTH_MBEANS),
     })),
   );
-  return judgeDataHealth(brokers);
+  const health = judgeDataHealth(brokers);
+  health.dataProblems.push(...await differences);
+  return health;
 }
 
 /** What a broker has reported of `DATA_HEALTH_MBEANS`. */

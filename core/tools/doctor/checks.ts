@@ -12,6 +12,7 @@ import { networkChecks } from "./network_checks.ts";
 import { readerChecks } from "./consumer_checks.ts";
 import { securityChecks } from "./security_checks.ts";
 import { tieredCheck } from "./tiered_check.ts";
+import { voterCheck } from "./voter_check.ts";
 import { topicChecks } from "./topic_checks.ts";
 import { schemasCheck } from "./schemas_check.ts";
 
@@ -29,4 +30,5 @@ export const CHECKS: readonly Check[] = [
   ...readerChecks,
   ...configChecks,
   ...coordinatorChecks,
+  voterCheck,
 ];

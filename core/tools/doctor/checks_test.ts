@@ -33,6 +33,8 @@ import { waitUntil } from "../../testing/wait_until.ts";
 import { DAY_MS, examine } from "./check.ts";
 import { CHECKS } from "./checks.ts";
 import { ExaminedCluster } from "./examined_cluster.ts";
+import { voterCheck } from "./voter_check.ts";
+import { withKraftWorld } from "../../testing/fixtures/kraft_world.ts";
 
 type Found = (
   ...rest: [words?: string[], host?: typeof real]
@@ -470,6 +472,27 @@ const BREAKAGES: Record<string, Breakage> = {
     match(await found(zooCfg(scene)), /port 2181 is open to the network/);
     strictEqual(await found(zooCfg(scene, "clientPortAddress=127.0.0.1")), "");
   },
+  "voter-metadata": () =>
+    withKraftWorld({ 1: "broker,controller" }, async (world) => {
+      await world.start();
+      const admin = createAdmin(world.host, { "bootstrap.servers": "n1:9092" });
+      const found = async () => {
+        const cluster = await ExaminedCluster.open(
+          world.host,
+          {} as NameService,
+          admin,
+        );
+        const [{ what }] = await examine([voterCheck], { cluster });
+        return what;
+      };
+      strictEqual(await found(), null);
+      world.machine(1).host.disk.makeDirectory("/data/coordinator/diverged-1");
+      match(
+        (await found())!,
+        /voter 1 has set aside its metadata in .*diverged-1/,
+      );
+      admin.close();
+    }),
 };
 
 Deno.test("every check has a test that breaks it, and a row in the manual", () => {

@@ -23,6 +23,7 @@ import {
   ofEach,
   openFindings,
 } from "./check.ts";
+import { divergenceFinding } from "./voter_check.ts";
 import type { Texts } from "./examined_cluster.ts";
 import { zookeeperProperties } from "../cli/jaas_file.ts";
 import { openZnodes } from "../../client/zookeeper/znode_acl.ts";
@@ -32,7 +33,7 @@ const RESPONSE_TIMEOUT_MS = 3000;
 
 export const coordinatorChecks: readonly Check[] = [{
   name: "coordinators",
-  ...ofBrokers(async (host, texts) => even(await votersOf(host, texts))),
+  ...ofBrokers(ensembleFindings),
   ofZooCfg: ({ membership }) => even(membership?.members.voterCount ?? 1),
 }, {
   name: "open-coordinators",
@@ -83,16 +84,29 @@ function serversOf(texts: Texts): readonly Address[] {
   return connect ? parseConnectString(connect).servers : [];
 }
 
-/** As the ensemble says; as many as are named, where it is not reached or does not say. */
-async function votersOf(host: Host, texts: Texts): Promise<number> {
+/** The voters are counted as the ensemble reports them, or else as the settings name them. */
+async function ensembleFindings(host: Host, texts: Texts): Promise<Findings> {
   const servers = serversOf(texts);
   if (servers.length === 0) {
-    return (texts.get("controller.quorum.voters") ?? "").split(",").length;
+    return even(
+      (texts.get("controller.quorum.voters") ?? "").split(",").length,
+    );
   }
   const statuses = await Promise.all(
     servers.map((address) => serverStatus(host, address, RESPONSE_TIMEOUT_MS)),
   );
-  return ensembleStatus(statuses).voterCount ?? servers.length;
+  return [
+    ...even(ensembleStatus(statuses).voterCount ?? servers.length),
+    ...statuses.filter(({ setAsideCount }) => setAsideCount).map((
+      { address },
+    ) =>
+      divergenceFinding(
+        `the coordinator ${
+          serverText(address)
+        } has set aside metadata that diverged`,
+      )
+    ),
+  ];
 }
 
 function even(count: number): Findings {

@@ -2,7 +2,7 @@
 // for the quorum and forwards it to the quorum's leader.
 
 import { exchange } from "../../../platform/rpc/exchange.ts";
-import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
+import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import {
   addRaftVoterRequest,
   addRaftVoterResponse,
@@ -11,6 +11,10 @@ import {
   describeQuorumRequest,
   describeQuorumResponse,
 } from "../../../platform/wire/kafka/messages/describe_quorum.ts";
+import {
+  describeVotersRequest,
+  describeVotersResponse,
+} from "../../../platform/wire/kafka/messages/describe_voters.ts";
 import {
   removeRaftVoterRequest,
   removeRaftVoterResponse,
@@ -74,6 +78,17 @@ const describeQuorum = serve(describeQuorumRequest, describeQuorumResponse, {
   failure: describeQuorumFailure,
 });
 
+const describeVoters = serve(describeVotersRequest, describeVotersResponse, {
+  versions: [0, 0],
+  requires: [["Describe", "Cluster"]],
+  handle: async ({ compare }, { broker }) => ({
+    throttleTimeMs: 0,
+    errorCode: ErrorCode.NONE,
+    ...await controllersOf(broker).describeVoters(compare),
+  }),
+  failure: (failure) => ({ ...adminFailure(failure), voters: [] }),
+});
+
 const features = serve(updateFeaturesRequest, updateFeaturesResponse, {
   versions: [0, 2],
   requires: [["Alter", "Cluster"]],
@@ -112,6 +127,7 @@ function controllersOf({ quorum }: Broker): ControllerQuorum {
 
 export const quorumApis: readonly ServedApi[] = [
   describeQuorum,
+  describeVoters,
   features,
   forwarded(addRaftVoterRequest, addRaftVoterResponse),
   forwarded(removeRaftVoterRequest, removeRaftVoterResponse),

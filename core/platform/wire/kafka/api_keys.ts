@@ -681,6 +681,12 @@ export const apiRows = {
     versions: [0, 0],
     versions39: null,
   },
+  DescribeVoters: {
+    key: 15062,
+    flexibleSince: 0,
+    versions: [0, 0],
+    versions39: null,
+  },
   DescribeTieredLog: {
     key: 15070,
     flexibleSince: 0,

@@ -15,6 +15,10 @@ import {
   openQuorumChannelRequest,
   openQuorumChannelResponse,
 } from "./messages/open_quorum_channel.ts";
+import {
+  describeVotersRequest,
+  describeVotersResponse,
+} from "./messages/describe_voters.ts";
 import { fetchRequest, fetchResponse } from "./messages/fetch.ts";
 import {
   listOffsetsRequest,
@@ -986,6 +990,11 @@ const messages: readonly {
     name: "ForwardToController",
     request: forwardToControllerRequest,
     response: forwardToControllerResponse,
+  },
+  {
+    name: "DescribeVoters",
+    request: describeVotersRequest,
+    response: describeVotersResponse,
   },
   {
     name: "DescribeTieredLog",

@@ -17,7 +17,7 @@ import {
 } from "../../metadata/znode_layout.ts";
 import { isZkError } from "../../../platform/wire/zookeeper/errors.ts";
 
-const COUNTERS = `${KQ_ROOT}/brokers`;
+export const COUNTERS = `${KQ_ROOT}/brokers`;
 export const RECOVERY = `${KQ_ROOT}/recovery`;
 
 export function counterPath(brokerId: number): string {

@@ -16,6 +16,19 @@ export const openQuorumChannelRequest = message({
     nodeId: "int32",
     /** 1 session, 2 replication, 3 election; 0 only describes the controller. */
     channel: "int8",
+    /** The sending controller and its advertised address. */
+    sender: {
+      tag: 0,
+      struct: {
+        id: { type: "int32", default: -1 },
+        host: "string",
+        port: "uint16",
+      },
+    },
+    /** When the sender's cluster was created, since 1970; 0 if it does not know. */
+    originMs: { type: "int64", tag: 1, default: 0 },
+    /** Asks the leader to have its followers compare their digests now. */
+    sendDigest: { type: "bool", tag: 2, default: false },
   },
 });
 
@@ -37,6 +50,24 @@ export const openQuorumChannelResponse = message({
     },
     /** Before that: the controllers with which it would form a new quorum. */
     candidateIds: { array: "int32", nullableSince: 0, default: null },
+    status: {
+      tag: 0,
+      struct: {
+        /** "leader", "follower" or "none"; empty from a release without a status. */
+        role: "string",
+        originMs: "int64",
+        /** A zxid in decimal, which a number would round. */
+        votersVersion: { type: "string", default: "0" },
+        hasMetadata: "bool",
+        /** Whether the node's broker had a copy of the metadata at its start. */
+        hasBrokerData: "bool",
+        /** How often it has compared its digest with a leader's. */
+        comparisonCount: "int64",
+        isDifferent: "bool",
+        /** Only for channel 0. */
+        setAside: { array: { path: "string", reason: "string" } },
+      },
+    },
   },
 });
 

@@ -1,0 +1,35 @@
+// What a controller reports about itself to other nodes.
+
+import { roleOf } from "../../ensemble/server/server_view.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
+import type { OpenQuorumChannelResponse } from "../../platform/wire/kafka/messages/open_quorum_channel.ts";
+import type { ControllerState } from "./controller_api.ts";
+
+/** @param listsFolders Whether to read the disk for histories that are set aside. */
+export function describeController(
+  controller: ControllerState,
+  listsFolders: boolean,
+): OpenQuorumChannelResponse {
+  const { net, view, context } = controller;
+  const guard = view?.peer?.guard;
+  return {
+    errorCode: ErrorCode.NONE,
+    errorMessage: null,
+    clusterId: net.clusterId,
+    nodeId: context.settings.nodeId,
+    voters: controller.voters,
+    candidateIds: controller.candidateIds,
+    status: {
+      role: (view && roleOf(view)) ?? "none",
+      originMs: net.originMs(),
+      votersVersion: `${view?.members()?.version ?? 0}`,
+      hasMetadata: view === null
+        ? !controller.isNew
+        : view.store.lastLoggedZxid > 0n,
+      hasBrokerData: controller.hasBrokerData,
+      comparisonCount: guard?.comparisonCount ?? 0,
+      isDifferent: guard?.isDifferent ?? false,
+      setAside: view && listsFolders ? view.store.setAsideHistories() : [],
+    },
+  };
+}

@@ -1,0 +1,297 @@
+import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
+import { createAdmin } from "../../client/admin.ts";
+import { encodeUtf8 } from "../../platform/base/bytes.ts";
+import { sleep } from "../../platform/host/host.ts";
+import { until } from "../../testing/fixtures/broker_fixture.ts";
+import {
+  type KraftWorld,
+  withKraftWorld,
+} from "../../testing/fixtures/kraft_world.ts";
+import { clusterHealth } from "../../tools/admin/cluster_health.ts";
+import { describeVoters } from "../../tools/admin/voters.ts";
+import { formatStorage } from "./format.ts";
+
+const BOTH = "broker,controller";
+const THREE = { 1: BOTH, 2: BOTH, 3: BOTH } as const;
+const SAME = { "cluster.id": "same" };
+
+function dynamic(...servers: string[]) {
+  return {
+    ...SAME,
+    "controller.quorum.voters": "",
+    "controller.quorum.bootstrap.servers": servers.join(),
+  };
+}
+const DYNAMIC = dynamic("n1:9093", "n2:9093", "n3:9093");
+
+/** Starts nodes, creates the topic `t`, and waits until the brokers' copies have it. */
+async function startWithTopic(
+  world: KraftWorld,
+  ids = world.ids,
+): Promise<void> {
+  await world.start(ids);
+  await world.untilSettled();
+  await world.broker(ids[0]).cluster.createTopic({
+    name: "t",
+    assignments: new Map([[0, ids]]),
+  });
+  await sleep(world.host.clock, 1500);
+}
+
+function hasTopic(world: KraftWorld, id: number): boolean {
+  return world.broker(id).cluster.image.topics.has("t");
+}
+
+function logOf(world: KraftWorld): string {
+  return world.lines.join("\n");
+}
+
+function formatStandalone(world: KraftWorld, id: number) {
+  const voters = [{ id, host: `n${id}`, port: 9093 }];
+  return formatStorage(world.machine(id).host, world.load(id).config, {
+    clusterId: "same",
+    voters,
+  });
+}
+
+async function withAdmin<T>(
+  world: KraftWorld,
+  run: (admin: ReturnType<typeof createAdmin>) => Promise<T>,
+): Promise<T> {
+  const admin = createAdmin(world.host, { "bootstrap.servers": "n1:9092" });
+  return await run(admin).finally(() => admin.close());
+}
+
+async function votersOf(world: KraftWorld, compare = true) {
+  return (await withAdmin(
+    world,
+    (admin) => describeVoters(admin, { compare }),
+  ))!.voters;
+}
+
+Deno.test("two empty voters wait for the third, and take its metadata", () =>
+  withKraftWorld(THREE, async (world) => {
+    world.settingsOf = () => SAME;
+    await startWithTopic(world);
+    for (const id of world.ids) world.kill(id);
+    for (const id of [1, 2]) world.wipe(id);
+    const started = world.start([1, 2]);
+    await sleep(world.host.clock, 20_000);
+    equal(world.nodes.size, 0);
+    match(
+      logOf(world),
+      /has no metadata, so all of the controllers 1, 2, 3 must run/,
+    );
+    await Promise.all([started, world.start([3])]);
+    ok(hasTopic(world, 1));
+  }));
+
+Deno.test("an empty voter with the file initialize helps the survivor while the third is gone", () =>
+  withKraftWorld(THREE, async (world) => {
+    await startWithTopic(world);
+    for (const id of [1, 2]) world.kill(id);
+    world.wipe(1);
+    world.machine(1).host.disk.makeDirectory("/data/coordinator");
+    world.machine(1).disk.writeFile(
+      "/data/coordinator/initialize",
+      encodeUtf8(""),
+    );
+    await world.start([1]);
+    ok(hasTopic(world, 1));
+  }));
+
+Deno.test("brokers with new disks wait for the recovery by the only broker that has data", () =>
+  withKraftWorld(THREE, async (world) => {
+    world.settingsOf = () => SAME;
+    await startWithTopic(world);
+    for (const id of world.ids) world.kill(id);
+    for (const id of [1, 2]) world.wipe(id);
+    world.machine(3).host.disk.removeTree("/data/coordinator");
+    // Its broker is the last to connect.
+    const start = world.start([1, 2]);
+    const node = await world.open(3);
+    await node.startController();
+    await sleep(world.host.clock, 10_000);
+    equal(world.nodes.size, 0);
+    await node.close();
+    await Promise.all([start, world.start([3])]);
+    ok(hasTopic(world, 1));
+  }));
+
+Deno.test("new static voters found no second cluster, and their advice grows the first", () =>
+  withKraftWorld(THREE, async (world) => {
+    world.settingsOf = (id) =>
+      id === 1 ? { ...SAME, "controller.quorum.voters": "1@n1:9093" } : SAME;
+    await startWithTopic(world, [1]);
+    const waiting = [2, 3].map((id) => rejects(world.start([id]), /stopped/));
+    await sleep(world.host.clock, 10_000);
+    match(
+      logOf(world),
+      /controller 1 holds a cluster whose voters are 1, not 1, 2, 3/,
+    );
+    await Promise.all([...world.ids.map((id) => world.stop(id)), ...waiting]);
+    world.settingsOf = () => ({
+      ...DYNAMIC,
+      "controller.quorum.auto.join.enable": "true",
+    });
+    for (const id of world.ids) await world.start([id]);
+    ok(hasTopic(world, 3));
+    equal((await votersOf(world)).length, 3);
+  }));
+
+Deno.test("a standalone voter serves alone, and rejoins its quorum if it is formatted again", () =>
+  withKraftWorld(THREE, async (world) => {
+    world.settingsOf = () => ({
+      ...DYNAMIC,
+      "controller.quorum.auto.join.enable": "true",
+    });
+    await formatStandalone(world, 1);
+    await startWithTopic(world, [1]);
+    for (const id of [2, 3]) await world.start([id]);
+    world.kill(1);
+    world.wipe(1);
+    await formatStandalone(world, 1);
+    await world.start([1]);
+    ok(hasTopic(world, 1));
+  }));
+
+Deno.test("a voter that has founded a second cluster stops when the first reaches it", () =>
+  withKraftWorld(THREE, async (world) => {
+    world.settingsOf = () => DYNAMIC;
+    await startWithTopic(world);
+    for (const id of world.ids) world.kill(id);
+    world.wipe(1);
+    world.settingsOf = (id) => id === 1 ? dynamic("n1:9093") : DYNAMIC;
+    await world.start([1]);
+    const { failed } = world.nodes.get(1)!.node;
+    const started = world.start([2, 3]);
+    match(
+      (await failed).message,
+      /two clusters have the same id: that of node [23] was created/,
+    );
+    world.kill(1);
+    await started;
+    ok(hasTopic(world, 2));
+  }));
+
+Deno.test("a voter that missed a rollback of the majority sets its history aside, and health reports it", () =>
+  withKraftWorld(THREE, async (world) => {
+    await startWithTopic(world);
+    const volumes = [1, 2].map((id) => world.snapshot(id));
+    await world.controller(3)!.znodes.create("/lost", null, "persistent");
+    await sleep(world.host.clock, 1500);
+    for (const id of world.ids) world.kill(id);
+    for (const id of [1, 2]) world.restore(id, volumes[id - 1]);
+    await world.start([1, 2]);
+    await world.start([3]);
+    await world.untilSettled();
+    const voters = await votersOf(world);
+    deepEqual(voters.map(({ setAside }) => setAside.length), [0, 0, 1]);
+    const [{ path }] = voters[2].setAside;
+    ok(
+      world.machine(3).disk.paths().some((each) =>
+        each.startsWith(`${path}/version-2/log.`)
+      ),
+    );
+    const reported = async () =>
+      (await withAdmin(world, clusterHealth)).dataProblems.filter((line) =>
+        line.startsWith("voter")
+      );
+    match(
+      (await reported())[0],
+      /voter 3 has set aside its metadata .*committed changes/,
+    );
+    world.machine(3).host.disk.removeTree(path);
+    deepEqual(await reported(), []);
+  }));
+
+for (const trigger of ["in the background", "on demand", "when it rejoins"]) {
+  Deno.test(`a voter whose tree differs is found ${trigger}, and takes the leader's`, () =>
+    withKraftWorld(THREE, async (world) => {
+      await startWithTopic(world);
+      const id = world.leaderId()! % 3 + 1;
+      const { store, peer } = world.controller(id)!.view!;
+      const context = { sessionId: 0n, cxid: 0, zxid: 1n, timeMs: 1 };
+      store.tree.apply(context, {
+        kind: "setData",
+        path: "/brokers",
+        data: encodeUtf8("x"),
+        version: 1,
+      });
+      if (trigger === "on demand") await votersOf(world);
+      if (trigger === "when it rejoins") peer!.role!.stop();
+      await sleep(
+        world.host.clock,
+        trigger === "in the background" ? 11_000 : 1000,
+      );
+      equal(store.tree.get("/brokers")!.version, 0);
+      const [{ attributes }] = await withAdmin(
+        world,
+        (admin) => admin.readMbeans(id, ["kq:type=Voter"]),
+      );
+      deepEqual([attributes.MismatchCount, attributes.SetAsideHistoryCount], [
+        1,
+        1,
+      ]);
+      deepEqual((await votersOf(world)).map(({ state }) => state).sort(), [
+        "equal",
+        "equal",
+        "leader",
+      ]);
+    }));
+}
+
+for (const groups of [[[3], [2], [1]], [[1, 2, 3]], [[1]]]) {
+  Deno.test(`voters move to new addresses in the steps ${JSON.stringify(groups)}`, () =>
+    withKraftWorld(
+      groups.flat().length === 1 ? { 1: BOTH } : THREE,
+      async (world) => {
+        const ports = new Map(world.ids.map((id) => [id, 9093]));
+        world.settingsOf = (id) => ({
+          ...dynamic(...[...ports].map(([each, port]) => `n${each}:${port}`)),
+          "listeners": `PLAINTEXT://n${id}:9092,CONTROLLER://n${id}:${
+            ports.get(id)
+          }`,
+        });
+        await startWithTopic(world);
+        for (const group of groups) {
+          for (const id of group) {
+            ports.set(id, 9095);
+            await world.stop(id);
+          }
+          await world.start(group);
+          await until(
+            world.host,
+            () =>
+              world.ids.every((id) =>
+                world.controller(id)!.voters!.every((voter) =>
+                  voter.port === ports.get(voter.id)
+                )
+              ),
+          );
+        }
+        await world.broker(1).cluster.createTopic({
+          name: "u",
+          partitionCount: 1,
+          replicationFactor: 1,
+        });
+      },
+    ));
+}
+
+Deno.test("no producer id is used before the broker's copy of the metadata has its block", () =>
+  withKraftWorld({ 1: "controller", 2: "broker" }, async (world) => {
+    await world.start();
+    await sleep(world.host.clock, 1000);
+    const { disk } = world.machine(2).host;
+    const { producerIds } = world.broker(2);
+    // A folder in its place fails the write.
+    disk.makeDirectory("/data/.kq-metadata.tmp");
+    await rejects(producerIds.next(), /cannot save a new block/);
+    disk.removeTree("/data/.kq-metadata.tmp");
+    const id = await producerIds.next();
+    for (const each of world.ids) world.kill(each);
+    world.wipe(1);
+    await world.start();
+    ok(await world.broker(2).producerIds.next() > id);
+  }));

@@ -1,0 +1,86 @@
+// The voters of a KRaft-style quorum: whether their metadata is equal, and the histories
+// that they have set aside.
+
+import type { Admin } from "../../client/admin.ts";
+import {
+  asError,
+  errorOfCode,
+  isNetworkFailure,
+  isUnsupported,
+} from "../../client/client_error.ts";
+import { exchange } from "../../platform/rpc/exchange.ts";
+import {
+  describeVotersRequest,
+  type DescribeVotersResponse,
+  describeVotersResponse,
+} from "../../platform/wire/kafka/messages/describe_voters.ts";
+import { ifAvailable } from "./replica_status.ts";
+
+/** A broker waits up to 2 s for a voter that does not respond. */
+const HEALTH_TIMEOUT_MS = 5000;
+const DESCRIBE_VOTERS = exchange(describeVotersRequest, describeVotersResponse);
+
+export type VoterReport = Pick<DescribeVotersResponse, "voters" | "nodeUser">;
+
+/**
+ * @param compare Whether to compare the digests now, not report the last comparison.
+ * @returns `null` for Apache Kafka, an earlier release, or a cluster without controllers.
+ * @throws {KafkaError} CLUSTER_AUTHORIZATION_FAILED without Describe on the cluster.
+ */
+export async function describeVoters(
+  { cluster }: Pick<Admin, "cluster">,
+  { compare, timeoutMs }: {
+    readonly compare: boolean;
+    readonly timeoutMs?: number;
+  },
+): Promise<VoterReport | null> {
+  try {
+    const response = await cluster.callAny(DESCRIBE_VOTERS, { compare }, {
+      deadlineMs: cluster.deadline(timeoutMs),
+    });
+    const error = errorOfCode(response.errorCode, response.errorMessage);
+    if (error !== null) throw error;
+    return response;
+  } catch (error) {
+    if (isUnsupported(error)) return null;
+    throw error;
+  }
+}
+
+/** One line for each difference and each history that is set aside. */
+export function voterDifferences({ voters }: VoterReport): string[] {
+  return voters.flatMap(({ id, state, setAside }) => [
+    ...state === "different"
+      ? [`voter ${id} holds other metadata than the quorum's leader`]
+      : [],
+    ...setAside.map(({ path, reason }) =>
+      `voter ${id} has set aside its metadata in "${path}": ${reason}`
+    ),
+  ]);
+}
+
+/** As `voterDifferences`, by the last background comparison. Never rejects. */
+export function knownVoterDifferences(admin: Admin): Promise<string[]> {
+  const options = { compare: false, timeoutMs: HEALTH_TIMEOUT_MS };
+  return ifAvailable(
+    describeVoters(admin, options).then((report) =>
+      report === null ? [] : voterDifferences(report)
+    ),
+  ).catch((error) =>
+    // The caller reports brokers that do not respond.
+    isNetworkFailure(error)
+      ? []
+      : [`the voters cannot be compared: ${asError(error).message}`]
+  );
+}
+
+/** The SCRAM user that nodes need to reach the controllers; `null` if none is known, or on a single node. */
+export async function nodeUserOf(admin: Admin): Promise<string | null> {
+  const [report] = await ifAvailable(
+    describeVoters(admin, { compare: false }).then((found) => [found]),
+  );
+  if (!report) return null;
+  const { nodes } = await admin.describeCluster();
+  const ids = new Set([...nodes, ...report.voters].map(({ id }) => id));
+  return ids.size > 1 ? report.nodeUser : null;
+}
