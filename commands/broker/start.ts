@@ -51,7 +51,6 @@ import {
   thisProgram,
   withLog,
 } from "../shared/server_monitoring.ts";
-import { servedApis } from "../../core/broker/features/mod.ts";
 import { BrokerSchemas } from "../../core/broker/features/validation/broker_schemas.ts";
 
 export default command({
@@ -205,11 +204,11 @@ async function start(
         }),
       beforeReady: apply === null && setup === null
         ? undefined
-        : async (broker, listener) => {
+        : async (broker, listener, apis) => {
           const { localNet } = await import(
             "../../core/broker/dispatch/local_net.ts"
           );
-          const net = localNet(broker, listener, servedApis);
+          const net = localNet(broker, listener, apis);
           await apply?.("localhost:9092", net);
           if (setup === null) return;
           const { createUsersAndTopics } = await import("./_container.ts");

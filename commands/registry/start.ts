@@ -8,11 +8,19 @@ import {
   checkPort,
   isStrictEnvironment,
 } from "../../core/platform/config/ports.ts";
-import { serveRegistry } from "../../core/processing/schemas/registry/registry_server.ts";
+import {
+  type RegistryUser,
+  serveRegistry,
+} from "../../core/processing/schemas/registry/registry_server.ts";
 import { TopicRegistry } from "../../core/processing/sql/registry/topic_registry.ts";
 import { SqlTopics } from "../../core/tools/sql_shell/topics.ts";
 import { listenAddress, loginsOf, servedTls } from "../shared/rest_server.ts";
 import { printable } from "../../core/tools/cli/formats/rows.ts";
+import { logAudit } from "../../core/platform/base/audit.ts";
+import { withLog } from "../shared/server_monitoring.ts";
+import { credentialsOf } from "../../core/processing/sql/server/authentication.ts";
+import type { HttpExchange } from "../../core/platform/host/http.ts";
+import { type Logger, WARN } from "../../core/platform/base/logger.ts";
 
 export default command({
   details:
@@ -47,6 +55,10 @@ export default command({
   examples: ["kq registry start"],
   finishesItself: true,
   run: async (context, { flags }) => {
+    const { note } = withLog(context, "text", {
+      logger: "registry",
+      identity: () => ({}),
+    });
     const address = listenAddress(flags.listen);
     const tls = await servedTls(context, flags.keystore);
     const config = await clientConfig(context, flags);
@@ -75,9 +87,12 @@ export default command({
         registry: () => registry,
         authenticate: logins &&
           ((exchange, serve) =>
-            logins.as(exchange.header("authorization"), serve)),
+            logins.as(
+              exchange.header("authorization"),
+              (user) => serve(audited(user, exchange, note)),
+            )),
       });
-      if (warning !== null) context.note(warning);
+      if (warning !== null) note(warning, WARN);
       context.note(
         `schema registry ready on ${
           tls ? "https" : "http"
@@ -92,3 +107,21 @@ export default command({
     }
   },
 });
+
+/** The brokers see only this server's principal, so its own log names the user. */
+function audited(
+  user: RegistryUser,
+  exchange: HttpExchange,
+  logger: Logger,
+): RegistryUser {
+  const [name] = credentialsOf(exchange.header("authorization") ?? "");
+  const actor = {
+    principal: `User:${name}`,
+    address: exchange.peer ?? null,
+    client: null,
+  };
+  return {
+    require: (operation, topic) => user.require(operation, topic),
+    audit: (change) => logAudit(logger, { ...actor, ...change }),
+  };
+}

@@ -43,6 +43,7 @@ import type { HttpUsers } from "../auth/http_users.ts";
 import type { HttpRequest } from "../../platform/http/http_request.ts";
 import type { HttpReply } from "../../platform/http/http_reply.ts";
 import type { MbeanRow } from "../../platform/monitor/mbean.ts";
+import type { BrokerProducer } from "../append/broker_producer.ts";
 
 export type { Logger };
 
@@ -99,6 +100,7 @@ export interface Broker {
   readonly tiered: RemoteLogs;
   /** Every append of a client or a feature passes it. */
   readonly admission: Admission;
+  readonly producer: BrokerProducer;
   readonly partitions: Partitions;
   readonly purgatory: Purgatory;
   readonly workers: RecordWorkers;

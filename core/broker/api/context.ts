@@ -63,6 +63,8 @@ export interface RequestContext {
   readonly apiVersion: number;
   readonly correlationId: number;
   readonly clientId: string | null;
+  /** A broker reads or writes records of its own; see `broker_traffic.ts`. */
+  readonly isFromBroker: boolean;
   /** Time that worker threads spent on it, for the request quota. */
   workerMs?: number;
 }

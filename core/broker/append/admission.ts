@@ -1,20 +1,26 @@
 // The checks that records pass before a partition's leader appends them. Produce requests
-// (and so the registry and restores), dead letters and mirrors all come through here.
+// (and so the registry and restores), dead letters, audit events and mirrors all come
+// through here, whether the sender is this broker, another broker or a client.
 //
-//   1. permission         Write on the topic; internal topics are closed to clients
-//   2. leadership         this broker leads the partition
-//   3. features' checks   in the order of `builtInFeatures`: mirror state, validation
-//   4. `Partition.append` `min.insync.replicas`, then disk space as the log writes
+//   1. permission         Write on the topic; brokers need none
+//   2. internal topics    closed to clients
+//   3. leadership         this broker leads the partition
+//   4. features' checks   in the order of `builtInFeatures`: mirror state, validation
+//   5. disk space
 //
-// A quota rejects nothing. As in Kafka, the dispatcher delays the client's next request.
+// A quota is not a check, because it rejects nothing. As in Kafka, the dispatcher counts
+// a client's whole request and delays the next one (`quotas/client_throttle.ts`).
 
 import type { PartitionLog } from "../../log/partition_log.ts";
 import type { TopicConfig } from "../../platform/config/topic/topic_config.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
-import { isInternalTopic } from "../../replication/metadata/topic_name.ts";
+import {
+  AUDIT_TOPIC,
+  isInternalTopic,
+} from "../../replication/metadata/topic_name.ts";
 import type { Partition } from "../../replication/replicas/partition.ts";
 import type { Partitions } from "../../replication/replicas/partitions.ts";
-import type { Authorizer } from "../auth/authorizer.ts";
+import { type Authorizer, type ClientIdentity } from "../auth/authorizer.ts";
 
 /** A feature's condition for an append. */
 export interface AppendCheck {
@@ -25,8 +31,12 @@ export interface AppendCheck {
    *
    * @throws {KafkaError} To reject the records.
    */
-  check?(log: PartitionLog, source: AppendSource): void;
-  /** For a check that reads the records or has to wait. A mirror's records skip it. */
+  check?(
+    log: PartitionLog,
+    source: AppendSource,
+    records: Uint8Array | null,
+  ): void;
+  /** For a check that reads the records or has to wait. */
   readonly review?: {
     appliesTo(config: TopicConfig): boolean;
     /** @returns The error to reject the records with, or `null`. */
@@ -46,11 +56,19 @@ export type Reviews = ReadonlyMap<
   ReadonlyMap<AppendCheck, unknown>
 >;
 
+export interface AppendClient {
+  readonly authorizer: Authorizer;
+  readonly connection: ClientIdentity;
+  readonly clientId: string | null;
+}
+
+/** The client id of Kafka's own tools, the only clients that may write to internal topics. */
+const ADMIN_CLIENT_ID = "__admin_client";
+
 /** Who appends. One object serves all partitions of a request. */
 export interface AppendSource {
-  /** `null` for the broker itself. */
-  readonly authorizer: Authorizer | null;
-  readonly mayWriteInternal: boolean;
+  /** `null` for a broker, this one or another. */
+  readonly client: AppendClient | null;
   /** A mirror replicates batches that its source cluster has accepted already. */
   readonly isMirror: boolean;
   /** The result of `Admission.review`. */
@@ -113,9 +131,10 @@ export class Admission {
     records: Uint8Array | null,
     source: AppendSource,
   ): Partition {
-    source.authorizer?.need("Write", "Topic", topic);
+    const { client } = source;
+    client?.authorizer.need("Write", "Topic", topic);
     const partition = this.#partitions.get(topic, index);
-    if (isInternalTopic(topic) && !source.mayWriteInternal) {
+    if (isInternalTopic(topic) && !mayWriteInternal(topic, client)) {
       throw new KafkaError(
         "INVALID_TOPIC_EXCEPTION",
         `Cannot append to internal topic ${topic}.`,
@@ -123,12 +142,15 @@ export class Admission {
     }
     const log = partition.leaderLog(-1);
     for (const each of this.#checks) {
-      each.check?.(log, source);
-      if (records === null || source.isMirror) continue;
-      if (each.review?.appliesTo(log.config)) {
-        requirePassed(each, source.reviews?.get(records)?.get(each));
-      }
+      each.check?.(log, source, records);
+      if (records === null || !each.review?.appliesTo(log.config)) continue;
+      // A mirror cannot leave a batch out, and the source's history may be older than the
+      // check. It skips the review only if it could also turn the review off.
+      if (source.isMirror) {
+        client?.authorizer.need("AlterConfigs", "Topic", topic);
+      } else requirePassed(each, source.reviews?.get(records)?.get(each));
     }
+    log.assertRoom();
     return partition;
   }
 
@@ -154,6 +176,12 @@ export class Admission {
     }
     return reviews;
   }
+}
+
+function mayWriteInternal(topic: string, client: AppendClient | null): boolean {
+  return topic === AUDIT_TOPIC
+    ? client === null
+    : client?.clientId === ADMIN_CLIENT_ID;
 }
 
 function requirePassed({ name }: AppendCheck, error: unknown): void {

@@ -22,6 +22,8 @@ import {
   type ErrorName,
   KafkaError,
 } from "../../platform/wire/kafka/errors.ts";
+import type { AuditActor, AuditEvent } from "../../platform/base/audit.ts";
+import { AUDIT_TOPIC } from "../../replication/metadata/topic_name.ts";
 
 /** The rules of a broker that has `authorizer.class.name`. */
 export interface Access {
@@ -39,6 +41,19 @@ interface AuthorizerOptions {
 export interface ClientIdentity {
   readonly principal: string;
   readonly peerHost: string;
+  readonly clientId?: string | null;
+}
+
+/** A client, as audit events name it. */
+export function actorOf(
+  who: ClientIdentity,
+  clientId = who.clientId,
+): AuditActor {
+  return {
+    principal: who.principal,
+    address: who.peerHost,
+    client: clientId || null,
+  };
 }
 
 /** Answers about one resource, one bit for each operation. */
@@ -121,6 +136,7 @@ export class Authorizer {
       logger: BrokerLogger.access,
       level: "info",
       fields: { principal, host },
+      audit: this.#denial(action, "Cluster", CLUSTER_NAME),
     });
     throw new KafkaError("CLUSTER_AUTHORIZATION_FAILED", reason);
   }
@@ -157,11 +173,13 @@ export class Authorizer {
     const bit = 1 << operations[operation];
     if ((decisions.known & bit) === 0) {
       const asker = { principal: this.#principal, host: this.#host };
-      const { isAllowed } = decide(
-        { asker, operation, resourceType, name },
-        access.store.book,
-        access.settings,
-      );
+      const isAllowed = changesAuditTopic(operation, resourceType, name)
+        ? access.settings.superUsers.has(asker.principal)
+        : decide(
+          { asker, operation, resourceType, name },
+          access.store.book,
+          access.settings,
+        ).isAllowed;
       decisions.known |= bit;
       if (isAllowed) {
         decisions.allowed |= bit;
@@ -192,8 +210,25 @@ export class Authorizer {
         logger: BrokerLogger.access,
         level: isAllowed ? "debug" : "info",
         fields: { principal, host, operation, resourceType, name },
+        audit: isAllowed
+          ? undefined
+          : this.#denial(operation, resourceType, name),
       },
     );
+  }
+
+  #denial(
+    operation: string,
+    resourceType: ResourceType,
+    name: string,
+  ): AuditEvent {
+    return {
+      ...actorOf(this.#who),
+      action: "authorize",
+      resource: name,
+      after: { operation, resourceType },
+      result: DENIAL_ERRORS[resourceType],
+    };
   }
 
   /** Forgets results that were cached for another principal or under other ACLs. */
@@ -205,6 +240,16 @@ export class Authorizer {
     this.#host = plainAddress(peerHost);
     this.#decisions.clear();
   }
+}
+
+/** No ACL grants this, so that a principal cannot erase the record of its own actions. */
+function changesAuditTopic(
+  operation: Operation,
+  resourceType: ResourceType,
+  name: string,
+): boolean {
+  return resourceType === "Topic" && name === AUDIT_TOPIC &&
+    !["Read", "Describe", "DescribeConfigs"].includes(operation);
 }
 
 function rejectionOf(resourceType: ResourceType): KafkaError {

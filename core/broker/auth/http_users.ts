@@ -31,6 +31,7 @@ import {
 } from "../../platform/security/sasl/mechanism.ts";
 import { BearerClient } from "../../platform/security/sasl/oauthbearer.ts";
 import { passwordLogin } from "../../platform/security/sasl/own_login.ts";
+import { failedAuthentication } from "../../platform/base/audit.ts";
 
 /** One mechanism of one listener. */
 export interface LoginWay {
@@ -52,6 +53,8 @@ interface HttpUsersOptions {
   /** In the order in which they are tried. */
   readonly ways: readonly LoginWay[];
   readonly failureDelayMs: () => number;
+  /** Changes when a user may have changed; all credentials are then verified again. */
+  readonly usersVersion?: () => number;
   readonly logger: Logger;
 }
 
@@ -59,7 +62,8 @@ interface HttpUsersOptions {
 const PROOF_MS = MINUTE_MS;
 const SESSION_MS = 12 * HOUR_MS;
 const KEPT_MAX = 1000;
-const WAITING_MAX = 16;
+/** Different credentials that wait for verification: from one address, and from all. */
+const WAITING_MAX = { each: 16, all: 256 };
 
 export class HttpUsers {
   readonly #options: HttpUsersOptions;
@@ -68,6 +72,12 @@ export class HttpUsers {
   readonly #sessions: Kept<string>;
   /** One at a time, so that guesses in parallel are no faster, and cost the broker little. */
   readonly #proofs = new Serial();
+  /** Requests with the same credentials share one verification. */
+  readonly #waiting = new Map<
+    string,
+    { address: string; user: Promise<HttpUser> }
+  >();
+  #usersVersion: number | undefined;
 
   constructor(options: HttpUsersOptions) {
     this.#options = options;
@@ -93,14 +103,25 @@ export class HttpUsers {
     if (this.#options.ways.length === 0) return null;
     const line = this.#lineOf(request);
     if (line === undefined) return null;
-    const known = this.#proved.get(line);
-    if (known !== undefined) return known;
-    if (this.#proofs.waitingCount >= WAITING_MAX) {
+    const usersVersion = this.#options.usersVersion?.();
+    if (usersVersion !== this.#usersVersion) this.#proved.clear();
+    this.#usersVersion = usersVersion;
+    const known = this.#proved.get(line) ?? this.#waiting.get(line)?.user;
+    if (known !== undefined) return await known;
+    const address = addressOf(request.peer);
+    const own = [...this.#waiting.values()].filter((each) =>
+      each.address === address
+    );
+    if (
+      own.length >= WAITING_MAX.each || this.#waiting.size >= WAITING_MAX.all
+    ) {
       throw new HttpStatusError(429, "Too many concurrent logins: try again.");
     }
-    return await this.#proofs.run(async () =>
-      this.#proved.get(line) ?? await this.#prove(line, request)
+    const user = this.#proofs.run(() => this.#prove(line, request)).finally(
+      () => this.#waiting.delete(line),
     );
+    this.#waiting.set(line, { address, user });
+    return await user;
   }
 
   /** @returns What to send as `Authorization` from now on. */
@@ -155,12 +176,11 @@ export class HttpUsers {
         reasons.add(error.message);
       }
     }
-    logger(
-      `A login over HTTP from ${request.peer} failed: ${
-        [...reasons].join("; ") || "no mechanism takes it"
-      }`,
-      WARN,
-    );
+    const reason = [...reasons].join("; ") || "no mechanism takes it";
+    logger(`A login over HTTP from ${request.peer} failed: ${reason}`, {
+      ...WARN,
+      audit: failedAuthentication(addressOf(request.peer), "HTTP", reason),
+    });
     await sleep(host.clock, failureDelayMs());
     throw loginNeeded(
       request,
@@ -180,6 +200,11 @@ export function loginNeeded(
   return new HttpStatusError(401, text, {
     "WWW-Authenticate": `${scheme} realm="kq", charset="UTF-8"`,
   });
+}
+
+/** The host of `HOST:PORT`. */
+export function addressOf(peer: string): string {
+  return peer.replaceAll(/^\[|\]?:\d+$/g, "");
 }
 
 export function takesTokens({ mechanism }: LoginWay): boolean {
@@ -237,6 +262,10 @@ class Kept<T> {
     if (this.#entries.size >= KEPT_MAX) this.#entries.delete(oldest);
     const endsMs = this.host.clock.monotonicMs() + forMs;
     this.#entries.set(keyOf(secret), { value, endsMs });
+  }
+
+  clear(): void {
+    this.#entries.clear();
   }
 
   delete(secret: string): void {

@@ -39,6 +39,9 @@ Deno.test("sessions end with their password and with time, and guesses wait in l
     await sleep(host.clock, MINUTE_MS + 1);
     await rejects(users.of(first), { status: 401 });
 
+    const same = Array.from({ length: 40 }, () => users.of(basic("two")));
+    ok((await Promise.all(same)).every((user) => user?.name === "alice"));
+
     const second = sending(await users.logIn(basic("two")));
     await sleep(host.clock, 11 * HOUR_MS);
     equal((await users.of(second))?.name, "alice");
@@ -48,6 +51,9 @@ Deno.test("sessions end with their password and with time, and guesses wait in l
       (_, index) => users.of(basic(`${index}`)).catch(({ status }) => status),
     );
     equal((await users.of(second))?.name, "alice");
+    await rejects(users.of({ ...basic("other"), peer: "10.0.0.2:1" }), {
+      status: 401,
+    });
     deepEqual(await Promise.all(guesses), [
       ...Array(16).fill(401),
       ...Array(4).fill(429),

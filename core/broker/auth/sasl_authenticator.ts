@@ -90,6 +90,12 @@ export class SaslAuthenticator {
     return this.#endsMs;
   }
 
+  /** The user, if it has authenticated with its own SCRAM password. */
+  get scramUser(): string | null {
+    const isScram = this.#mechanism.startsWith("SCRAM-") && !this.isByToken;
+    return isScram ? this.#login?.user ?? null : null;
+  }
+
   /** True if a delegation token proved it. */
   get isByToken(): boolean {
     return this.#login?.isByToken === true;

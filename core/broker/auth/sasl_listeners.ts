@@ -34,6 +34,7 @@ import type { DelegationTokens } from "./delegation_tokens.ts";
 import { type LoginRules, SaslAuthenticator } from "./sasl_authenticator.ts";
 import type { ScramCredentials } from "./scram_credentials.ts";
 import type { BrokerMetrics } from "../../platform/metrics/broker_metrics.ts";
+import { failedAuthentication } from "../../platform/base/audit.ts";
 
 export interface LoginsOptions {
   readonly host: Host;
@@ -57,6 +58,8 @@ const DECOY_KEY_BYTES = 32;
 const SERVED = ["SCRAM-SHA-512", "SCRAM-SHA-256", "OAUTHBEARER", "PLAIN"];
 
 export class SaslListeners {
+  /** Rises whenever a stored user may have changed. */
+  usersVersion = 0;
   readonly #options: LoginsOptions;
   readonly #rules = new Map<string, LoginRules>();
   readonly #decoyKey: Uint8Array;
@@ -89,6 +92,15 @@ export class SaslListeners {
       },
       onFailed: (reason) => {
         counts.failedLogins.count++;
+        // The connection logs the reason when it closes.
+        this.#options.logger(reason, {
+          level: "debug",
+          audit: failedAuthentication(
+            connection.peerHost,
+            connection.listenerName,
+            reason,
+          ),
+        });
         connection.finish(reason);
       },
     });

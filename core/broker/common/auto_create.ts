@@ -11,7 +11,8 @@ import {
 } from "../../replication/metadata/topic_name.ts";
 import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { LogDirs } from "../../log/directories/log_dirs.ts";
-import type { TopicMaker } from "./internal_topic.ts";
+import { createImplicitly, type TopicMaker } from "./internal_topic.ts";
+import type { AuditActor } from "../../platform/base/audit.ts";
 
 interface AutoCreator extends TopicMaker {
   readonly logDirs: Pick<LogDirs, "ignoresCase">;
@@ -33,7 +34,7 @@ export class AutoCreation {
    * @param mayCreate Whether the client agrees.
    * @returns The error code that the client gets for the topic now.
    */
-  start(name: string, mayCreate: boolean): number {
+  start(name: string, mayCreate: boolean, actor: AuditActor): number {
     if (topicNameProblem(name) !== null) {
       return ErrorCode.INVALID_TOPIC_EXCEPTION;
     }
@@ -51,19 +52,19 @@ export class AutoCreation {
     }
     if (!this.#creating.has(name)) {
       this.#creating.add(name);
-      this.#create(name).finally(() => this.#creating.delete(name));
+      this.#create(name, actor).finally(() => this.#creating.delete(name));
     }
     return ErrorCode.LEADER_NOT_AVAILABLE;
   }
 
-  async #create(name: string): Promise<void> {
-    const { cluster, config, logger } = this.#broker;
+  async #create(name: string, actor: AuditActor): Promise<void> {
+    const { config, logger } = this.#broker;
     try {
-      await cluster.createTopic({
+      await createImplicitly(this.#broker, {
         name,
         partitionCount: config["num.partitions"],
         replicationFactor: config["default.replication.factor"],
-      });
+      }, actor);
     } catch (error) {
       if (!(error instanceof KafkaError)) {
         logger(

@@ -5,20 +5,51 @@
 // can host. A single-broker cluster therefore supports groups and transactions at once,
 // and the controller adds replicas when more brokers join.
 
-import { stackOf } from "../../platform/base/logger.ts";
+import { type Logger, stackOf } from "../../platform/base/logger.ts";
 import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
-import type { ClusterMembership } from "../../replication/controller/cluster.ts";
+import {
+  type ClusterMembership,
+  type CreateTopicOptions,
+} from "../../replication/controller/cluster.ts";
 import { OFFSETS_TOPIC } from "../../coordinators/groups/group_coordinator.ts";
 import { SHARE_STATE_TOPIC } from "../../coordinators/share/coordinator/share_coordinator.ts";
 import { TRANSACTIONS_TOPIC } from "../../coordinators/transactions/transaction_coordinator.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
+import { AUDIT_TOPIC } from "../../replication/metadata/topic_name.ts";
+import {
+  type AuditActor,
+  BROKER_ITSELF,
+  logAudit,
+} from "../../platform/base/audit.ts";
 
 /** What making a topic takes of a broker. */
 export interface TopicMaker {
   /** The configuration now in force. */
   readonly config: BrokerConfig;
   readonly cluster: ClusterMembership;
-  readonly logger: (line: string) => void;
+  readonly logger: Logger;
+}
+
+/** Creates a topic that no CreateTopics request has named, and audits that. */
+export async function createImplicitly(
+  { cluster, logger }: Pick<TopicMaker, "cluster" | "logger">,
+  topic: CreateTopicOptions,
+  actor: AuditActor = BROKER_ITSELF,
+): Promise<void> {
+  const { partitionCount, replicationFactor } = await cluster.createTopic(
+    topic,
+  );
+  logAudit(logger, {
+    ...actor,
+    action: "topic.create",
+    resource: topic.name,
+    after: {
+      partitions: String(partitionCount),
+      replicationFactor: String(replicationFactor),
+      ...Object.fromEntries(topic.config ?? []),
+    },
+    result: "ok",
+  });
 }
 
 /** What a topic is made with, as of now. */
@@ -82,8 +113,10 @@ export function shareStateTopicPlan(config: BrokerConfig): InternalTopicPlan {
   };
 }
 
-/** The topics of the schema registry and of SQL servers and their queries. */
-const SERVICE_TOPICS = /^(_schemas$|_confluent-ksql-|_kq-sql-)/;
+/** Whether it is a topic of the schema registry, or of a SQL server or its queries. */
+export function isServiceTopic(name: string): boolean {
+  return /^(_schemas$|_confluent-ksql-|_kq-sql-)/.test(name);
+}
 
 /**
  * The replication factor that each internal topic grows to, by name.
@@ -104,7 +137,7 @@ export function wantedReplicas(
     ) => [name, replicationFactorMax]),
   );
   for (const name of topics) {
-    if (!SERVICE_TOPICS.test(name)) continue;
+    if (!isServiceTopic(name) && name !== AUDIT_TOPIC) continue;
     wanted.set(name, config["offsets.topic.replication.factor"]);
   }
   return wanted;
@@ -139,7 +172,7 @@ export class InternalTopic {
   async #create(plan: InternalTopicPlan): Promise<void> {
     const { cluster, logger } = this.#broker;
     try {
-      await cluster.createTopic({
+      await createImplicitly(this.#broker, {
         name: plan.name,
         partitionCount: plan.partitionCount,
         replicationFactor: Math.min(

@@ -63,6 +63,7 @@ import {
   waitAfter,
 } from "../quotas/client_throttle.ts";
 import { apiKeys } from "../../platform/wire/kafka/api_keys.ts";
+import { ALLOW_ALL, isBrokerTraffic } from "../auth/broker_traffic.ts";
 
 /** API key, version and correlation id: what every header starts with. */
 const HEADER_START_BYTES = 8;
@@ -227,20 +228,27 @@ class Call implements Completion {
     const api = byKey.get(apiKey);
     if (api === undefined) throw this.#malformed(`unknown api key ${apiKey}`);
     this.#api = api;
-    this.#beganMs = isLimited(api, options.broker.quotas)
-      ? options.broker.host.clock.monotonicMs()
-      : null;
     this.#reader = new Reader(frame);
     const apiVersion = readInt16(frame, 2);
     const isKnown = apiVersion >= 0 && apiVersion <= api.request.versions[1];
+    const clientId = isKnown ? this.#readHeader() : null;
+    const isFromBroker = isBrokerTraffic(
+      apiKey,
+      clientId,
+      connection.authorizer,
+    );
+    this.#beganMs = !isFromBroker && isLimited(api, options.broker.quotas)
+      ? options.broker.host.clock.monotonicMs()
+      : null;
     this.#context = {
       broker: options.broker,
       connection,
-      authorizer: connection.authorizer,
+      authorizer: isFromBroker ? ALLOW_ALL : connection.authorizer,
       apiKey,
       apiVersion,
       correlationId: readInt32(frame, 4),
-      clientId: isKnown ? this.#readHeader() : null,
+      clientId,
+      isFromBroker,
     };
     connection.clientId = this.#context.clientId ?? "";
     connection.requestCount++;

@@ -8,11 +8,11 @@ import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { encodeResponseFrame } from "../../platform/wire/kafka/frames.ts";
 import { decodeRequestHeader } from "../../platform/wire/kafka/headers.ts";
 import { Reader } from "../../platform/wire/reader.ts";
-import { Authorizer } from "../auth/authorizer.ts";
 import type { Broker } from "../api/broker.ts";
 import type { ClientConnection, ServedApi } from "../api/context.ts";
 import { failureOf } from "../common/error_response.ts";
 import { topicIdMapping } from "./topic_ids.ts";
+import { ALLOW_ALL, isBrokerTraffic } from "../auth/broker_traffic.ts";
 
 /** @param listenerName Metadata responses carry the addresses of this listener. */
 export function localNet(
@@ -63,18 +63,15 @@ async function respond(
     view.getInt32(4),
   ];
   const api = apis.find(({ key }) => key === apiKey)!;
-  const authorizer = new Authorizer(
-    { access: null, logger: broker.logger },
-    connection,
-  );
   const context = {
     broker,
     connection,
-    authorizer,
+    authorizer: ALLOW_ALL,
     apiKey,
     apiVersion,
     correlationId,
     clientId,
+    isFromBroker: isBrokerTraffic(apiKey, clientId, ALLOW_ALL),
   };
   const request = codecFor(api.request, apiVersion).decode(reader);
   const { image } = broker.cluster;

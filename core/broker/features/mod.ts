@@ -13,6 +13,7 @@ import { replicaChecksFeature } from "./replica_checks/feature.ts";
 import { tieredFeature, type TieredOptions } from "./tiered/feature.ts";
 import { trashFeature } from "./trash/feature.ts";
 import { validationFeature } from "./validation/feature.ts";
+import { auditFeature } from "./audit/feature.ts";
 
 export interface FeatureOptions
   extends ConsoleFeatureOptions, FaultsOptions, TieredOptions {}
@@ -27,6 +28,8 @@ export function builtInFeatures(options: FeatureOptions = {}): BrokerFeature[] {
     replicaChecksFeature,
     consoleFeature(options),
     faultsFeature(options),
+    // Last, so that it sees what an injected fault has made of a request.
+    auditFeature,
   ];
 }
 

@@ -10,7 +10,6 @@
 // Source: Kafka protocol guide; KIP-464 (defaults), KIP-525 (configuration in
 // the answer); observed: refusals and their order in Apache Kafka 3.9.1.
 
-import { CLUSTER_NAME } from "../../platform/security/acl/rule.ts";
 import { startInTurns } from "../../platform/host/job_turns.ts";
 import { describeTopicConfig } from "../../platform/config/describe.ts";
 import type { CreateTopicOptions } from "../../replication/controller/cluster.ts";
@@ -29,6 +28,7 @@ import { type RequestContext, serve } from "../api/context.ts";
 import { countMutations } from "../quotas/client_throttle.ts";
 import { type Failure } from "../common/error_response.ts";
 import { rejectionOf } from "../common/error_response.ts";
+import { mayCreateTopic } from "../auth/topic_creation.ts";
 
 type TopicRequest = CreateTopicsRequest["topics"][number];
 type TopicResponse = InferInput<typeof createTopicsResponse>["topics"][number];
@@ -87,8 +87,8 @@ async function createOne(
 ): Promise<TopicResponse> {
   const { broker, authorizer, apiVersion } = context;
   try {
-    if (!authorizer.sees("Create", "Cluster", CLUSTER_NAME)) {
-      authorizer.need("Create", "Topic", topic.name);
+    if (!mayCreateTopic(authorizer, topic.name)) {
+      throw new KafkaError("TOPIC_AUTHORIZATION_FAILED");
     }
     checkName(topic.name, context, taken);
     const config = configOf(topic, broker);

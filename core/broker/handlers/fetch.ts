@@ -134,7 +134,7 @@ class Fetch {
         config["fetch.max.bytes"],
         responseBudgetBytes(),
         this.#conversion?.maxBytes ?? Infinity,
-        quotas.has("consumer_byte_rate")
+        quotas.has("consumer_byte_rate") && !context.isFromBroker
           ? Math.ceil(quotas.fetchMaxBytes(quotaUserOf(context)))
           : Infinity,
       ),

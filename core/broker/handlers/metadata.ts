@@ -12,7 +12,6 @@
 // Source: Kafka protocol guide; KIP-361 (auto-creation by the client's leave),
 // KIP-430 (authorized operations), KIP-516 (topic ids).
 
-import { CLUSTER_NAME } from "../../platform/security/acl/rule.ts";
 import type {
   PartitionImage,
   TopicImage,
@@ -36,6 +35,8 @@ import {
 import { brokersFor } from "../api/broker_endpoints.ts";
 import { type RequestContext, serve } from "../api/context.ts";
 import { offlineReplicas } from "./offline_replicas.ts";
+import { mayCreateTopic } from "../auth/topic_creation.ts";
+import { actorOf } from "../auth/authorizer.ts";
 
 type Response = InferInput<typeof metadataResponse>;
 type TopicResponse = Response["topics"][number];
@@ -162,11 +163,17 @@ function respondToOne(wanted: TopicRequest, view: View): TopicResponse {
   const { autoCreation, config } = broker;
   if (
     mayCreate && config["auto.create.topics.enable"] &&
-    !authorizer.sees("Create", "Cluster", CLUSTER_NAME) &&
-    !authorizer.may("Create", "Topic", name)
+    !mayCreateTopic(authorizer, name)
   ) return missing(wanted, ErrorCode.TOPIC_AUTHORIZATION_FAILED);
   return {
-    ...missing(wanted, autoCreation.start(name, mayCreate)),
+    ...missing(
+      wanted,
+      autoCreation.start(
+        name,
+        mayCreate,
+        actorOf(view.context.connection, view.context.clientId),
+      ),
+    ),
     ...operations(name, view),
   };
 }

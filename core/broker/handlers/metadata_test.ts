@@ -220,6 +220,7 @@ Deno.test("Metadata shows a new topic with its leaders, not before", async () =>
     const context = {
       broker,
       connection: { listenerName: "PLAINTEXT" },
+      isFromBroker: false,
       authorizer: new Authorizer(broker, {
         principal: "User:a",
         peerHost: "b1",

@@ -47,9 +47,6 @@ type PartitionData =
 type TopicResponse = Response["responses"][number];
 type PartitionResponse = TopicResponse["partitionResponses"][number];
 
-/** The client of Kafka's own tools, which alone may write into internal topics. */
-const ADMIN_CLIENT_ID = "__admin_client";
-
 /** Refusals of records that the log has seen; their responses say where it starts. */
 const JUDGED_BY_LOG: ReadonlySet<number> = new Set([
   ErrorCode.INVALID_RECORD,
@@ -249,8 +246,7 @@ function appendOptions(
   const { host, producerIds } = context.broker;
   return {
     context,
-    authorizer: context.authorizer,
-    mayWriteInternal: context.clientId === ADMIN_CLIENT_ID,
+    client: context.isFromBroker ? null : context,
     isMirror: false,
     transaction,
     reviews,

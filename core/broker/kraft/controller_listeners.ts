@@ -37,6 +37,7 @@ import {
   type ControllerState,
 } from "./controller_api.ts";
 import { controllerApis, unsupportedApiVersions } from "./controller_apis.ts";
+import { auditControllerRequest } from "../features/audit/audited_api.ts";
 
 /** API key, version and correlation id. */
 const HEADER_MIN_BYTES = 8;
@@ -174,10 +175,18 @@ export class ControllerListeners {
     }
     const request = decodeRequest(api, version, frame);
     const controller = this.#controller;
+    const audited = (response: unknown) => {
+      auditControllerRequest(controller.context.logger, client.identity, {
+        key: api.request.key,
+        request,
+        response,
+      });
+      return response;
+    };
     try {
       return encode(
         version,
-        await api.handle(request, { controller, version, client }),
+        audited(await api.handle(request, { controller, version, client })),
       );
     } catch (error) {
       if (error instanceof FrameError || error instanceof AssertionError) {
@@ -185,7 +194,7 @@ export class ControllerListeners {
       }
       const action = `serve ${api.request.name}`;
       const failure = rejectionOf(error, controller.context, action);
-      return encode(version, api.failure(failure));
+      return encode(version, audited(api.failure(failure)));
     }
   }
 

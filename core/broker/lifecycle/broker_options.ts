@@ -13,6 +13,7 @@ import type { Program } from "../../platform/monitor/process_mbeans.ts";
 import type { JaasSections } from "../../platform/security/sasl/jaas_logins.ts";
 import type { FeatureOptions } from "../features/mod.ts";
 import type { BrokerFeature } from "../api/feature.ts";
+import type { ServedApi } from "../api/context.ts";
 
 export interface BrokerOptions extends FeatureOptions {
   readonly host: Host;
@@ -39,6 +40,7 @@ export interface BrokerOptions extends FeatureOptions {
   readonly beforeReady?: (
     broker: Broker,
     listenerName: string,
+    apis: readonly ServedApi[],
   ) => Promise<void>;
 }
 

@@ -47,6 +47,7 @@ import { newRecordWorkers } from "../workers/record_workers.ts";
 import { Admission } from "../append/admission.ts";
 import { BrokerProducer } from "../append/broker_producer.ts";
 import type { RemoteLogs } from "../common/remote_logs.ts";
+import { countAppended } from "../monitor/traffic.ts";
 
 interface ServingOptions extends
   Pick<
@@ -131,20 +132,20 @@ export class BrokerServices {
     const peerOptions = { host, cluster, security: links, config };
     const peers = this.peers = new PeerBrokers(peerOptions);
     const admission = new Admission(partitions);
+    const producer = new BrokerProducer({
+      ...peerOptions,
+      admission,
+      partitions,
+      purgatory,
+      onAppended: (...append) => countAppended(metrics, ...append),
+    });
     const shares = new ShareService({
       ...asCoordinator,
       tiered: options.remoteLogs,
       partitions,
       purgatory,
       peers,
-      producer: new BrokerProducer({
-        clock: host.clock,
-        brokerId: cluster.brokerId,
-        admission,
-        partitions,
-        purgatory,
-        peers,
-      }),
+      producer,
       metrics: metrics.share,
       logger: loggerOf("groups"),
     });
@@ -228,6 +229,7 @@ export class BrokerServices {
     this.parts = {
       forwarding: new PeerBrokers(peerOptions),
       admission,
+      producer,
       partitions,
       purgatory,
       workers: newRecordWorkers(host, config, logger),
@@ -346,6 +348,7 @@ export class BrokerServices {
     this.#peerWatch.close();
     this.parts.delegationTokens.close();
     this.parts.forwarding.close();
+    this.parts.producer.close();
     this.peers.close();
   }
 }

@@ -12,6 +12,7 @@ import type { Connected, Registered } from "./join_cluster.ts";
 import type { FeatureSet } from "./feature_set.ts";
 import type { Access } from "../auth/authorizer.ts";
 import type { Served } from "../api/feature.ts";
+import type { ServedApi } from "../api/context.ts";
 
 /** What the earlier phases of the startup have returned. */
 interface Prepared extends Connected, Registered {
@@ -23,7 +24,7 @@ interface Prepared extends Connected, Registered {
 export function startServing(
   instance: BrokerInstance,
   prepared: Prepared,
-): Serving {
+): Serving & { readonly apis: readonly ServedApi[] } {
   const { host, config, logger } = instance.options;
   const { listeners: bound, logins, links, znodes } = prepared;
   const { cluster, logDirs, keeper, features, access } = prepared;
@@ -97,5 +98,5 @@ export function startServing(
   });
   instance.http.serve(served);
   instance.serveWith(handler);
-  return serving;
+  return { ...serving, apis };
 }

@@ -16,7 +16,7 @@ import { type Connected, joinCluster } from "./join_cluster.ts";
 import { shutDown } from "./shutdown.ts";
 import { startServing } from "./start_serving.ts";
 import { timedZnodes } from "../monitor/timed_znodes.ts";
-import { followQuotas } from "../quotas/quota_follower.ts";
+import { followClientEntities } from "../quotas/quota_follower.ts";
 import { ERROR } from "../../platform/base/logger.ts";
 import { superUsersOf } from "../../platform/config/broker/broker_checks.ts";
 import { httpListeners } from "../../platform/config/broker/http_listeners.ts";
@@ -32,6 +32,7 @@ import type { TlsThreading } from "../../platform/host/tls/tls.ts";
 import { AclStore } from "../../platform/security/acl/acl_store.ts";
 import { FeatureSet } from "./feature_set.ts";
 import { builtInFeatures } from "../features/mod.ts";
+import { disconnectDeletedUsers } from "./deleted_users.ts";
 
 /** Resolves when the broker serves. After a rejection, call `undoStartup`. */
 export async function startUp(
@@ -47,7 +48,15 @@ export async function startUp(
   }
   const access = await openAccess(instance, znodes);
   instance.onClose(() => access?.store.close());
-  instance.onClose(await followQuotas(znodes, instance.quotas, logger));
+  instance.onClose(
+    await followClientEntities(znodes, async (entities) => {
+      instance.quotas.set(entities);
+      connected.logins.usersVersion++;
+      if (instance.serving) {
+        await disconnectDeletedUsers(instance.serving.broker, entities);
+      }
+    }, logger),
+  );
   const serving = startServing(instance, {
     ...connected,
     ...registered,
@@ -58,7 +67,11 @@ export async function startUp(
   if (instance.options.beforeReady !== undefined) {
     instance.http.phase = "applying";
     try {
-      await instance.options.beforeReady(broker, listeners[0].listener);
+      await instance.options.beforeReady(
+        broker,
+        listeners[0].listener,
+        serving.apis,
+      );
     } catch (error) {
       await shutDown(instance, serving);
       throw error;

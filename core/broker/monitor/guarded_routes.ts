@@ -8,7 +8,12 @@
 // (*) Open to all clients with http.metrics.open.
 
 import type { HttpListener } from "../../platform/config/broker/http_listeners.ts";
-import { HttpUsers, loginNeeded, type LoginWay } from "../auth/http_users.ts";
+import {
+  addressOf,
+  HttpUsers,
+  loginNeeded,
+  type LoginWay,
+} from "../auth/http_users.ts";
 import type { BrokerEndpoint } from "../../replication/metadata/cluster_image.ts";
 import {
   type HttpReply,
@@ -28,16 +33,9 @@ export class GuardedRoutes {
   readonly #metrics: HttpRoute;
 
   constructor(served: Served) {
-    const { broker } = this.#served = served;
-    const { host, logger } = broker;
+    this.#served = served;
     this.#metrics = metricsRoutes(served);
-    this.#users = new HttpUsers({
-      host,
-      ways: loginWays(served),
-      failureDelayMs: () =>
-        broker.config["connection.failed.authentication.delay.ms"],
-      logger,
-    });
+    this.#users = httpUsersOf(served);
   }
 
   async respond(
@@ -91,7 +89,7 @@ export class GuardedRoutes {
     const user = await this.#users.of(request);
     if (user === null) throw loginNeeded(request);
     const principal = `User:${user.name}`;
-    const peerHost = request.peer.replaceAll(/^\[|\]?:\d+$/g, "");
+    const peerHost = addressOf(request.peer);
     const authorizer = new Authorizer(this.#served.broker, {
       principal,
       peerHost,
@@ -105,6 +103,19 @@ export class GuardedRoutes {
   }
 }
 
+/** Authenticates HTTP requests as users of the broker's listeners. */
+export function httpUsersOf(served: Served): HttpUsers {
+  const { broker, logins } = served;
+  return new HttpUsers({
+    host: broker.host,
+    ways: loginWays(served),
+    failureDelayMs: () =>
+      broker.config["connection.failed.authentication.delay.ms"],
+    usersVersion: () => logins.usersVersion,
+    logger: broker.logger,
+  });
+}
+
 export function advertised(
   { broker: { cluster }, endpoints }: Served,
 ): readonly BrokerEndpoint[] {
@@ -115,7 +126,7 @@ export function advertised(
  * Those with TLS first, as the console sends passwords on through them. Unsecured tokens are
  * left out: an HTTP port may be reachable by clients that cannot reach their listener.
  */
-export function loginWays(served: Served): LoginWay[] {
+function loginWays(served: Served): LoginWay[] {
   const rank = ({ securityProtocol }: BrokerEndpoint) =>
     securityProtocol.endsWith("SSL") ? 0 : 1;
   return advertised(served).toSorted((a, b) => rank(a) - rank(b)).flatMap(

@@ -15,6 +15,11 @@ import type { RequestContext, ServedApi } from "../api/context.ts";
 /** The longest wait for time that was used on the broker, as in Kafka. */
 const REQUEST_WAIT_MAX_MS = 1000;
 
+const APPENDS: ReadonlySet<number> = new Set([
+  apiKeys.Produce,
+  apiKeys.MirrorPartitions,
+]);
+
 const FETCHES: ReadonlySet<number> = new Set([
   apiKeys.Fetch,
   apiKeys.ShareFetch,
@@ -24,6 +29,7 @@ const MUTATIONS: ReadonlySet<number> = new Set([
   apiKeys.CreateTopics,
   apiKeys.CreatePartitions,
   apiKeys.DeleteTopics,
+  apiKeys.UndeleteTopic,
 ]);
 
 /** What a request has cost. */
@@ -40,7 +46,10 @@ interface RequestCost {
 
 /** Whose quotas a request counts against. */
 export function quotaUserOf(
-  { connection, clientId }: Pick<RequestContext, "connection" | "clientId">,
+  { connection, clientId }: {
+    readonly connection: { readonly principal: string };
+    readonly clientId: string | null;
+  },
 ): QuotaUser {
   const { principal } = connection;
   return {
@@ -53,7 +62,7 @@ export function quotaUserOf(
 export function isLimited(api: ServedApi, quotas: ClientQuotas): boolean {
   if (api.isBetweenBrokers) return false;
   return quotas.has("request_percentage") ||
-    (api.key === apiKeys.Produce && quotas.has("producer_byte_rate")) ||
+    (APPENDS.has(api.key) && quotas.has("producer_byte_rate")) ||
     (FETCHES.has(api.key) && quotas.has("consumer_byte_rate")) ||
     (MUTATIONS.has(api.key) && quotas.has("controller_mutation_rate"));
 }
@@ -77,7 +86,7 @@ export function waitAfter(
     requestWaitMs(quotas, who, cost.busyMs),
     (cost.response as { throttleTimeMs?: number }).throttleTimeMs ?? 0,
   ];
-  if (api.key === apiKeys.Produce) {
+  if (APPENDS.has(api.key)) {
     waits.push(quotas.use("producer_byte_rate", who, cost.requestBytes));
   }
   if (FETCHES.has(api.key)) {
@@ -104,6 +113,7 @@ export function waitBeforeFetch(
   context: RequestContext,
   byteCount: number,
 ): number {
+  if (context.isFromBroker) return 0;
   const { quotas } = context.broker;
   if (!quotas.has("consumer_byte_rate") && !quotas.has("request_percentage")) {
     return 0;

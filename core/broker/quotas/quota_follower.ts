@@ -1,29 +1,31 @@
-// Watches the stored quotas of users, client ids and addresses. Each change is
+// Watches the stored quotas and credentials of users, client ids and addresses. Each change is
 // announced by a znode under /config/changes.
 
 import { Serial } from "../../platform/base/serial.ts";
-import { readClientEntities } from "../../replication/metadata/entity_admin.ts";
+import {
+  type ClientEntityConfig,
+  readClientEntities,
+} from "../../replication/metadata/entity_admin.ts";
 import {
   CONFIG_CHANGES,
   LayoutError,
   parseConfigChange,
 } from "../../replication/metadata/znode_layout.ts";
 import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
-import type { ClientQuotas } from "../../platform/security/quotas/client_quotas.ts";
 import { isZkError } from "../../platform/wire/zookeeper/errors.ts";
 
 const KINDS: ReadonlySet<string> = new Set(["users", "clients", "ips"]);
 
 /**
- * Reads the quotas, and keeps them as they are from then on.
+ * Reads all entities now, and again after each change.
  *
  * @param logger Logs a failure to read the quotas; the previous ones then stay in
  *   effect.
  * @returns How to stop.
  */
-export async function followQuotas(
+export async function followClientEntities(
   znodes: ZnodeClient,
-  quotas: ClientQuotas,
+  onRead: (entities: readonly ClientEntityConfig[]) => void | Promise<void>,
   logger: (line: string) => void,
 ): Promise<() => void> {
   const serial = new Serial();
@@ -34,7 +36,7 @@ export async function followQuotas(
     const news = names.sort().filter((name) => name > last);
     last = news.at(-1) ?? last;
     if (isNew || await isAnyOfClients(znodes, news)) {
-      quotas.set(await readClientEntities(znodes));
+      await onRead(await readClientEntities(znodes));
     }
   };
   const inBackground = (isNew: boolean) => {

@@ -1,7 +1,7 @@
 // Writes a share group's rejected and exhausted records to its dead-letter topic.
 //
-// The broker writes with its own permissions. A topic therefore has to opt in, and to
-// have the configured prefix, before a group's settings can direct records into it.
+// The broker writes as itself. A topic therefore has to opt in and to have the configured
+// prefix, and naming it in a group's settings needs Write on it.
 //
 // Source: KIP-1191.
 
@@ -22,6 +22,7 @@ import type { InFlightRange } from "../../coordinators/share/in_flight_ranges.ts
 import type { RemoteLogs } from "../common/remote_logs.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { BrokerProducer } from "../append/broker_producer.ts";
+import { createImplicitly } from "../common/internal_topic.ts";
 
 const OPT_IN = "errors.deadletterqueue.group.enable";
 const BATCH_BYTES = 512 * 1024;
@@ -99,7 +100,7 @@ export class DeadLetterQueue {
       !cluster.image.topics.has(name) &&
       config["errors.deadletterqueue.auto.create.topics.enable"]
     ) {
-      await cluster.createTopic({
+      await createImplicitly(this.#options, {
         name,
         partitionCount: config["num.partitions"],
         replicationFactor: config["default.replication.factor"],

@@ -1,5 +1,7 @@
 // The logging interface used by every part of a server.
 
+import type { AuditEvent } from "./audit.ts";
+
 export type Level = "error" | "warn" | "info" | "debug";
 
 /**
@@ -13,6 +15,8 @@ export interface LineFacts {
   readonly fields?: Readonly<Record<string, string | number | null>>;
   /** Printed as text without a time and a level. */
   readonly isBare?: boolean;
+  /** The event that the line reports. It reaches the audit topic at every log level. */
+  readonly audit?: AuditEvent;
 }
 
 /** Diagnostics, one line each; `commands/` decides where they go. */

@@ -6,6 +6,7 @@
 // them.
 
 import { ConfigError } from "./config_error.ts";
+import { AUDIT_LOGGER } from "../base/audit.ts";
 
 /** As Log4j calls them; each tells all that those before it tell. */
 export const THRESHOLDS = [
@@ -23,6 +24,7 @@ export const ROOT_LOGGER = "root";
 export const BrokerLogger = {
   all: "kafka",
   access: "kafka.authorizer.logger",
+  audit: AUDIT_LOGGER,
   controller: "kafka.controller",
   groups: "kafka.coordinator.group",
   transactions: "kafka.coordinator.transaction",

@@ -63,6 +63,8 @@ const NOT_SHOWN_THERE = [
   "confluent.value.schema.validation",
   "confluent.value.subject.name.strategy",
   "schema.registry.listeners",
+  "schema.registry.writers",
+  "audit.topic.enable",
   "http.console",
   "http.host.names",
   "http.listeners",

@@ -5,20 +5,21 @@ import { concatBytes, decodeUtf8Lossy } from "../base/bytes.ts";
 const BYTES_MAX = 16 * 1024 * 1024;
 
 export class TooLongError extends Error {
-  constructor() {
-    super(`more than ${BYTES_MAX} bytes in one piece; send less at a time`);
+  constructor(limit = BYTES_MAX, unit = "bytes") {
+    super(`more than ${limit} ${unit} in one piece; send less at a time`);
   }
 }
 
 export async function bodyText(
   body: AsyncIterable<Uint8Array>,
+  bytesMax: number = BYTES_MAX,
 ): Promise<string> {
   const chunks: Uint8Array[] = [];
   let sizeBytes = 0;
   for await (const chunk of body) {
     chunks.push(chunk);
     sizeBytes += chunk.length;
-    if (sizeBytes > BYTES_MAX) throw new TooLongError();
+    if (sizeBytes > bytesMax) throw new TooLongError(bytesMax);
   }
   return decodeUtf8Lossy(concatBytes(chunks));
 }

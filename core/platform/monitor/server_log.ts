@@ -1,6 +1,6 @@
 // A server's log: filters lines by logger and level, and enforces limits that clients
 // cannot break. Text from clients cannot inject lines, and each logger is limited to a
-// number of lines per second.
+// number of lines per second. Only audited changes are never left out.
 
 import type { Level, LineFacts, Logger } from "../base/logger.ts";
 import { SECOND_MS } from "../base/units.ts";
@@ -10,12 +10,15 @@ import {
   THRESHOLDS,
 } from "../config/log_levels.ts";
 import type { Clock } from "../host/host.ts";
+import { type AuditEvent, isRejection } from "../base/audit.ts";
 
 /** Of one logger and level; what is over is counted, not written. */
 const LINES_PER_SECOND_MAX = { error: 50, warn: 50, info: 50, debug: 5000 };
 
 /** Filters, sanitizes and rate-limits a server's log lines. */
 export class ServerLog {
+  /** Gets every audit event, whatever the log levels. */
+  onAudit: ((event: AuditEvent) => void) | null = null;
   readonly #clock: Clock;
   readonly #write: Logger;
   readonly #seconds = new Map<string, { startMs: number; lineCount: number }>();
@@ -71,7 +74,11 @@ export class ServerLog {
   loggerFor(logger: string, level: Level): Logger {
     return (line, own) => {
       const facts = { logger, level, ...own };
-      if (this.tells(facts.logger, facts.level)) this.#bounded(line, facts);
+      const { audit } = facts;
+      if (audit) this.onAudit?.(audit);
+      if (!this.tells(facts.logger, facts.level)) return;
+      if (audit && !isRejection(audit)) this.#write(oneLine(line), facts);
+      else this.#bounded(line, facts);
     };
   }
 

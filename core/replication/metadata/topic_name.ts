@@ -8,7 +8,10 @@
 /** Longest name, so that `<topic>-<partition>.<uuid>-delete` fits a file name. */
 const TOPIC_NAME_LENGTH_MAX = 249;
 
+export const AUDIT_TOPIC = "__kq_audit";
+
 const INTERNAL_TOPICS = new Set([
+  AUDIT_TOPIC,
   "__consumer_offsets",
   "__share_group_state",
   "__transaction_state",

@@ -26,7 +26,7 @@ import type {
   MessageSchema,
 } from "../../platform/wire/kafka/schema.ts";
 
-interface PeerBrokersOptions {
+export interface PeerBrokersOptions {
   readonly host: Host;
   readonly cluster: Pick<ClusterMembership, "brokerId" | "image" | "onChange">;
   readonly config: () => BrokerConfig;
@@ -34,6 +34,8 @@ interface PeerBrokersOptions {
   readonly security: LinkSecurity;
   /** How long to wait for a response; `request.timeout.ms` if omitted. */
   readonly timeoutMs?: () => number;
+  /** `broker-ID` if omitted. */
+  readonly clientId?: string;
   /** See `ConnectOptions`. */
   readonly receiveBufferBytes?: number | null;
 }
@@ -137,7 +139,7 @@ export class PeerBrokers {
     if (endpoint === null) throw notAvailable(broker.id);
     const connecting = security().then((secured) =>
       KafkaConnection.open(host, endpoint, {
-        clientId: `broker-${cluster.brokerId}`,
+        clientId: this.#options.clientId ?? `broker-${cluster.brokerId}`,
         connectTimeoutMs: CONNECT_TIMEOUT_MS,
         requestTimeoutMs: config()["request.timeout.ms"],
         negotiateTimeoutMs: CONNECT_TIMEOUT_MS,

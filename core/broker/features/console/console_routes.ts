@@ -6,7 +6,7 @@
 //   POST   /api/run         runs a command, and gives its output as it comes
 
 import { decodeBase64 } from "../../../platform/base/bytes.ts";
-import { INFO, type Logger } from "../../../platform/base/logger.ts";
+import { type Logger } from "../../../platform/base/logger.ts";
 import {
   type Clock,
   HostError,
@@ -29,7 +29,11 @@ import {
   commandLine,
   type SessionInfo,
 } from "./call.ts";
-import { type HttpUsers, loginNeeded } from "../../auth/http_users.ts";
+import {
+  addressOf,
+  type HttpUsers,
+  loginNeeded,
+} from "../../auth/http_users.ts";
 import { Runner } from "./runner.ts";
 import {
   jobOf,
@@ -38,6 +42,7 @@ import {
   type WayIn,
   wayInOf,
 } from "./way_in.ts";
+import { logAudit } from "../../../platform/base/audit.ts";
 
 /** What the console needs of the program that it is part of. */
 export interface ConsoleProgram {
@@ -145,13 +150,16 @@ export class ConsoleRoutes {
     }
     this.#runner.start();
     if (call.writes) {
-      const who = JSON.stringify(visitor.user?.name ?? "ANONYMOUS");
-      this.#options.logger(
-        `The console runs for ${who} at ${request.peer}: ${
-          commandLine({ ...call, input: undefined })
-        }`,
-        INFO,
-      );
+      // The command's own requests come from the broker's address.
+      logAudit(this.#options.logger, {
+        principal: `User:${visitor.user?.name ?? "ANONYMOUS"}`,
+        address: addressOf(request.peer),
+        client: "kq-console",
+        action: "console.run",
+        resource: call.args?.[0] ?? "",
+        after: { command: commandLine({ ...call, input: undefined }) },
+        result: "submitted",
+      });
     }
     const body = this.#runner.run(visitor.jobOf(call));
     return { status: 200, type: "application/x-ndjson", body };

@@ -91,8 +91,9 @@ export async function serveMirror(
   request: MirrorPartitionsRequest,
   topic: AskedTopic,
   asked: Asked,
-  { broker, authorizer }: RequestContext,
+  context: RequestContext,
 ) {
+  const { broker, authorizer } = context;
   const action = ACTIONS.get(request.action);
   if (action === undefined) {
     throw new KafkaError(
@@ -108,8 +109,7 @@ export async function serveMirror(
   checkState(log, topic, action);
   if (request.action === MirrorAction.append) {
     broker.admission.admit(topic.name, asked.partitionIndex, asked.records, {
-      authorizer,
-      mayWriteInternal: false,
+      client: context,
       isMirror: true,
       reviews: null,
     });
@@ -167,7 +167,6 @@ async function append(work: Work): Promise<void> {
       `${log.name} ends at ${log.logEndOffset}, not at ${asked.offset}.`,
     );
   }
-  log.assertRoom();
   const wasEmpty = log.earliestOffset === log.logEndOffset;
   const { bytes, batches } = checkedBatches(asked);
   stamp(bytes, batches, work);

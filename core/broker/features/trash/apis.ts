@@ -11,9 +11,12 @@ import {
   undeleteTopicResponse,
 } from "../../../platform/wire/kafka/messages/trash.ts";
 import { ZERO_UUID } from "../../../platform/wire/kafka/schema.ts";
-import { CLUSTER_NAME } from "../../../platform/security/acl/rule.ts";
 import { serve } from "../../api/context.ts";
 import { TrashAdmin } from "./trash_admin.ts";
+import { mayCreateTopic } from "../../auth/topic_creation.ts";
+import { countMutations } from "../../quotas/client_throttle.ts";
+import { isInternalTopic } from "../../../replication/metadata/topic_name.ts";
+import type { Authorizer } from "../../auth/authorizer.ts";
 
 const OK = { throttleTimeMs: 0, errorCode: 0 };
 
@@ -63,15 +66,15 @@ export const undeleteTopic = serve(
   {
     versions: [0, 0],
     requires: "each",
-    handle: async (request, { broker, authorizer }) => {
+    handle: async (request, context) => {
+      const { broker, authorizer } = context;
       const trashAdmin = broker.features.get(TrashAdmin);
       const { name, newName, allowPartial } = request;
       authorizer.need("Delete", "Topic", name);
-      // Under another name, other ACLs decide who reads the records.
-      if (newName !== name) authorizer.need("Read", "Topic", name);
-      if (!authorizer.sees("Create", "Cluster", CLUSTER_NAME)) {
-        authorizer.need("Create", "Topic", newName);
+      if (!mayCreateTopic(authorizer, newName)) {
+        throw new KafkaError("TOPIC_AUTHORIZATION_FAILED");
       }
+      if (newName !== name) checkRename(authorizer, name, newName);
       const deleted = (await trashAdmin.list()).find(({ topic }) =>
         topic.name === name &&
         [ZERO_UUID, topic.topicId].includes(request.topicId)
@@ -90,6 +93,7 @@ export const undeleteTopic = serve(
             "Start the brokers that are offline, or restore what is left with --allow-partial.",
         );
       }
+      countMutations(context, partitions.length, 0);
       const topicId = await trashAdmin.undelete(deleted, newName);
       return {
         ...OK,
@@ -107,6 +111,17 @@ export const undeleteTopic = serve(
     }),
   },
 );
+
+/** A new name moves records from one topic to another. */
+function checkRename(authorizer: Authorizer, from: string, to: string): void {
+  authorizer.need("Read", "Topic", from);
+  authorizer.need("Write", "Topic", to);
+  if (!isInternalTopic(to)) return;
+  throw new KafkaError(
+    "INVALID_TOPIC_EXCEPTION",
+    `Cannot undelete '${from}' as the internal topic '${to}'; choose another name.`,
+  );
+}
 
 export const purgeDeletedTopics = serve(
   purgeDeletedTopicsRequest,

@@ -58,6 +58,11 @@ interface HeldLog {
   readonly sizeBytes: number;
 }
 
+interface StoredTombstone extends Tombstone {
+  /** Of its znode when it was read, so that only one of an undelete and a purge succeeds. */
+  readonly version: number;
+}
+
 interface TrashedTopic extends Tombstone {
   readonly expiresMs: number;
   /** On all brokers that are online. */
@@ -100,7 +105,7 @@ export class TrashAdmin {
   }
 
   /** The topics that can be undeleted, the newest first. */
-  async list(): Promise<TrashedTopic[]> {
+  async list(): Promise<(StoredTombstone & TrashedTopic)[]> {
     const { host, trash } = this.#options;
     const tombstones = (await this.#tombstones()).filter((tombstone) =>
       !tombstone.isUndeleted && tombstone.topic.partitions.length > 0 &&
@@ -110,7 +115,9 @@ export class TrashAdmin {
   }
 
   /** Looks for the logs of deleted topics on all online brokers. */
-  async #withLogs(tombstones: readonly Tombstone[]): Promise<TrashedTopic[]> {
+  async #withLogs<T extends Tombstone>(
+    tombstones: readonly T[],
+  ): Promise<(T & TrashedTopic)[]> {
     const { cluster, trash } = this.#options;
     const held = await Promise.all(
       [...cluster.image.brokers.values()].filter(({ isKq }) => isKq)
@@ -146,8 +153,11 @@ export class TrashAdmin {
    * @returns Its new id.
    * @throws {KafkaError} TOPIC_ALREADY_EXISTS, INVALID_TOPIC_EXCEPTION, INVALID_REQUEST.
    */
-  async undelete(deleted: TrashedTopic, name: string): Promise<string> {
-    const { cluster, znodes, keeper, host: { clock } } = this.#options;
+  async undelete(
+    deleted: StoredTombstone & TrashedTopic,
+    name: string,
+  ): Promise<string> {
+    const { cluster, znodes, host: { clock } } = this.#options;
     const { image } = cluster;
     if (image.brokers.get(image.controllerId)?.isKq !== true) {
       throw new KafkaError(
@@ -168,13 +178,12 @@ export class TrashAdmin {
     const states = topic.partitions.map((partition, index) =>
       this.#stateOf(partition, deleted.holders[index], partition.replicas)
     );
-    const path = tombstonePath(deleted.topic.topicId);
     try {
       await beginUndelete(znodes, { topic, states }, {
         kind: "set",
-        path,
+        path: tombstonePath(deleted.topic.topicId),
         data: encodeTombstone({ ...deleted, isUndeleted: true }),
-        version: keeper.cache.nodes.get(path)?.version ?? -1,
+        version: deleted.version,
       });
     } catch (error) {
       if (!isZkError(error, "NODE_EXISTS", "BAD_VERSION", "NO_NODE")) {
@@ -205,8 +214,14 @@ export class TrashAdmin {
       this.#options.znodes.set(
         tombstonePath(tombstone.topic.topicId),
         encodeTombstone({ ...tombstone, isPurged: true }),
-        -1,
-      )
+        tombstone.version,
+      ).catch((error) => {
+        if (!isZkError(error, "BAD_VERSION", "NO_NODE")) throw error;
+        throw new KafkaError(
+          "INVALID_REQUEST",
+          `Topic '${tombstone.topic.name}' was undeleted or purged concurrently; see kq topic list --deleted.`,
+        );
+      })
     ));
     return [...new Set(tombstones.map(({ topic }) => topic.name))];
   }
@@ -225,12 +240,16 @@ export class TrashAdmin {
     await completeUndelete(znodes, host.clock, { topic, states });
   }
 
-  async #tombstones(): Promise<Tombstone[]> {
+  async #tombstones(): Promise<StoredTombstone[]> {
     const { keeper, trash, cluster } = this.#options;
     await keeper.cache.refresh();
     return trash.tombstones().filter(({ topic, isPurged }) =>
       !isPurged && !cluster.image.topicsById.has(topic.topicId)
-    );
+    ).map((tombstone) => ({
+      ...tombstone,
+      version:
+        keeper.cache.nodes.get(tombstonePath(tombstone.topic.topicId))!.version,
+    }));
   }
 
   /** Whether every online kq broker has restored the logs and offsets of an undeleted topic. */

@@ -2,7 +2,7 @@
 // registry that record validation asks.
 
 import type { HttpListener } from "../../../platform/config/broker/http_listeners.ts";
-import { HttpUsers } from "../../auth/http_users.ts";
+import { addressOf, type HttpUsers } from "../../auth/http_users.ts";
 import { wayInOf } from "../console/way_in.ts";
 import { parseTopicPattern } from "../../../coordinators/groups/consumer/topic_pattern.ts";
 import { HostError } from "../../../platform/host/host.ts";
@@ -31,14 +31,14 @@ import {
 import { SubjectValidators } from "../../../processing/schemas/registry/subject_validators.ts";
 import type { LinearPattern } from "../../../processing/schemas/schema.ts";
 import { tlsClientOf } from "../../../platform/security/tls/client_tls.ts";
-import { Authorizer } from "../../auth/authorizer.ts";
-import { advertised, loginWays } from "../../monitor/guarded_routes.ts";
+import { advertised, httpUsersOf } from "../../monitor/guarded_routes.ts";
 import { SchemasTopic } from "./schemas_topic.ts";
 import { validateRecords } from "./validate_records.ts";
 import type { Served } from "../../api/feature.ts";
 import type { RecordsToReview } from "../../append/admission.ts";
 import { waysIn } from "../console/broker_listeners.ts";
 import { parseHttpUrls } from "../../../platform/base/http_urls.ts";
+import { registryUser } from "./registry_access.ts";
 
 export class BrokerRegistry {
   readonly #users: HttpUsers;
@@ -60,13 +60,7 @@ export class BrokerRegistry {
       "BACKWARD",
       (line) => broker.logger(line),
     );
-    this.#users = new HttpUsers({
-      host: broker.host,
-      ways: loginWays(served),
-      failureDelayMs: () =>
-        broker.config["connection.failed.authentication.delay.ms"],
-      logger: broker.logger,
-    });
+    this.#users = httpUsersOf(served);
   }
 
   /** @returns The error to reject the records with, or `null` if they are valid. */
@@ -103,19 +97,7 @@ export class BrokerRegistry {
       );
     }
     const principal = `User:${user?.name ?? "ANONYMOUS"}`;
-    const authorizer = new Authorizer(this.served.broker, {
-      principal,
-      peerHost: peer.replaceAll(/^\[|\]?:\d+$/g, ""),
-    });
-    return {
-      require(_, topic) {
-        if (authorizer.may("Write", "Topic", topic)) return;
-        throw new RegistryError(
-          40301,
-          `${principal} is not authorized to write to the topic ${topic}; grant it with kq acl add`,
-        );
-      },
-    };
+    return registryUser(this.served.broker, principal, addressOf(peer));
   }
 
   close(): void {

@@ -2,6 +2,8 @@
 
 import type { BrokerFeature } from "../../api/feature.ts";
 import { BrokerSchemas } from "./broker_schemas.ts";
+import { admitSchemaRecords } from "./registry_access.ts";
+import { SCHEMAS_TOPIC } from "../../../processing/schemas/registry/registry.ts";
 
 export const validationFeature: BrokerFeature<BrokerSchemas> = {
   open: async ({ config, openTls, logger, onClose }) => {
@@ -16,6 +18,12 @@ export const validationFeature: BrokerFeature<BrokerSchemas> = {
       service: schemas,
       appendCheck: {
         name: "Schema validation",
+        check: ({ topic }, { client }, records) => {
+          if (topic !== SCHEMAS_TOPIC || client === null || records === null) {
+            return;
+          }
+          admitSchemaRecords(served.broker, client, records);
+        },
         review: {
           appliesTo: (config) =>
             config["confluent.value.schema.validation"] ||

@@ -36,6 +36,7 @@ import {
 import { InternalTopic } from "../../common/internal_topic.ts";
 import { localNet } from "../../dispatch/local_net.ts";
 import type { Served } from "../../api/feature.ts";
+import { BROKER_CLIENT_ID } from "../../auth/broker_traffic.ts";
 
 const FETCH = {
   key: 1,
@@ -194,7 +195,7 @@ export class SchemasTopic implements SchemaLog {
     const isDenied = error instanceof KafkaError &&
       error.errorName === "TOPIC_AUTHORIZATION_FAILED";
     const reason = isDenied
-      ? "grant the brokers' principal Read and Write on it, or add it to super.users"
+      ? "grant the brokers' principal ClusterAction on the cluster, or add it to super.users"
       : error.message;
     return new RegistryError(
       50001,
@@ -218,7 +219,7 @@ export class SchemasTopic implements SchemaLog {
       throw new KafkaError("LEADER_NOT_AVAILABLE", "it has no leader");
     }
     const options = {
-      clientId: `kq-registry-${brokerId}`,
+      clientId: BROKER_CLIENT_ID,
       connectTimeoutMs: TIMEOUT_MS,
       requestTimeoutMs: TIMEOUT_MS,
     };

@@ -12,10 +12,12 @@ import {
   rejectRepeated,
   repeatedResources,
   resourceKey,
+  ResourceType,
 } from "./config_changes.ts";
 import type { RequestContext } from "../../api/context.ts";
 import type { Failure } from "../../common/error_response.ts";
 import { rejectionOf } from "../../common/error_response.ts";
+import type { Authorizer } from "../../auth/authorizer.ts";
 
 /** A resource, and keys to change of it. */
 interface ResourceChange extends ConfigResource {
@@ -86,7 +88,13 @@ async function alterOne<R extends ResourceChange>(
     needConfigRight(authorizer, "AlterConfigs", resource);
     rejectRepeated("configuration key", configs.map(({ name }) => name));
     await changeConfig(broker, resource, {
-      decide: (current) => decide(resource, current),
+      decide: (current) => {
+        const wanted = decide(resource, current);
+        if (resourceType === ResourceType.GROUP) {
+          authorizeDeadLetters(authorizer, current, wanted);
+        }
+        return wanted;
+      },
       keys: configs.map(({ name }) => name),
       validateOnly: request.validateOnly,
     });
@@ -95,6 +103,22 @@ async function alterOne<R extends ResourceChange>(
     const action = `alter the configuration of "${resourceName}"`;
     return { ...rejectionOf(error, broker, action), ...named };
   }
+}
+
+/** Brokers write dead letters on behalf of the principal that chose their topic. */
+function authorizeDeadLetters(
+  authorizer: Authorizer,
+  current: ConfigOverrides,
+  wanted: ConfigOverrides,
+): void {
+  const key = "errors.deadletterqueue.topic.name";
+  const topic = wanted.get(key)?.trim();
+  if (!topic || topic === current.get(key)?.trim()) return;
+  if (authorizer.may("Write", "Topic", topic)) return;
+  throw new KafkaError(
+    "TOPIC_AUTHORIZATION_FAILED",
+    `Setting ${key} needs the permission Write on topic ${topic}.`,
+  );
 }
 
 /** @throws {KafkaError} INVALID_REQUEST where a key has no value. */

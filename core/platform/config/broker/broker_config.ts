@@ -228,6 +228,19 @@ export const brokerRowsUsed = {
     doc: "Addresses for the schema registry's REST API, as comma-separated " +
       "HOST:PORT or https://HOST:PORT. Specific to kq.",
   },
+  "schema.registry.writers": {
+    type: "string",
+    default: "",
+    doc:
+      "If set, only these principals (separated by semicolons) and super users " +
+      "may register, change or delete schemas. Specific to kq.",
+  },
+  "audit.topic.enable": {
+    type: "boolean",
+    default: false,
+    doc:
+      "Whether audit events are also written to the topic __kq_audit. Specific to kq.",
+  },
   "fault.injection.enable": {
     type: "boolean",
     default: false,

@@ -4,20 +4,25 @@ import type { Address } from "../../../platform/host/host.ts";
 import type { HttpExchange, HttpServer } from "../../../platform/host/http.ts";
 import { serveHttp } from "../../../platform/host/node/http.ts";
 import type { TlsServer } from "../../../platform/host/tls/tls.ts";
-import { bodyText, TooLongError } from "../../../platform/http/body_text.ts";
+import { TooLongError } from "../../../platform/http/body_text.ts";
 import { siteViolation } from "../../../platform/http/site_guard.ts";
 import { SchemaError } from "../errors.ts";
-import { jsonObject } from "../exact_json.ts";
+import { type JsonMap, jsonObject } from "../exact_json.ts";
 import { contextOfPath, inContext, unqualified } from "./contexts.ts";
 import { type ApiRoute, BareSchema, findRoute } from "./api_routes.ts";
 import type { LogRegistry } from "./log_registry.ts";
 import { REGISTRY_TYPE, SCHEMAS_TOPIC } from "./registry.ts";
 import { RegistryError } from "./registry_rules.ts";
+import { jsonBodyText } from "../../../platform/http/json_body.ts";
+import { auditChange, type RegistryAudit } from "./audit_change.ts";
 
 /** The authenticated sender of a request. */
 export interface RegistryUser {
   /** Fails with the `errorName` TOPIC_AUTHORIZATION_FAILED if the ACLs deny it. */
   require(operation: "WRITE", topic: string): Promise<void> | void;
+  /** Counts a request's body against the user's quota, and waits while that is exceeded. */
+  throttle?(sizeBytes: number): Promise<void>;
+  readonly audit?: RegistryAudit;
 }
 
 export interface RegistryServerOptions {
@@ -99,18 +104,29 @@ export async function callRoute(
   };
   await authorize(parts[0]);
   const body = method === "POST" || method === "PUT"
-    ? jsonObject(await bodyText(exchange.body))
+    ? await readBody(exchange, user)
     : {};
   if (body === null) {
     throw new RegistryError(40000, "the request body is not a JSON object");
   }
   const query = new URLSearchParams(exchange.query);
-  const result = await registry.withState((state) =>
-    handle(
-      { registry, state, query, body, context, authorizeAlias: authorize },
-      ...parts,
-    )
-  ).catch((error) => {
+  const result = await registry.withState((state) => {
+    const run = () =>
+      handle({
+        registry,
+        state,
+        query,
+        body,
+        context,
+        authorizeAlias: authorize,
+      }, ...parts);
+    if (permission === "read" || user.audit === undefined) return run();
+    const named = unqualified(inContext(parts[0] ?? "", context));
+    const subject = exchange.path.includes("/subjects/")
+      ? state.resolveAlias(named)
+      : named;
+    return auditChange(user.audit, { state, method, subject }, run);
+  }).catch((error) => {
     if (error?.errorName?.endsWith("TOO_LARGE")) {
       throw new RegistryError(
         42209,
@@ -123,6 +139,15 @@ export async function callRoute(
   });
   if (!(result instanceof BareSchema)) return result;
   await send(exchange, 200, result.text, REGISTRY_TYPE);
+}
+
+async function readBody(
+  exchange: HttpExchange,
+  user: RegistryUser,
+): Promise<JsonMap | null> {
+  const text = await jsonBodyText(exchange.body);
+  await user.throttle?.(text.length);
+  return jsonObject(text);
 }
 
 function errorCodeOf(error: unknown): number {

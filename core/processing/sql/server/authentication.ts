@@ -86,7 +86,9 @@ export class Logins {
   }
 }
 
-function credentialsOf(header: string): [user: string, password: string] {
+export function credentialsOf(
+  header: string,
+): [user: string, password: string] {
   const [, encoded = ""] =
     /^Basic +((?:[a-z\d+/]{4})*(?:[a-z\d+/]{2}==|[a-z\d+/]{3}=)?)$/i.exec(
       header,

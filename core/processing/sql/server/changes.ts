@@ -30,17 +30,34 @@ function only<T>(
   );
 }
 
+function differs(
+  { before, after }: Change,
+  part: "sources" | "queries" | "types",
+): boolean {
+  return before[part].size !== after[part].size ||
+    only<unknown>(before[part], after[part]).length > 0;
+}
+
+/** Such as `DROP STREAM IF EXISTS` of a stream that does not exist. */
+export function changesNothing(change: Change): boolean {
+  return !differs(change, "sources") && !differs(change, "queries") &&
+    !differs(change, "types");
+}
+
 /**
  * Persistent queries run with the server's permissions, so a user who creates, changes
- * or ends one needs the permissions to do the same work by hand.
+ * or ends one needs the permissions to do the same work by hand. Types belong to no
+ * topic and are shared by all users, so changing one needs Write on the command topic.
  *
  * @throws {DeniedError}
  */
 export async function checkPermissions(
   change: Change,
   user: SqlCluster,
+  commandTopic: string,
 ): Promise<void> {
   const { before, after } = change;
+  if (differs(change, "types")) await user.require("WRITE", commandTopic);
   for (const { topic } of deletedSources(change)) {
     await user.require("DELETE", topic);
   }

@@ -3,7 +3,7 @@
 // servers of a service reach the same state, also after a restart.
 
 import { Serial } from "../../../platform/base/serial.ts";
-import { type SqlCluster, TopicTail } from "../cluster/cluster.ts";
+import { may, type SqlCluster, TopicTail } from "../cluster/cluster.ts";
 import { apply, type Effect, type Surroundings } from "../engine/apply.ts";
 import { Catalog, type PersistentQuery } from "../engine/catalog.ts";
 import type { TopicRecord } from "../engine/record_reader.ts";
@@ -13,7 +13,12 @@ import { Schemas } from "../registry/schemas.ts";
 import { SqlError } from "../sql_error.ts";
 import { parseStatements } from "../text/statements.ts";
 import type { Statement } from "../text/syntax.ts";
-import { checkPermissions, deletedSources, prepareChange } from "./changes.ts";
+import {
+  changesNothing,
+  checkPermissions,
+  deletedSources,
+  prepareChange,
+} from "./changes.ts";
 import {
   type Command,
   commandRecord,
@@ -127,7 +132,22 @@ export class Engine {
       );
       const effect = apply(statement, after, this.surroundings)!;
       const change = { statement, effect, before, after };
-      await checkPermissions(change, user);
+      await checkPermissions(change, user, this.commandTopic);
+      // It has passed no check. If it were stored, it could affect what another server
+      // has just created.
+      if (
+        effect.kind === "done" && changesNothing(change) &&
+        !await may(user, "WRITE", this.commandTopic)
+      ) {
+        const offset = this.outcomes.at(-1)?.offset ?? -1;
+        return {
+          offset,
+          key: given.key,
+          status: "SUCCESS",
+          message: effect.message,
+          queryId: null,
+        };
+      }
       const starts = await prepareChange(change, user, this.schemas);
       const { cluster, clock } = this.world;
       const record = commandRecord(

@@ -6,12 +6,13 @@ import { AssertionFailure } from "../cluster/assertions.ts";
 import type { SqlCluster } from "../cluster/cluster.ts";
 import { RecordError } from "../formats/format.ts";
 import { type JsonObject, jsonObject } from "../formats/json_documents.ts";
-import { bodyText, TooLongError } from "../../../platform/http/body_text.ts";
+import { TooLongError } from "../../../platform/http/body_text.ts";
 import { changeSetting, type SettingTexts } from "../plan/settings.ts";
 import { REGISTRY_TYPE } from "../../schemas/registry/registry.ts";
 import { SqlError } from "../sql_error.ts";
 import type { Engine } from "./engine.ts";
 import type { Entity } from "./entities.ts";
+import { jsonBodyText } from "../../../platform/http/json_body.ts";
 
 export const JSON_TYPE = "application/vnd.ksql.v1+json";
 
@@ -109,7 +110,7 @@ export function parseBody(text: string | null): JsonObject {
 }
 
 export async function readBody({ body }: HttpExchange): Promise<JsonObject> {
-  return parseBody(await bodyText(body));
+  return parseBody(await jsonBodyText(body));
 }
 
 /** Statements with what a request brings for them; SET and DEFINE change that. */

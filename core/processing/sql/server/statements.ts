@@ -1,7 +1,6 @@
 // /ksql: runs statements in order and returns an entity for each that has a result.
 
 import { awaitAssertion } from "../cluster/assertions.ts";
-import { bodyText } from "../../../platform/http/body_text.ts";
 import { changeSetting } from "../plan/settings.ts";
 import {
   changeVariable,
@@ -25,6 +24,7 @@ import {
   RequestError,
   statementError,
 } from "./requests.ts";
+import { jsonBodyText } from "../../../platform/http/json_body.ts";
 
 /** @throws {RequestError} For the first that fails; those before it stay done. */
 export async function handleStatements(call: Call): Promise<Entity[]> {
@@ -148,7 +148,9 @@ async function assertionEntity(
 export async function terminateAll(call: Call): Promise<Entity[]> {
   const { engine, user, exchange } = call;
   await user.require("WRITE", engine.commandTopic);
-  const { deleteTopicList } = parseBody(await bodyText(exchange.body) || "{}");
+  const { deleteTopicList } = parseBody(
+    await jsonBodyText(exchange.body) || "{}",
+  );
   let patterns: RegExp[];
   try {
     patterns = (deleteTopicList as string[] ?? []).map((text) =>

@@ -1,0 +1,212 @@
+import {
+  deepEqual,
+  doesNotMatch,
+  equal,
+  match,
+  notEqual,
+  ok,
+} from "node:assert/strict";
+import { createAdmin } from "../../../client/admin.ts";
+import { MINUTE_MS } from "../../../platform/base/units.ts";
+import {
+  tenantGrants,
+  type TenantWorld,
+  withTenants,
+} from "../../../testing/fixtures/tenant_world.ts";
+import { loadLazyModules } from "../../../testing/lazy_modules.ts";
+
+await loadLazyModules();
+
+const ENABLED = { "audit.topic.enable": "true" };
+
+async function eventsOf(world: TenantWorld) {
+  await world.settle();
+  const text = await world.must("admin", "consume __kq_audit --until-end");
+  return text.trim().split("\n").map((line) => JSON.parse(line));
+}
+
+Deno.test("each change reaches the audit topic with its principal and values, from any broker", () =>
+  withTenants(3, ENABLED, async (world) => {
+    await world.setGrants("alice", tenantGrants("a-"));
+    await world.must(
+      "alice",
+      "topic create a-t --replication-factor 1 --config retention.ms=5000000",
+    );
+    await world.must("alice", "topic alter a-t --config retention.ms=-1");
+    await world.must("alice", "produce a-t", "x\ny\n");
+    await world.must("alice", "offset seek a-g a-t 2 --execute");
+    await world.must("alice", "offset seek a-g a-t 1 --execute");
+    await world.must("alice", "group delete a-g --yes");
+    await world.must("alice", "topic alter a-t --partitions 2");
+    await world.must("alice", "topic delete a-t --yes");
+    await world.must("alice", "topic undelete a-t --as a-u");
+    await world.must("admin", "acl add bob read --topic a-u");
+    await world.must("admin", "acl remove bob read --topic a-u --yes");
+    await world.must("admin", "quota set --user bob produce=1000");
+    await world.must("admin", "quota set --user bob produce=2000");
+    const changes = (await eventsOf(world)).filter(({ principal, result }) =>
+      principal !== null && result === "ok"
+    );
+    const brief = (values: object | null) =>
+      Object.entries(values ?? {}).filter(([key]) =>
+        !["id", "host", "patternType", "resourceType"].includes(key)
+      ).map((pair) => pair.join("=")).join();
+    deepEqual(
+      changes.toSorted((a, b) => a.time.localeCompare(b.time)).map((each) =>
+        `${each.principal} ${each.action} ${each.resource} ${
+          brief(each.before)
+        } > ${brief(each.after)}`
+      ),
+      [
+        "User:alice topic.create a-t  > partitions=1,replicationFactor=1,retention.ms=5000000",
+        "User:alice topic.config a-t retention.ms=5000000 > retention.ms=-1",
+        "User:alice offsets.reset a-g a-t:0= > a-t:0=2",
+        "User:alice offsets.reset a-g a-t:0=2 > a-t:0=1",
+        "User:alice group.delete a-g a-t:0=1 > ",
+        "User:alice topic.partitions a-t partitions=1 > partitions=2",
+        "User:alice topic.delete a-t partitions=2,replicationFactor=1,retention.ms=-1 > ",
+        "User:alice trash.undelete a-u name=a-t > name=a-u",
+        "User:admin acl.create a-u  > principal=User:bob,permission=Allow,operation=Read",
+        "User:admin acl.delete a-u principal=User:bob,permission=Allow,operation=Read > ",
+        "User:admin quota.alter user=bob producer_byte_rate= > producer_byte_rate=1000",
+        "User:admin quota.alter user=bob producer_byte_rate=1000 > producer_byte_rate=2000",
+      ],
+    );
+    ok(changes.every(({ address, client }) => address && client));
+    ok(new Set(changes.map(({ broker }) => broker)).size > 1);
+  }));
+
+Deno.test("no secret is audited, not even under a misspelled name", () =>
+  withTenants(
+    1,
+    { ...ENABLED, "password.encoder.secret": "key" },
+    async (world) => {
+      await world.must(
+        "admin",
+        "user create carol --mechanism SCRAM-SHA-512 --password-file -",
+        "hunter2",
+      );
+      const admin = createAdmin(world.cluster.host(1), world.settings("admin"));
+      for (
+        const name of ["listener.name.x.ssl.key.password", "ssl.key.pasword"]
+      ) {
+        await admin.incrementalAlterConfigs([{
+          resource: { type: 4, name: "1" },
+          changes: [{ name, operation: "set", value: "hunter2" }],
+        }]);
+      }
+      await admin.close();
+      const events = await eventsOf(world);
+      const text = JSON.stringify([events, world.cluster.broker(1).auditLines]);
+      doesNotMatch(text, /hunter2|salt=/);
+      match(text, /"ssl.key.pasword":"\[hidden\]"/);
+      equal(
+        events.find(({ action }) => action === "user.alter")
+          .after["SCRAM-SHA-512"],
+        "set",
+      );
+    },
+  ));
+
+Deno.test("no ACL lets a client write to, change or delete the audit topic", () =>
+  withTenants(1, ENABLED, async (world) => {
+    await world.setGrants("alice", [["All", "Topic", "*"], [
+      "All",
+      "Cluster",
+      "kafka-cluster",
+    ]]);
+    notEqual((await world.kq("alice", "topic create __kq_audit")).exitCode, 0);
+    await world.settle();
+    for (
+      const [user, line] of [
+        ["alice", "topic alter __kq_audit --config retention.ms=1"],
+        ["alice", "topic delete __kq_audit --yes"],
+        ["alice", "produce __kq_audit"],
+        ["admin", "produce __kq_audit -X client.id=__admin_client"],
+      ]
+    ) {
+      notEqual(
+        (await world.kq(user, line, { stdin: "forged\n" })).exitCode,
+        0,
+        line,
+      );
+    }
+    match(
+      await world.must("alice", "consume __kq_audit --until-end"),
+      /"User:alice".*"topic.config".*TOPIC_AUTHORIZATION_FAILED/,
+    );
+  }));
+
+Deno.test("rejections are rate-limited for each principal, and changes are not", () =>
+  withTenants(1, ENABLED, async (world) => {
+    const names = Array.from({ length: 120 }, (_, index) => `t${index}`).join(
+      " ",
+    );
+    await world.kq("bob", `topic create ${names}`);
+    await world.kq("alice", "topic create mine");
+    await world.kq("mallory", "topic list");
+    await world.must("admin", `topic create ${names}`);
+    await world.settle(MINUTE_MS);
+    const events = await eventsOf(world);
+    const count = (principal: string) =>
+      events.filter((each) => each.principal === principal).length;
+    deepEqual([count("User:bob"), count("User:admin")], [60, 120]);
+    ok(count("User:alice") > 0);
+    match(
+      events.find(({ action }) => action === "authenticate").after.reason,
+      /mallory/,
+    );
+    ok(
+      events.find(({ action }) => action === "audit.omit").after.rejections >=
+        180,
+    );
+    equal(
+      world.cluster.broker(1).auditLines.filter((line) =>
+        line.includes("User:admin")
+      ).length,
+      120,
+    );
+  }));
+
+Deno.test("events wait while the audit topic is offline", () =>
+  withTenants(
+    2,
+    { ...ENABLED, "offsets.topic.replication.factor": 1 },
+    async (world) => {
+      const { cluster } = world;
+      await cluster.createTopic("__kq_audit", [2]);
+      await cluster.broker(2).stop();
+      await world.must("admin", "quota set --user bob produce=1000");
+      await world.settle(MINUTE_MS);
+      ok(
+        cluster.broker(1).warnings.some((line) =>
+          line.startsWith("Cannot write audit events")
+        ),
+      );
+      await cluster.start(2);
+      ok(
+        (await eventsOf(world)).some(({ action }) => action === "quota.alter"),
+      );
+    },
+  ));
+
+Deno.test("a consumer that commits without joining a group is audited once", () =>
+  withTenants(1, {}, async (world) => {
+    await world.must("admin", "topic create t");
+    const admin = createAdmin(world.cluster.host(1), world.settings("admin"));
+    for (const offset of [1, 2, 3, 0]) {
+      await admin.alterGroupOffsets("g", [{
+        topic: "t",
+        partition: 0,
+        offset,
+      }]);
+    }
+    await admin.close();
+    const resets = world.cluster.broker(1).auditLines.filter((line) =>
+      /offsets.reset.*: ok$/.test(line)
+    );
+    deepEqual(resets.map((line) => / to (\S+)/.exec(line)![1]), [
+      '{"t:0":"1"}',
+      '{"t:0":"0"}',
+    ]);
+  }));

@@ -1,0 +1,104 @@
+// Wraps the rows of the API table that change something. All other rows, and so the data
+// path, stay as they are.
+
+import { type AuditActor, logAudit } from "../../../platform/base/audit.ts";
+import { JobTurn } from "../../../platform/host/job_turns.ts";
+import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
+import type { RequestContext, ServedApi } from "../../api/context.ts";
+import { actorOf, type ClientIdentity } from "../../auth/authorizer.ts";
+import { type AuditRow, type Change, type ChangesOf } from "./change.ts";
+import { CLUSTER_ROWS, QUORUM_ROWS } from "./cluster_changes.ts";
+import { OFFSET_ROWS } from "./offset_changes.ts";
+import { SECURITY_ROWS } from "./security_changes.ts";
+import { TOPIC_ROWS } from "./topic_changes.ts";
+import type { Logger } from "../../../platform/base/logger.ts";
+
+/** By API key. */
+export const AUDIT_ROWS: ReadonlyMap<number, AuditRow> = new Map(
+  [...TOPIC_ROWS, ...SECURITY_ROWS, ...OFFSET_ROWS, ...CLUSTER_ROWS].map((
+    row,
+  ) => [row.key, row]),
+);
+
+export function audited(api: ServedApi): ServedApi {
+  const row = AUDIT_ROWS.get(api.key);
+  if (row === undefined) return api;
+  return {
+    ...api,
+    handle: (request, context) =>
+      row.applies(request, context)
+        ? handleAudited(api, row, request, context)
+        : api.handle(request, context),
+    failure: (failure, request, context) => {
+      if (request !== null && row.applies(request, context)) {
+        const { name, groupId } = request as {
+          name?: string;
+          groupId?: string;
+        };
+        log(
+          context.broker.logger,
+          actorOf(context.connection, context.clientId),
+          {
+            action: row.action,
+            resource: name ?? groupId ?? "",
+            errorCode: failure.errorCode,
+          },
+        );
+      }
+      return api.failure(failure, request, context);
+    },
+  };
+}
+
+async function handleAudited(
+  api: ServedApi,
+  row: AuditRow,
+  request: unknown,
+  context: RequestContext,
+): Promise<unknown> {
+  const observing = row.observe(request, context);
+  // Most handlers start at once, as they do without the audit.
+  const changesOf = observing instanceof Promise ? await observing : observing;
+  const response = await api.handle(request, context);
+  const turn = new JobTurn(context.broker.host.clock);
+  for (const change of changesOf(response)) {
+    log(context.broker.logger, actorOf(context.connection, context.clientId), {
+      action: row.action,
+      ...change,
+    });
+    if (turn.isOver()) await turn.next();
+  }
+  return response;
+}
+
+/** Logs what a request to a controller listener has changed. */
+export function auditControllerRequest(
+  logger: Logger,
+  who: ClientIdentity,
+  { key, request, response }: {
+    readonly key: number;
+    readonly request: unknown;
+    readonly response: unknown;
+  },
+): void {
+  const row = QUORUM_ROWS.find((each) => each.key === key);
+  if (!row?.applies(request, undefined as never)) return;
+  const changesOf = row.observe(request, undefined as never) as ChangesOf<
+    unknown
+  >;
+  for (const change of changesOf(response)) {
+    log(logger, actorOf(who), { action: row.action, ...change });
+  }
+}
+
+function log(
+  logger: Logger,
+  actor: AuditActor,
+  { errorCode = ErrorCode.NONE, ...change }: Change & { action: string },
+): void {
+  // Error messages are left out, because they may quote a secret.
+  const result = errorCode === ErrorCode.NONE
+    ? "ok"
+    : KafkaError.ofCode(errorCode).errorName;
+  logAudit(logger, { ...actor, ...change, result });
+}

@@ -1,0 +1,110 @@
+// How an API's changes are declared for the audit log.
+
+import type { AuditChange, AuditValues } from "../../../platform/base/audit.ts";
+import type {
+  Infer,
+  InferInput,
+  MessageSchema,
+} from "../../../platform/wire/kafka/schema.ts";
+import type { RequestContext } from "../../api/context.ts";
+
+export interface Change extends Omit<AuditChange, "action"> {
+  /** The row's action if omitted. */
+  readonly action?: string;
+  readonly errorCode?: number;
+}
+
+export type ChangesOf<Response> = (response: Response) => Iterable<Change>;
+
+export interface AuditRow {
+  readonly key: number;
+  readonly action: string;
+  applies(request: unknown, context: RequestContext): boolean;
+  observe(
+    request: unknown,
+    context: RequestContext,
+  ): ChangesOf<unknown> | Promise<ChangesOf<unknown>>;
+}
+
+/**
+ * @param observe Runs before the handler, to note the old values. It must not throw. The
+ *   function that it returns lists the changes once the response is known.
+ * @param applies Whether a request can change anything; by default, unless it only validates.
+ */
+export function auditRow<
+  Q extends MessageSchema & { key: number },
+  R extends MessageSchema,
+>(
+  action: string,
+  [request]: readonly [Q, R],
+  observe: (
+    request: Infer<Q>,
+    context: RequestContext,
+  ) => ChangesOf<InferInput<R>> | Promise<ChangesOf<InferInput<R>>>,
+  applies: (request: Infer<Q>, context: RequestContext) => boolean = (body) =>
+    !(body as { validateOnly?: boolean }).validateOnly,
+): AuditRow {
+  return { key: request.key, action, applies, observe } as AuditRow;
+}
+
+/** Audit values from pairs; `undefined` and `null` are "not set". */
+export function valuesOf(
+  entries: Iterable<readonly [string | number, unknown]>,
+): AuditValues {
+  return Object.fromEntries(
+    Array.from(
+      entries,
+      (
+        [key, value],
+      ) => [key, value === undefined || value === null ? null : String(value)],
+    ),
+  );
+}
+
+export function byName<T extends { readonly name: string }>(
+  items: readonly T[],
+): Map<string, T> {
+  return new Map(items.map((item) => [item.name, item]));
+}
+
+/** One change for each result among a topic's partitions: usually a single one. */
+export function* byResult<
+  P extends { readonly partitionIndex: number; readonly errorCode?: number },
+>(
+  resource: string,
+  partitions: readonly P[],
+  values: {
+    readonly before?: (partition: P) => unknown;
+    readonly after?: (partition: P) => unknown;
+  },
+): Iterable<Change> {
+  for (
+    const [errorCode, same] of Map.groupBy(
+      partitions,
+      ({ errorCode }) => errorCode,
+    )
+  ) {
+    const [before, after] = [values.before, values.after].map((of) =>
+      of && valuesOf(same.map((each) => [each.partitionIndex, of(each)]))
+    );
+    yield { resource, before, after, errorCode };
+  }
+}
+
+/** Finds what a request has asked for one partition. */
+export function requested<P extends { readonly partitionIndex: number }>(
+  topics: readonly {
+    readonly name: string;
+    readonly partitions: readonly P[];
+  }[],
+): (
+  topic: string,
+  partition: { readonly partitionIndex: number },
+) => P | undefined {
+  const all = new Map(
+    topics.flatMap(({ name, partitions }) =>
+      partitions.map((each) => [`${name}-${each.partitionIndex}`, each])
+    ),
+  );
+  return (topic, { partitionIndex }) => all.get(`${topic}-${partitionIndex}`);
+}

@@ -1,0 +1,209 @@
+// Audited changes to replicas, leaders, voters, features and injected faults.
+
+import {
+  addRaftVoterRequest,
+  addRaftVoterResponse,
+} from "../../../platform/wire/kafka/messages/add_raft_voter.ts";
+import {
+  alterPartitionReassignmentsRequest,
+  alterPartitionReassignmentsResponse,
+} from "../../../platform/wire/kafka/messages/alter_partition_reassignments.ts";
+import {
+  alterReplicaLogDirsRequest,
+  alterReplicaLogDirsResponse,
+} from "../../../platform/wire/kafka/messages/alter_replica_log_dirs.ts";
+import {
+  electLeadersRequest,
+  electLeadersResponse,
+} from "../../../platform/wire/kafka/messages/elect_leaders.ts";
+import {
+  injectFaultRequest,
+  injectFaultResponse,
+} from "../../../platform/wire/kafka/messages/inject_fault.ts";
+import {
+  movePartitionsRequest,
+  movePartitionsResponse,
+} from "../../../platform/wire/kafka/messages/move_partitions.ts";
+import {
+  removeRaftVoterRequest,
+  removeRaftVoterResponse,
+} from "../../../platform/wire/kafka/messages/remove_raft_voter.ts";
+import {
+  unregisterBrokerRequest,
+  unregisterBrokerResponse,
+} from "../../../platform/wire/kafka/messages/unregister_broker.ts";
+import {
+  unregisterControllerRequest,
+  unregisterControllerResponse,
+} from "../../../platform/wire/kafka/messages/unregister_controller.ts";
+import {
+  updateFeaturesRequest,
+  updateFeaturesResponse,
+} from "../../../platform/wire/kafka/messages/update_features.ts";
+import {
+  type ClusterImage,
+  partitionOf,
+} from "../../../replication/metadata/cluster_image.ts";
+import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
+import type { RequestContext } from "../../api/context.ts";
+import {
+  type AuditRow,
+  auditRow,
+  byResult,
+  type Change,
+  requested,
+  valuesOf,
+} from "./change.ts";
+
+interface Topics<P> {
+  readonly name: string;
+  readonly partitions: readonly (P & { readonly partitionIndex: number })[];
+}
+
+function observeReassignment(
+  { topics }: {
+    readonly topics: readonly Topics<
+      { readonly replicas: readonly number[] | null }
+    >[];
+  },
+  { broker: { cluster: { image } } }: RequestContext,
+) {
+  return function* (
+    { errorCode, responses }: {
+      readonly errorCode: number;
+      readonly responses: readonly Topics<{ readonly errorCode: number }>[];
+    },
+  ): Iterable<Change> {
+    if (errorCode) yield { resource: "", errorCode };
+    const wanted = requested(topics);
+    for (const { name, partitions } of responses) {
+      yield* byResult(name, partitions, {
+        before: ({ partitionIndex }) =>
+          partitionOf(image, name, partitionIndex)?.replicas,
+        after: (each) => wanted(name, each)?.replicas ?? "cancel",
+      });
+    }
+  };
+}
+
+function leaderOf(image: ClusterImage, topic: string) {
+  return ({ partitionIndex }: { partitionIndex: number }) =>
+    partitionOf(image, topic, partitionIndex)?.leader;
+}
+
+/** For a request that changes one thing. */
+function single(resource: string | number, after?: Change["after"]) {
+  return (
+    { errorCode }: { readonly errorCode?: number },
+  ): Change[] => [{ resource: String(resource), after, errorCode }];
+}
+
+/** Controller listeners serve these too, so they must not use the context. */
+export const QUORUM_ROWS: readonly AuditRow[] = [
+  auditRow(
+    "voter.add",
+    [addRaftVoterRequest, addRaftVoterResponse],
+    ({ voterId, listeners }) =>
+      single(
+        voterId,
+        valuesOf(
+          listeners.map(({ name, host, port }) => [name, `${host}:${port}`]),
+        ),
+      ),
+  ),
+  auditRow(
+    "voter.remove",
+    [removeRaftVoterRequest, removeRaftVoterResponse],
+    ({ voterId }) => single(voterId),
+  ),
+  auditRow("broker.unregister", [
+    unregisterBrokerRequest,
+    unregisterBrokerResponse,
+  ], ({ brokerId }) => single(brokerId)),
+  auditRow("controller.unregister", [
+    unregisterControllerRequest,
+    unregisterControllerResponse,
+  ], ({ controllerId }) => single(controllerId)),
+  auditRow(
+    "features.update",
+    [updateFeaturesRequest, updateFeaturesResponse],
+    ({ featureUpdates }) =>
+      single(
+        "",
+        valuesOf(
+          featureUpdates.map((
+            { feature, maxVersionLevel },
+          ) => [feature, maxVersionLevel]),
+        ),
+      ),
+  ),
+];
+
+export const CLUSTER_ROWS: readonly AuditRow[] = [
+  auditRow("replicas.reassign", [
+    alterPartitionReassignmentsRequest,
+    alterPartitionReassignmentsResponse,
+  ], observeReassignment),
+  auditRow(
+    "replicas.reassign",
+    [movePartitionsRequest, movePartitionsResponse],
+    observeReassignment,
+  ),
+  auditRow("replicas.logdir", [
+    alterReplicaLogDirsRequest,
+    alterReplicaLogDirsResponse,
+  ], ({ dirs }) =>
+    function* ({ results }) {
+      const wanted = requested(dirs.flatMap(({ path, topics }) =>
+        topics.map(({ name, partitions }) => ({
+          name,
+          partitions: partitions.map((partitionIndex) => ({
+            partitionIndex,
+            path,
+          })),
+        }))
+      ));
+      for (const { topicName, partitions } of results) {
+        yield* byResult(topicName, partitions, {
+          after: (each) =>
+            wanted(topicName, each)?.path,
+        });
+      }
+    }),
+  auditRow(
+    "leaders.elect",
+    [electLeadersRequest, electLeadersResponse],
+    ({ electionType }, { broker: { cluster } }) => {
+      const before = cluster.image;
+      const action = electionType === 0 ? "leaders.elect" : "leaders.unclean";
+      return function* ({ replicaElectionResults }) {
+        for (const { topic, partitionResult } of replicaElectionResults) {
+          const partitions = partitionResult.filter(({ errorCode }) =>
+            errorCode !== ErrorCode.ELECTION_NOT_NEEDED
+          )
+            .map(({ partitionId, errorCode }) => ({
+              partitionIndex: partitionId,
+              errorCode,
+            }));
+          const leaders = {
+            before: leaderOf(before, topic),
+            after: leaderOf(cluster.image, topic),
+          };
+          for (const change of byResult(topic, partitions, leaders)) {
+            yield {
+              ...change,
+              action,
+            };
+          }
+        }
+      };
+    },
+  ),
+  ...QUORUM_ROWS,
+  auditRow(
+    "fault.inject",
+    [injectFaultRequest, injectFaultResponse],
+    ({ operation }) => single("", { operation }),
+    ({ operation }) => operation !== '{"kind":"list"}',
+  ),
+];

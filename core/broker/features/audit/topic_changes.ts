@@ -1,0 +1,187 @@
+// Audited changes to topics, their records and the trash, and to settings.
+
+import {
+  alterConfigsRequest,
+  alterConfigsResponse,
+} from "../../../platform/wire/kafka/messages/alter_configs.ts";
+import {
+  createPartitionsRequest,
+  createPartitionsResponse,
+} from "../../../platform/wire/kafka/messages/create_partitions.ts";
+import {
+  createTopicsRequest,
+  createTopicsResponse,
+} from "../../../platform/wire/kafka/messages/create_topics.ts";
+import {
+  deleteRecordsRequest,
+  deleteRecordsResponse,
+} from "../../../platform/wire/kafka/messages/delete_records.ts";
+import {
+  deleteTopicsRequest,
+  deleteTopicsResponse,
+} from "../../../platform/wire/kafka/messages/delete_topics.ts";
+import {
+  incrementalAlterConfigsRequest,
+  incrementalAlterConfigsResponse,
+} from "../../../platform/wire/kafka/messages/incremental_alter_configs.ts";
+import {
+  mirrorPartitionsRequest,
+  mirrorPartitionsResponse,
+} from "../../../platform/wire/kafka/messages/mirror_partitions.ts";
+import {
+  purgeDeletedTopicsRequest,
+  purgeDeletedTopicsResponse,
+  undeleteTopicRequest,
+  undeleteTopicResponse,
+} from "../../../platform/wire/kafka/messages/trash.ts";
+import { MirrorAction } from "../../../platform/wire/kafka/messages/mirror_partitions.ts";
+import type { AuditValues } from "../../../platform/base/audit.ts";
+import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
+import type { TopicImage } from "../../../replication/metadata/cluster_image.ts";
+import {
+  type AuditRow,
+  auditRow,
+  byName,
+  byResult,
+  requested,
+  valuesOf,
+} from "./change.ts";
+import { observeConfigs, shownValue } from "./config_values.ts";
+
+function topicValues(topic: TopicImage | undefined): AuditValues | undefined {
+  return topic && valuesOf([
+    ["id", topic.topicId],
+    ["partitions", topic.partitions.length],
+    ["replicationFactor", topic.partitions[0]?.replicas.length],
+    ...topic.config,
+  ]);
+}
+
+export const TOPIC_ROWS: readonly AuditRow[] = [
+  auditRow(
+    "topic.create",
+    [createTopicsRequest, createTopicsResponse],
+    (request, { broker }) =>
+      function* ({ topics }) {
+        const wanted = byName(request.topics);
+        for (const { name, errorCode } of topics) {
+          const { numPartitions, replicationFactor, configs } = wanted.get(
+            name,
+          )!;
+          const created = errorCode === ErrorCode.NONE
+            ? broker.cluster.image.topics.get(name)
+            : undefined;
+          const after = topicValues(created) ?? valuesOf([
+            ["partitions", numPartitions],
+            ["replicationFactor", replicationFactor],
+            ...configs.map(({ name, value }) =>
+              [name, shownValue("topic", name, value)] as const
+            ),
+          ]);
+          yield { resource: name, after, errorCode };
+        }
+      },
+  ),
+  auditRow(
+    "topic.delete",
+    [deleteTopicsRequest, deleteTopicsResponse],
+    (_, { broker: { cluster: { image } } }) =>
+      function* ({ responses }) {
+        for (const { name, topicId = "", errorCode } of responses) {
+          const topic = name
+            ? image.topics.get(name)
+            : image.topicsById.get(topicId);
+          yield {
+            resource: topic?.name ?? name ?? topicId,
+            before: topicValues(topic),
+            errorCode,
+          };
+        }
+      },
+  ),
+  auditRow("topic.partitions", [
+    createPartitionsRequest,
+    createPartitionsResponse,
+  ], (request, { broker: { cluster: { image } } }) =>
+    function* ({ results }) {
+      const wanted = byName(request.topics);
+      for (const { name, errorCode } of results) {
+        yield {
+          resource: name,
+          before: valuesOf([[
+            "partitions",
+            image.topics.get(name)?.partitions.length,
+          ]]),
+          after: valuesOf([["partitions", wanted.get(name)?.count]]),
+          errorCode,
+        };
+      }
+    }),
+  auditRow(
+    "records.delete",
+    [deleteRecordsRequest, deleteRecordsResponse],
+    (request, { broker }) => {
+      const before = requested(request.topics.map(({ name, partitions }) => ({
+        name,
+        partitions: partitions.map(({ partitionIndex }) => ({
+          partitionIndex,
+          offset: broker.partitions.find(name, partitionIndex)?.log
+            ?.earliestOffset,
+        })),
+      })));
+      return function* ({ topics }) {
+        for (const { name, partitions } of topics) {
+          const offsetBefore = (each: { partitionIndex: number }) =>
+            before(name, each)?.offset;
+          const changed = partitions.filter((each) =>
+            each.lowWatermark !== offsetBefore(each)
+          );
+          yield* byResult(name, changed, {
+            before: offsetBefore,
+            after: ({ lowWatermark }) => lowWatermark,
+          });
+        }
+      };
+    },
+  ),
+  auditRow("records.truncate", [
+    mirrorPartitionsRequest,
+    mirrorPartitionsResponse,
+  ], (request) =>
+    function* ({ topics }) {
+      const wanted = requested(request.topics);
+      for (const { name, partitions } of topics) {
+        yield* byResult(name, partitions, {
+          after: (each) => wanted(name, each)?.offset,
+        });
+      }
+    }, ({ action }) => action === MirrorAction.cut),
+  auditRow(
+    "trash.undelete",
+    [undeleteTopicRequest, undeleteTopicResponse],
+    ({ name, newName }) => ({ errorCode, topicId }) => [
+      {
+        resource: newName,
+        before: { name },
+        after: { name: newName, id: topicId },
+        errorCode,
+      },
+    ],
+  ),
+  auditRow("trash.purge", [
+    purgeDeletedTopicsRequest,
+    purgeDeletedTopicsResponse,
+  ], () => ({ purged }) => purged.map((resource) => ({ resource }))),
+  auditRow(
+    "config.alter",
+    [alterConfigsRequest, alterConfigsResponse],
+    ({ resources }, { broker }) =>
+      observeConfigs(broker, resources, { replacesAll: true }),
+  ),
+  auditRow(
+    "config.alter",
+    [incrementalAlterConfigsRequest, incrementalAlterConfigsResponse],
+    ({ resources }, { broker }) =>
+      observeConfigs(broker, resources, { replacesAll: false }),
+  ),
+];

@@ -1,0 +1,120 @@
+// Audit events. Any part of a server reports one through its logger; a broker's audit
+// feature also writes them to a topic.
+
+import type { Logger } from "./logger.ts";
+
+/** Never holds a secret. `null` is a value that is not set. */
+export type AuditValues = Readonly<Record<string, string | null>>;
+
+/** Who asked for something. `null` is unknown, or the broker acting on its own. */
+export interface AuditActor {
+  readonly principal: string | null;
+  readonly address: string | null;
+  /** The client id. */
+  readonly client: string | null;
+}
+
+export interface AuditChange {
+  /** Such as `topic.delete`. */
+  readonly action: string;
+  readonly resource: string;
+  readonly before?: AuditValues;
+  readonly after?: AuditValues;
+}
+
+export interface AuditEvent extends AuditActor, AuditChange {
+  /** `ok`, `submitted` if the result is not known yet, or the name of an error. */
+  readonly result: string;
+}
+
+export const AUDIT_LOGGER = "kafka.audit";
+export const BROKER_ITSELF: AuditActor = {
+  principal: null,
+  address: null,
+  client: null,
+};
+
+/** Rejections are rate-limited, because any client can cause them. Changes never are. */
+export function isRejection({ result }: AuditEvent): boolean {
+  return result !== "ok" && result !== "submitted";
+}
+
+export function failedAuthentication(
+  address: string,
+  listener: string,
+  reason: string,
+): AuditEvent {
+  return {
+    principal: null,
+    address,
+    client: null,
+    action: "authenticate",
+    resource: listener,
+    after: { reason },
+    result: "SASL_AUTHENTICATION_FAILED",
+  };
+}
+
+/** Logs an event as one line. */
+export function logAudit(logger: Logger, event: AuditEvent): void {
+  const audit = shortened(event);
+  const { principal, address, client, action, resource, result } = audit;
+  const [before, after] = [audit.before, audit.after].map((values) =>
+    values ? JSON.stringify(values) : null
+  );
+  const line = [
+    `Audit: ${action} ${JSON.stringify(resource)}`,
+    before && `from ${before}`,
+    after && `to ${after}`,
+    `by ${principal ?? "the broker"}`,
+    address && `at ${address}`,
+    client && `with client ${JSON.stringify(client)}`,
+  ].filter((part) => part).join(" ");
+  logger(`${line}: ${result}`, {
+    logger: AUDIT_LOGGER,
+    level: "info",
+    fields: {
+      principal,
+      address,
+      client,
+      action,
+      resource,
+      before,
+      after,
+      result,
+    },
+    audit,
+  });
+}
+
+const TEXT_LENGTH_MAX = 1000;
+const VALUES_MAX = 200;
+
+/** Bounds the size of an event, whose texts come from clients. */
+export function shortened(event: AuditEvent): AuditEvent {
+  const text = <T extends string | null>(value: T) =>
+    value !== null && value.length > TEXT_LENGTH_MAX
+      ? `${value.slice(0, TEXT_LENGTH_MAX)}…`
+      : value;
+  const values = (all: AuditValues | undefined) => {
+    if (all === undefined) return undefined;
+    const entries = Object.entries(all);
+    const kept = entries.slice(0, VALUES_MAX).map((
+      [key, value],
+    ) => [text(key), text(value)]);
+    if (entries.length > VALUES_MAX) {
+      kept.push(["…", `${entries.length - VALUES_MAX} more`]);
+    }
+    return Object.fromEntries(kept);
+  };
+  return {
+    principal: text(event.principal),
+    address: event.address,
+    client: text(event.client),
+    action: event.action,
+    resource: text(event.resource),
+    before: values(event.before),
+    after: values(event.after),
+    result: event.result,
+  };
+}

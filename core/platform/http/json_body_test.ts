@@ -1,0 +1,40 @@
+import { doesNotThrow, equal, rejects, throws } from "node:assert/strict";
+import fc from "fast-check";
+import { checkJsonShape, JSON_BODY_LIMITS, jsonBodyText } from "./json_body.ts";
+
+const nested = (depth: number, inner = "") =>
+  "[".repeat(depth) + inner + "]".repeat(depth);
+
+function depthOf(value: unknown): number {
+  return typeof value === "object" && value !== null
+    ? 1 + Math.max(0, ...Object.values(value).map(depthOf))
+    : 0;
+}
+
+Deno.test("a JSON body is limited in size and in the number of values", async () => {
+  const read = (text: string) =>
+    jsonBodyText(ReadableStream.from([new TextEncoder().encode(text)]));
+  const schema = JSON.stringify({ schema: '"'.repeat(900_000) });
+  equal(await read(schema), schema);
+  await rejects(
+    read(" ".repeat(JSON_BODY_LIMITS.sizeBytes + 1)),
+    /more than 2097152 bytes/,
+  );
+  await rejects(
+    read(`[${"{},".repeat(10_000)}{}]`),
+    /more than 20000 JSON values/,
+  );
+});
+
+Deno.test("the nesting limit is exact, whatever the strings contain", () => {
+  const text = fc.string({ unit: fc.constantFrom(...'[]{},"\\a') });
+  const values = fc.oneof(fc.jsonValue(), fc.dictionary(text, fc.array(text)));
+  fc.assert(fc.property(values, (value) => {
+    const room = JSON_BODY_LIMITS.depth - depthOf(value);
+    doesNotThrow(() => checkJsonShape(nested(room, JSON.stringify(value))));
+    throws(
+      () => checkJsonShape(nested(room + 1, JSON.stringify(value))),
+      /levels of nesting/,
+    );
+  }));
+});

@@ -1,0 +1,67 @@
+// Describes what a request has changed in the registry, for the audit log.
+
+import type { AuditChange, AuditValues } from "../../../platform/base/audit.ts";
+import type { RegistryState } from "./registry_state.ts";
+
+export type RegistryAudit = (
+  change: AuditChange & { readonly result: string },
+) => void;
+
+/** Versions are `VERSION:ID`; the schemas themselves stay in the registry. */
+function valuesOf(state: RegistryState, subject: string): AuditValues {
+  const all = subject === "" ? [] : state.versions(subject, true);
+  const versions = (isDeleted: boolean) =>
+    all.filter(({ deleted }) => !!deleted === isDeleted).map((
+      { version, id },
+    ) => `${version}:${id}`).join(",") || null;
+  const config = state.configs.get(subject || null);
+  return {
+    versions: versions(false),
+    deletedVersions: versions(true),
+    config: config ? JSON.stringify(config) : null,
+    mode: state.modes.get(subject || null) ?? null,
+  };
+}
+
+/**
+ * Runs a request that may change a subject, or with `""` the global settings. Registering
+ * a schema that exists already changes nothing, and is not reported.
+ */
+export async function auditChange<T>(
+  audit: RegistryAudit,
+  { state, method, subject }: {
+    readonly state: RegistryState;
+    readonly method: string;
+    readonly subject: string;
+  },
+  run: () => T,
+): Promise<Awaited<T>> {
+  const action = method === "POST"
+    ? "schema.register"
+    : method === "PUT"
+    ? "schema.config"
+    : "schema.delete";
+  const before = valuesOf(state, subject);
+  const report = (result: string) => {
+    const after = valuesOf(state, subject);
+    const keys = Object.keys(after).filter((key) => after[key] !== before[key]);
+    if (keys.length === 0 && result === "ok") return;
+    const changed = (values: AuditValues) =>
+      Object.fromEntries(keys.map((key) => [key, values[key]]));
+    audit({
+      action,
+      resource: subject,
+      before: changed(before),
+      after: changed(after),
+      result,
+    });
+  };
+  try {
+    const response = await run();
+    report("ok");
+    return response;
+  } catch (error) {
+    report("REJECTED");
+    throw error;
+  }
+}
