@@ -40,7 +40,14 @@ import {
   thisProgram,
   withLog,
 } from "../shared/server_monitoring.ts";
-import { zookeeperProperties } from "../../core/tools/cli/jaas_file.ts";
+import {
+  zookeeperJvmFlags,
+  zookeeperProperties,
+} from "../../core/tools/cli/jaas_file.ts";
+import {
+  checkJmxFlags,
+  jmxSettings,
+} from "../../core/platform/config/jmx_flags.ts";
 
 const DEFAULT_DATA = "./kq-coordinator";
 const DEFAULT_CLIENT_PORT = "2181";
@@ -258,10 +265,11 @@ function settingsOf(flags: GivenFlags, args: readonly string[]): Settings {
 
 /** Without a file or servers it is somebody who tries it: nobody else should reach it. */
 function load(
-  { host, process }: CommandContext,
+  context: CommandContext,
   { file, overrides }: Settings,
   strict: boolean,
 ): LoadedCoordinatorConfig {
+  const { host } = context;
   const isNamed = (key: string) =>
     overrides.some((setting) => setting.key === key);
   const isTrial = file === undefined &&
@@ -283,14 +291,23 @@ function load(
   if (isTrial && !isNamed("clientPortAddress")) {
     fallbacks.set("clientPortAddress", LOOPBACK);
   }
-  return loadCoordinatorConfig({
+  const javaFlags = zookeeperJvmFlags(context);
+  for (const [key, text] of jmxSettings(javaFlags)) {
+    if (key.startsWith("jmx.")) fallbacks.set(key, text);
+  }
+  const loaded = loadCoordinatorConfig({
     file: file === undefined ? undefined : readFile(host, file),
-    properties: zookeeperProperties({ process }),
+    properties: zookeeperProperties(context),
     overrides,
     fallbacks,
     readDynamic: (path) => readFile(host, path),
     strict,
   });
+  const hasJmx = loaded.config["jmx.port"] !== null ||
+    context.process.env("JMXPORT") ||
+    context.process.env("JMX_PORT");
+  if (hasJmx) checkJmxFlags(javaFlags, loaded.config, loaded.texts);
+  return loaded;
 }
 
 function readFile(host: CommandContext["host"], path: string): ConfigFile {

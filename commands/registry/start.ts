@@ -77,7 +77,7 @@ export default command({
         topics,
         context.host.clock,
         "BACKWARD",
-        (line) => context.note(printable(line)),
+        (line) => note(printable(line), WARN),
       );
       await untilInterrupted(context, registry.withState(() => {}));
       const server = await serveRegistry({

@@ -18,6 +18,7 @@ import {
   hasOption,
   LOGIN_PREFIX,
 } from "../platform/security/sasl/unsecured_jwt.ts";
+import { Secret } from "../platform/config/secret.ts";
 
 /** The keys that say so. */
 export type LoginConfig = Pick<
@@ -26,6 +27,9 @@ export type LoginConfig = Pick<
   | "sasl.jaas.config"
   | "sasl.mechanism"
   | "sasl.mechanisms"
+  | "sasl.oauthbearer.client.credentials.client.id"
+  | "sasl.oauthbearer.client.credentials.client.secret"
+  | "sasl.oauthbearer.header.urlencode"
   | "sasl.oauthbearer.client.id"
   | "sasl.oauthbearer.client.secret"
   | "sasl.oauthbearer.scope"
@@ -56,16 +60,10 @@ export function clientLogin(config: LoginConfig): OwnLogin {
   const key = "sasl.jaas.config";
   const line = config[key];
   if (line === null && mechanism === "OAUTHBEARER") {
-    return bearerLogin({
-      address,
-      options: new Map([[
-        "ssl.ca.location",
-        config["https.ca.location"] ?? "",
-      ]]),
-      clientId: config["sasl.oauthbearer.client.id"],
-      clientSecret: config["sasl.oauthbearer.client.secret"],
-      scope: config["sasl.oauthbearer.scope"],
-    });
+    return tokenLogin(
+      config,
+      new Map([["ssl.ca.location", config["https.ca.location"] ?? ""]]),
+    );
   }
   if (line === null) {
     throw new ConfigError(
@@ -77,9 +75,38 @@ export function clientLogin(config: LoginConfig): OwnLogin {
   const entry = parseJaasLine(line.reveal(), key);
   requireModule(entry, mechanism, key);
   const { options } = entry;
-  const isUnsecured = mechanism === "OAUTHBEARER" && address === null &&
-    !options.has("clientId") && hasOption(options, LOGIN_PREFIX);
+  if (mechanism !== "OAUTHBEARER") {
+    return ownLogin(mechanism, options, key, address);
+  }
+  const isUnsecured = address === null && !options.has("clientId") &&
+    hasOption(options, LOGIN_PREFIX);
   return isUnsecured
     ? unsecuredLogin(options, key)
-    : ownLogin(mechanism, options, key, address);
+    : tokenLogin(config, options);
+}
+
+/** @param options Of the JAAS line. Java's settings win over them, and they over librdkafka's. */
+function tokenLogin(
+  config: LoginConfig,
+  options: ReadonlyMap<string, string>,
+): OwnLogin {
+  const encoded = (text: string | undefined | null) =>
+    text && config["sasl.oauthbearer.header.urlencode"]
+      ? new URLSearchParams([["", text]]).toString().slice(1)
+      : text ?? null;
+  const secret = encoded(
+    config["sasl.oauthbearer.client.credentials.client.secret"]?.reveal() ??
+      options.get("clientSecret") ??
+      config["sasl.oauthbearer.client.secret"]?.reveal(),
+  );
+  return bearerLogin({
+    address: config["sasl.oauthbearer.token.endpoint.url"],
+    options,
+    clientId: encoded(
+      config["sasl.oauthbearer.client.credentials.client.id"] ??
+        options.get("clientId") ?? config["sasl.oauthbearer.client.id"],
+    ),
+    clientSecret: secret === null ? null : new Secret(secret),
+    scope: config["sasl.oauthbearer.scope"] ?? options.get("scope") ?? null,
+  });
 }

@@ -17,8 +17,10 @@ export async function replaceFile(
   disk: Disk,
   path: string,
   bytes: Uint8Array,
+  mode: "create" | "secret" = "create",
 ): Promise<void> {
   const temporary = path + TEMPORARY_SUFFIX;
+  if (mode === "secret") createSecret(disk, temporary);
   const file = writeWhole(disk, temporary, bytes);
   try {
     await finalSync(() => file.sync());
@@ -37,11 +39,7 @@ export function replaceFileUnsynced(
   mode: "create" | "secret" = "create",
 ): void {
   const temporary = path + UNSYNCED_SUFFIX;
-  // A leftover file may belong to another user; the write below keeps the mode.
-  if (mode === "secret") {
-    if (disk.stat(temporary) !== null) disk.remove(temporary);
-    disk.open(temporary, mode).close();
-  }
+  if (mode === "secret") createSecret(disk, temporary);
   writeWhole(disk, temporary, bytes).close();
   disk.rename(temporary, path);
 }
@@ -95,6 +93,12 @@ export async function makeDirectoryDurably(
 export function folderOf(path: string): string {
   const slash = path.lastIndexOf("/");
   return slash === -1 ? "." : slash === 0 ? "/" : path.slice(0, slash);
+}
+
+/** A leftover file may belong to another user. A later write keeps the mode. */
+function createSecret(disk: Disk, path: string): void {
+  if (disk.stat(path) !== null) disk.remove(path);
+  disk.open(path, "secret").close();
 }
 
 function writeWhole(disk: Disk, path: string, bytes: Uint8Array): File {

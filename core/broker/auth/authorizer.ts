@@ -22,8 +22,11 @@ import {
   type ErrorName,
   KafkaError,
 } from "../../platform/wire/kafka/errors.ts";
-import type { AuditActor, AuditEvent } from "../../platform/base/audit.ts";
 import { AUDIT_TOPIC } from "../../replication/metadata/topic_name.ts";
+import {
+  type AuditActor,
+  type AuditEvent,
+} from "../../platform/base/audit_event.ts";
 
 /** The rules of a broker that has `authorizer.class.name`. */
 export interface Access {

@@ -12,7 +12,7 @@ import {
 import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { LogDirs } from "../../log/directories/log_dirs.ts";
 import { createImplicitly, type TopicMaker } from "./internal_topic.ts";
-import type { AuditActor } from "../../platform/base/audit.ts";
+import type { AuditActor } from "../../platform/base/audit_event.ts";
 
 interface AutoCreator extends TopicMaker {
   readonly logDirs: Pick<LogDirs, "ignoresCase">;

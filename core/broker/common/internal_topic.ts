@@ -16,11 +16,8 @@ import { SHARE_STATE_TOPIC } from "../../coordinators/share/coordinator/share_co
 import { TRANSACTIONS_TOPIC } from "../../coordinators/transactions/transaction_coordinator.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { AUDIT_TOPIC } from "../../replication/metadata/topic_name.ts";
-import {
-  type AuditActor,
-  BROKER_ITSELF,
-  logAudit,
-} from "../../platform/base/audit.ts";
+import { BROKER_ITSELF, logAudit } from "../../platform/base/audit.ts";
+import type { AuditActor } from "../../platform/base/audit_event.ts";
 
 /** What making a topic takes of a broker. */
 export interface TopicMaker {

@@ -33,7 +33,7 @@ import { encodeResponseFrame } from "../../platform/wire/kafka/frames.ts";
 import { decodeRequestHeader } from "../../platform/wire/kafka/headers.ts";
 import { produceRequest } from "../../platform/wire/kafka/messages/produce.ts";
 import type { MessageSchema } from "../../platform/wire/kafka/schema.ts";
-import { DecodeError, Reader } from "../../platform/wire/reader.ts";
+import { DecodeError, type Reader } from "../../platform/wire/reader.ts";
 import {
   copiedSize,
   type LeftOut,
@@ -64,6 +64,7 @@ import {
 } from "../quotas/client_throttle.ts";
 import { apiKeys } from "../../platform/wire/kafka/api_keys.ts";
 import { ALLOW_ALL, isBrokerTraffic } from "../auth/broker_traffic.ts";
+import { requestReader } from "./request_limits.ts";
 
 /** API key, version and correlation id: what every header starts with. */
 const HEADER_START_BYTES = 8;
@@ -228,7 +229,7 @@ class Call implements Completion {
     const api = byKey.get(apiKey);
     if (api === undefined) throw this.#malformed(`unknown api key ${apiKey}`);
     this.#api = api;
-    this.#reader = new Reader(frame);
+    this.#reader = requestReader(apiKey, frame);
     const apiVersion = readInt16(frame, 2);
     const isKnown = apiVersion >= 0 && apiVersion <= api.request.versions[1];
     const clientId = isKnown ? this.#readHeader() : null;

@@ -260,3 +260,9 @@ Deno.test("retention, compaction, groups, transactions and idle connections log 
       [],
     );
   }));
+
+Deno.test("a user or client id can be named ..", () =>
+  withTenants(1, {}, async (world) => {
+    await world.must("admin", "quota set --user .. --client . produce=1000");
+    match(await world.must("admin", "quota list"), /\.\. +\. /);
+  }));

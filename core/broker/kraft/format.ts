@@ -128,6 +128,7 @@ export async function formatStorage(
         disk,
         `${directory}/${BOOTSTRAP_CHECKPOINT}`,
         encodeSnapshotFile({ ...content, voters: null }),
+        "secret",
       );
       if (voters !== null) {
         const folder = metadataFolder(directory);

@@ -2,30 +2,7 @@
 // feature also writes them to a topic.
 
 import type { Logger } from "./logger.ts";
-
-/** Never holds a secret. `null` is a value that is not set. */
-export type AuditValues = Readonly<Record<string, string | null>>;
-
-/** Who asked for something. `null` is unknown, or the broker acting on its own. */
-export interface AuditActor {
-  readonly principal: string | null;
-  readonly address: string | null;
-  /** The client id. */
-  readonly client: string | null;
-}
-
-export interface AuditChange {
-  /** Such as `topic.delete`. */
-  readonly action: string;
-  readonly resource: string;
-  readonly before?: AuditValues;
-  readonly after?: AuditValues;
-}
-
-export interface AuditEvent extends AuditActor, AuditChange {
-  /** `ok`, `submitted` if the result is not known yet, or the name of an error. */
-  readonly result: string;
-}
+import type { AuditActor, AuditEvent, AuditValues } from "./audit_event.ts";
 
 export const AUDIT_LOGGER = "kafka.audit";
 export const BROKER_ITSELF: AuditActor = {

@@ -1,6 +1,6 @@
 // The logging interface used by every part of a server.
 
-import type { AuditEvent } from "./audit.ts";
+import type { AuditEvent } from "./audit_event.ts";
 
 export type Level = "error" | "warn" | "info" | "debug";
 

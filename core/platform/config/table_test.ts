@@ -92,6 +92,8 @@ const NOT_SHOWN_THERE = [
   "replica.alter.log.dirs.io.max.bytes.per.second",
   ...Object.keys(clientRowsPem),
   "sasl.mechanisms",
+  "sasl.oauthbearer.client.credentials.client.id",
+  "sasl.oauthbearer.client.credentials.client.secret",
   "sasl.oauthbearer.client.id",
   "sasl.oauthbearer.client.secret",
   "sasl.oauthbearer.jwt.validator.class",

@@ -10,7 +10,8 @@ import {
   THRESHOLDS,
 } from "../config/log_levels.ts";
 import type { Clock } from "../host/host.ts";
-import { type AuditEvent, isRejection } from "../base/audit.ts";
+import { isRejection } from "../base/audit.ts";
+import type { AuditEvent } from "../base/audit_event.ts";
 
 /** Of one logger and level; what is over is counted, not written. */
 const LINES_PER_SECOND_MAX = { error: 50, warn: 50, info: 50, debug: 5000 };

@@ -159,6 +159,8 @@ async function names(
 /** As Java's URLEncoder does, but for the space and the asterisk. */
 export function encodeName(name: string | null): string {
   if (name === null) return DEFAULT_ENTITY;
+  // No znode can have these names.
+  if (name === "." || name === "..") return name.replaceAll(".", "%2E");
   return encodeURIComponent(name).replace(
     /[!'()*~]/g,
     (sign) => `%${sign.charCodeAt(0).toString(16).toUpperCase()}`,

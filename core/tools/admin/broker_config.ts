@@ -20,6 +20,8 @@ import { hasKafka3Data } from "../../broker/adoption/changes.ts";
 import { localNode } from "../../broker/adoption/local_node.ts";
 import { type Host, HostError } from "../../platform/host/host.ts";
 import { provisionsOf, textOf } from "../cli/read_text.ts";
+import { checkJmxFlags, jmxSettings } from "../../platform/config/jmx_flags.ts";
+import { jvmFlags } from "../cli/jaas_file.ts";
 
 export const DEFAULT_DATA = "./kq-data";
 
@@ -102,6 +104,12 @@ export function namedBrokerConfig(
   ) {
     fallbacks.set(DEFAULTS_VERSION, "3");
     loaded = load();
+  }
+  if (loaded.config["jmx.port"] !== null || process.env("JMX_PORT")) {
+    const javaFlags = jvmFlags(context);
+    for (const [key, text] of jmxSettings(javaFlags)) fallbacks.set(key, text);
+    loaded = load();
+    checkJmxFlags(javaFlags, loaded.config, loaded.texts);
   }
   const doubts = [
     ...container === null

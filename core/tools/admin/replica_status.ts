@@ -6,7 +6,6 @@
 import { type Admin, ConfigResourceType } from "../../client/admin.ts";
 import type { DescribedPartition } from "../../client/admin/types.ts";
 import { isUnsupported } from "../../client/client_error.ts";
-import { isInternalTopic } from "../../replication/metadata/topic_name.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 
 export type Trouble =
@@ -96,10 +95,8 @@ export function troublesOf(
   if (isr.length < replicas.length - added) troubles.add("underReplicated");
   if (!liveBrokers.has(leader)) troubles.add("unavailable");
   const wanted = minInSync.get(topic) ?? 0;
-  // The brokers' own topics make do with fewer replicas while there are fewer brokers.
-  const least = isInternalTopic(topic)
-    ? Math.min(wanted, replicas.length - added)
-    : wanted;
+  // A broker never requires more in-sync replicas than the partition has replicas.
+  const least = Math.min(wanted, replicas.length - added);
   if (leader < 0 || isr.length < least) troubles.add("underMinIsr");
   if (isr.length === least) troubles.add("atMinIsr");
   return troubles;

@@ -12,6 +12,7 @@ import type { CommandContext } from "./command.ts";
 import { readNamedFile, textOf } from "./read_text.ts";
 import { UsageError } from "./usage_error.ts";
 import type { Setting } from "../../platform/config/coordinator/coordinator_config_load.ts";
+import { JMX, type JvmFlags } from "../../platform/config/jmx_flags.ts";
 
 const JAAS_PROPERTY = "java.security.auth.login.config";
 
@@ -35,6 +36,31 @@ function systemProperties(
         },
       )
   );
+}
+
+/** The flags that a JVM would get from the scripts of Kafka or, with its variables, of ZooKeeper. */
+export function jvmFlags(
+  context: Pick<CommandContext, "process">,
+  variables: readonly string[] = ["KAFKA_OPTS"],
+): JvmFlags {
+  return new Map(
+    systemProperties(context, ["KAFKA_JMX_OPTS", ...variables]).map((
+      { key, text },
+    ) => [key, text]),
+  );
+}
+
+/** As `jvmFlags`, with those that zkServer.sh makes of its own variables. */
+export function zookeeperJvmFlags(
+  context: Pick<CommandContext, "process">,
+): JvmFlags {
+  const own = [["JMXAUTH", "authenticate"], ["JMXSSL", "ssl"]].flatMap(
+    ([name, flag]) => {
+      const text = context.process.env(name);
+      return text ? [[`${JMX}.${flag}`, text] as const] : [];
+    },
+  );
+  return new Map([...own, ...jvmFlags(context, ZOOKEEPER_VARIABLES)]);
 }
 
 /** The server settings among the JVM flags of a ZooKeeper server. */

@@ -126,10 +126,12 @@ async function openOfBroker(
 /** Only the keys that decide it: another release's others may be none that kq takes. */
 function listenerTexts(all: Texts, isKq: boolean): Texts {
   const texts = new Map(
-    [...all].filter(([key]) =>
+    [...all].filter(([key, text]) =>
       /ssl\.client\.auth$|sasl\.enabled\.mechanisms$/.test(key) ||
       key === PROTOCOLS ||
-      (isKq && [CONTROLLERS, "process.roles"].includes(key))
+      (isKq && key === CONTROLLERS) ||
+      // Only a controller has listeners that the role decides on.
+      (isKq && key === "process.roles" && text.includes("controller"))
     ),
   );
   const former = {

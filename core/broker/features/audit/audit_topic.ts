@@ -2,7 +2,6 @@
 // request waits for it. A retry may write an event twice.
 
 import {
-  type AuditEvent,
   BROKER_ITSELF,
   isRejection,
   shortened,
@@ -16,6 +15,7 @@ import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import { AUDIT_TOPIC } from "../../../replication/metadata/topic_name.ts";
 import type { Broker } from "../../api/broker.ts";
 import { InternalTopic } from "../../common/internal_topic.ts";
+import type { AuditEvent } from "../../../platform/base/audit_event.ts";
 
 const QUEUE_BYTES_MAX = 16 * MIB;
 const BATCH_BYTES_MAX = MIB / 4;

@@ -1,12 +1,15 @@
 // How an API's changes are declared for the audit log.
 
-import type { AuditChange, AuditValues } from "../../../platform/base/audit.ts";
 import type {
   Infer,
   InferInput,
   MessageSchema,
 } from "../../../platform/wire/kafka/schema.ts";
 import type { RequestContext } from "../../api/context.ts";
+import {
+  type AuditChange,
+  type AuditValues,
+} from "../../../platform/base/audit_event.ts";
 
 export interface Change extends Omit<AuditChange, "action"> {
   /** The row's action if omitted. */

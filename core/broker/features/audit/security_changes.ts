@@ -34,7 +34,6 @@ import {
   importScramCredentialsRequest,
   importScramCredentialsResponse,
 } from "../../../platform/wire/kafka/messages/backup.ts";
-import type { AuditValues } from "../../../platform/base/audit.ts";
 import { inTurns } from "../../../platform/base/in_turns.ts";
 import {
   operations,
@@ -49,6 +48,7 @@ import type { ClientEntity } from "../../../replication/metadata/entity_admin.ts
 import type { Broker } from "../../api/broker.ts";
 import { clientEntityOf, isQuotaKey } from "../../quotas/client_quotas.ts";
 import { type AuditRow, auditRow, type Change, valuesOf } from "./change.ts";
+import type { AuditValues } from "../../../platform/base/audit_event.ts";
 
 const READS_IN_FLIGHT_MAX = 32;
 

@@ -35,7 +35,6 @@ import {
   undeleteTopicResponse,
 } from "../../../platform/wire/kafka/messages/trash.ts";
 import { MirrorAction } from "../../../platform/wire/kafka/messages/mirror_partitions.ts";
-import type { AuditValues } from "../../../platform/base/audit.ts";
 import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
 import type { TopicImage } from "../../../replication/metadata/cluster_image.ts";
 import {
@@ -47,6 +46,7 @@ import {
   valuesOf,
 } from "./change.ts";
 import { observeConfigs, shownValue } from "./config_values.ts";
+import type { AuditValues } from "../../../platform/base/audit_event.ts";
 
 function topicValues(topic: TopicImage | undefined): AuditValues | undefined {
   return topic && valuesOf([

@@ -107,6 +107,19 @@ export const commonClientRows = {
     importance: "medium",
     doc: "Same as `sasl.mechanism` (librdkafka's name).",
   },
+  "sasl.oauthbearer.client.credentials.client.id": {
+    type: "string",
+    default: null,
+    importance: "medium",
+    doc: "OAuth client id; it wins over `clientId` in `sasl.jaas.config`.",
+  },
+  "sasl.oauthbearer.client.credentials.client.secret": {
+    type: "password",
+    default: null,
+    importance: "medium",
+    doc:
+      "OAuth client secret; it wins over `clientSecret` in `sasl.jaas.config`.",
+  },
   "sasl.oauthbearer.client.id": {
     type: "string",
     default: null,
@@ -124,9 +137,15 @@ export const commonClientRows = {
     type: "string",
     default: null,
     importance: "medium",
-    doc: "OAuth scope to request (librdkafka's name).",
+    doc: "OAuth scope to request.",
   },
-  "sasl.oauthbearer.header.urlencode": unused("boolean", false, "low"),
+  "sasl.oauthbearer.header.urlencode": {
+    type: "boolean",
+    default: false,
+    importance: "low",
+    doc:
+      "Whether the OAuth client id and secret are URL-encoded in the Authorization header.",
+  },
   "sasl.password": {
     type: "password",
     default: null,

@@ -3,10 +3,9 @@
 // Source: the `configure` and `launch` scripts of both images.
 
 import { itemsOf, variableError, type Variables } from "./variables.ts";
+import { JMX, jmxSettings } from "../jmx_flags.ts";
 
 const SECRETS = "/etc/kafka/secrets";
-const JMX = "com.sun.management.jmxremote";
-const JMX_TLS = "listener.name.jmx.ssl.";
 
 /** After `KAFKA_SSL_`: each variable that names a file, with the variable that it replaces. */
 const SECRET_FILES = {
@@ -15,16 +14,6 @@ const SECRET_FILES = {
   KEY_CREDENTIALS: "KEY_PASSWORD",
   KEYSTORE_CREDENTIALS: "KEYSTORE_PASSWORD",
   TRUSTSTORE_CREDENTIALS: "TRUSTSTORE_PASSWORD",
-};
-
-/** The JVM's own stores, which its JMX agent uses, each with the setting that replaces it. */
-const JVM_STORES = {
-  keyStore: "keystore.location",
-  keyStoreType: "keystore.type",
-  keyStorePassword: "keystore.password",
-  trustStore: "truststore.location",
-  trustStoreType: "truststore.type",
-  trustStorePassword: "truststore.password",
 };
 
 /**
@@ -71,33 +60,11 @@ export function readJmxProtection(variables: Variables): void {
     variables.get(source),
     variables.get("KAFKA_OPTS"),
   );
-  const isOn = (name: string) =>
-    options.get(`${JMX}.${name}`)?.toLowerCase() === "true";
-  const passwordFile = options.get(`${JMX}.password.file`);
-  if (isOn("ssl")) {
-    variables.derive(source, "jmx.ssl", "true");
-    for (const [option, key] of Object.entries(JVM_STORES)) {
-      variables.derive(
-        source,
-        JMX_TLS + key,
-        options.get(`javax.net.ssl.${option}`),
-      );
-    }
-    // The JVM opens the private key with the store's password.
-    variables.derive(
-      source,
-      `${JMX_TLS}key.password`,
-      options.get("javax.net.ssl.keyStorePassword"),
-    );
-    if (isOn("ssl.need.client.auth")) {
-      variables.derive(source, `${JMX_TLS}client.auth`, "required");
-    }
-  }
-  if (options.get(`${JMX}.authenticate`) !== "false") {
-    variables.derive(source, "jmx.password.file", passwordFile);
-  }
+  const settings = jmxSettings(options);
+  for (const [key, text] of settings) variables.derive(source, key, text);
   if (
-    isOn("authenticate") && passwordFile === undefined &&
+    options.get(`${JMX}.authenticate`)?.toLowerCase() === "true" &&
+    !settings.has("jmx.password.file") &&
     !variables.setting("JMX_PASSWORD_FILE")
   ) {
     throw variableError(

@@ -1,5 +1,5 @@
 // The token issuer's public keys (JWKS), from a file or a URL. They are reloaded
-// periodically, and when a token names an unknown key.
+// before use once they are too old, and when a token names an unknown key.
 //
 // Source: RFC 7517; KIP-768.
 
@@ -19,6 +19,7 @@ export interface JwksOptions {
 
 /** Tokens with names of keys that there are not must not have them read all the time. */
 const AGAIN_MS = 10_000;
+const REFRESH_WAIT_MS = 2000;
 
 /** Loads and refreshes the public keys that verify tokens. */
 export class Jwks {
@@ -26,6 +27,7 @@ export class Jwks {
   #keys: readonly Jwk[] | null = null;
   #readMs = -Infinity;
   #reading: Promise<void> | null = null;
+  #briefRefresh: Promise<void> | null = null;
 
   constructor(options: JwksOptions) {
     this.#options = options;
@@ -41,8 +43,7 @@ export class Jwks {
     const { clock, refreshMs } = this.#options;
     const ageMs = clock.monotonicMs() - this.#readMs;
     if (this.#keys === null) await this.#read();
-    // Known keys keep serving while the refresh runs; it does not throw once there are keys.
-    else if (ageMs >= refreshMs) void this.#read();
+    else if (ageMs >= refreshMs) await this.#refreshBriefly();
     const found = this.#named(keyId);
     const isFresh = this.#reading === null &&
       clock.monotonicMs() - this.#readMs < AGAIN_MS;
@@ -51,6 +52,19 @@ export class Jwks {
     }
     await this.#read();
     return this.#named(keyId);
+  }
+
+  /** A withdrawn key must not be accepted, but a slow issuer must not stop all logins. */
+  #refreshBriefly(): Promise<void> {
+    return this.#briefRefresh ??= new Promise((resolve) => {
+      const cancel = this.#options.clock.after(REFRESH_WAIT_MS, resolve);
+      // It does not throw once there are keys.
+      void this.#read().then(() => {
+        this.#briefRefresh = null;
+        cancel();
+        resolve();
+      });
+    });
   }
 
   #named(keyId: string | null): readonly Jwk[] {
@@ -88,8 +102,20 @@ export function parseJwks(bytes: Uint8Array): readonly Jwk[] {
     const { keys } = JSON.parse(decodeUtf8(bytes)) as { keys: readonly Jwk[] };
     return keys.filter(({ kty, use }) =>
       typeof kty === "string" && kty !== "oct" && (use ?? "sig") === "sig"
-    );
+    ).map(withUrlEncoding);
   } catch {
     throw new SaslError("the document is not a JSON Web Key Set (JWKS)");
   }
+}
+
+/** Some issuers pad their numbers or use plain base64, which Java accepts. */
+function withUrlEncoding(key: Jwk): Jwk {
+  return Object.fromEntries(
+    Object.entries(key).map(([name, value]) => [
+      name,
+      /^[nexy]$/.test(name) && typeof value === "string"
+        ? value.replaceAll("=", "").replaceAll("+", "-").replaceAll("/", "_")
+        : value,
+    ]),
+  ) as Jwk;
 }

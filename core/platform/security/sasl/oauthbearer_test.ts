@@ -2,10 +2,12 @@ import { deepEqual, equal, match, rejects } from "node:assert/strict";
 import { generateKeyPairSync, type KeyObject, sign } from "node:crypto";
 import { decodeUtf8, encodeBase64Url, encodeUtf8 } from "../../base/bytes.ts";
 import { Secret } from "../../config/secret.ts";
-import { Jwks } from "./jwks.ts";
+import { Jwks, parseJwks } from "./jwks.ts";
 import type { Jwk, JwtRules } from "./jwt.ts";
 import { SaslError } from "./mechanism.ts";
 import { BearerClient, BearerServer, signedValidator } from "./oauthbearer.ts";
+import { simHost } from "../../../testing/sim/host.ts";
+import { sleep } from "../../host/host.ts";
 
 const NOW_S = 1_800_000_000;
 const CLAIMS = { sub: "alice", iat: NOW_S - 10, exp: NOW_S + 60, aud: "kafka" };
@@ -168,7 +170,7 @@ Deno.test("keys are read again hourly, and for an unknown one at most each 10 s"
   let nowMs = 0, count = 0, isThere = true;
   const lines: string[] = [];
   const jwks = new Jwks({
-    clock: { monotonicMs: () => nowMs } as never,
+    clock: { monotonicMs: () => nowMs, after: () => () => {} } as never,
     load: () => {
       count++;
       return isThere
@@ -187,4 +189,31 @@ Deno.test("keys are read again hourly, and for an unknown one at most each 10 s"
   isThere = false;
   deepEqual([await ask("ec"), count], [1, 3]);
   match(lines.join(), /current token signing keys: gone/);
+});
+
+Deno.test("a withdrawn key is not used after the refresh period, and a slow issuer delays logins once", async () => {
+  const sim = simHost(1);
+  const { clock } = sim.host;
+  let [keys, delayMs] = [KEYS, 100];
+  const load = () =>
+    sleep(clock, delayMs).then(() => encodeUtf8(JSON.stringify({ keys })));
+  const jwks = new Jwks({ clock, load, refreshMs: 60_000, logger: () => {} });
+  await sim.run(async () => {
+    await jwks.keysOf("ec");
+    await sleep(clock, 60_000);
+    delayMs = 9000;
+    const startMs = clock.monotonicMs();
+    for (const _ of [1, 2]) equal((await jwks.keysOf("ec")).length, 1);
+    equal(Math.round(clock.monotonicMs() - startMs), 2000);
+    await sleep(clock, 300_000);
+    [keys, delayMs] = [[], 100];
+    deepEqual(await jwks.keysOf("ec"), []);
+  });
+});
+
+Deno.test("a modulus may be padded base64", () => {
+  const [key] = parseJwks(
+    encodeUtf8('{"keys":[{"kty":"RSA","kid":"a=","n":"a+/b==","e":"AQAB"}]}'),
+  );
+  deepEqual(key, { kty: "RSA", kid: "a=", n: "a-_b", e: "AQAB" });
 });

@@ -1,7 +1,10 @@
 // Describes what a request has changed in the registry, for the audit log.
 
-import type { AuditChange, AuditValues } from "../../../platform/base/audit.ts";
 import type { RegistryState } from "./registry_state.ts";
+import {
+  type AuditChange,
+  type AuditValues,
+} from "../../../platform/base/audit_event.ts";
 
 export type RegistryAudit = (
   change: AuditChange & { readonly result: string },

@@ -1,0 +1,25 @@
+// The content of an audit event; `audit.ts` reports one.
+
+/** Never holds a secret. `null` is a value that is not set. */
+export type AuditValues = Readonly<Record<string, string | null>>;
+
+/** Who asked for something. `null` is unknown, or the broker acting on its own. */
+export interface AuditActor {
+  readonly principal: string | null;
+  readonly address: string | null;
+  /** The client id. */
+  readonly client: string | null;
+}
+
+export interface AuditChange {
+  /** Such as `topic.delete`. */
+  readonly action: string;
+  readonly resource: string;
+  readonly before?: AuditValues;
+  readonly after?: AuditValues;
+}
+
+export interface AuditEvent extends AuditActor, AuditChange {
+  /** `ok`, `submitted` if the result is not known yet, or the name of an error. */
+  readonly result: string;
+}
