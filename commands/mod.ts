@@ -390,6 +390,11 @@ export const commands: CommandTable = [
     load: () => import("./cluster/verify.ts"),
   },
   {
+    name: "cluster repair",
+    summary: "Show, start or pause the cluster's self-repair",
+    load: () => import("./cluster/repair.ts"),
+  },
+  {
     name: "cluster recover",
     summary: "Rebuild lost coordinator metadata from the brokers",
     load: () => import("./cluster/recover.ts"),

@@ -16,6 +16,8 @@ import {
   planReassignment,
 } from "../../core/replication/planner/plan_reassignment.ts";
 import { withAdmin } from "../../core/tools/admin/connect.ts";
+import { figureOf, mbeansOf } from "../../core/tools/admin/broker_metrics.ts";
+import { quorumHealth } from "../../core/tools/admin/quorum_health.ts";
 import { parseBrokerIds } from "../../core/tools/admin/broker_ids.ts";
 import { dryRunFlag, printPlan, runPlan } from "./_plan.ts";
 import { targetOf } from "../../core/tools/reassignment/checks.ts";
@@ -61,6 +63,7 @@ export default command({
       let placement = await readPlacement(admin);
       checkKnown(placement, ids);
       let plan = planDrain(placement, ids);
+      noteCrowding(context, placement, plan);
       if (flags["dry-run"]) {
         return await printPlan(context, plan, { rate, output: flags.output });
       }
@@ -78,10 +81,31 @@ export default command({
         placement = await readPlacement(admin);
         plan = planDrain(placement, ids);
       }
-      return sayWhatIsLeft(context, placement, { ids, isExcluded });
+      const duties = await remainingDuties(admin, ids);
+      return reportResult(context, placement, { ids, isExcluded, duties });
     });
   },
 });
+
+function noteCrowding(
+  { note }: CommandContext,
+  { brokers }: Placement,
+  { moves }: MovePlan,
+): void {
+  const domains = new Map(brokers.map(({ id, place }) => [id, place]));
+  const countOf = (ids: readonly number[]) =>
+    new Set(ids.map((id) => domains.get(id) ?? id)).size;
+  // The domain of an offline broker is not known.
+  const crowded = moves.filter(({ from, to }) =>
+    from.every((id) => domains.has(id)) && countOf(to) < countOf(from)
+  );
+  if (crowded.length === 0) return;
+  note(
+    `${crowded.length} of ${moves.length} reassigned partitions will span fewer racks or machines than now, such as ${
+      partitionKey(crowded[0])
+    }`,
+  );
+}
 
 /** Partitions that are on their way from these brokers already. */
 function leavingOf(
@@ -158,10 +182,37 @@ async function handOver(
   if (ordered.length > 0) await admin.electLeaders("preferred", ordered);
 }
 
-function sayWhatIsLeft(
+/** Why brokers without replicas are still needed; one line each. */
+async function remainingDuties(
+  admin: Admin,
+  ids: readonly number[],
+): Promise<string[]> {
+  const duties: string[] = [];
+  for (const id of ids.filter((id) => admin.cluster.metadata.nodes.has(id))) {
+    const count = figureOf(
+      (await mbeansOf(admin, id, ["kq:type=Trash"])).mbeans,
+      "LogCount",
+    );
+    if (!count) continue;
+    duties.push(
+      `broker ${id} has logs of deleted topics in its trash, which kq topic undelete may need: ` +
+        "undelete those topics and drain again, or let them expire (kq topic list --deleted)",
+    );
+  }
+  for (const { id } of (await quorumHealth(admin)).voters) {
+    if (!ids.includes(id)) continue;
+    duties.push(
+      `node ${id} is still a voter of the metadata quorum: run kq kraft remove-voter ${id} before you stop it`,
+    );
+  }
+  return duties;
+}
+
+function reportResult(
   context: CommandContext,
   { partitions, moving }: Placement,
-  { ids, isExcluded }: {
+  { ids, isExcluded, duties }: {
+    readonly duties: readonly string[];
     readonly ids: readonly number[];
     readonly isExcluded: boolean;
   },
@@ -180,10 +231,12 @@ function sayWhatIsLeft(
     return ExitCode.FAILED;
   }
   context.note(
-    `${names}: no replicas left, ready to be decommissioned` +
+    `${names}: no replicas left` +
+      (duties.length === 0 ? ", ready to be decommissioned" : "") +
       (isExcluded
         ? ""
         : "; this cluster may still place new topics there until then"),
   );
+  for (const duty of duties) context.note(duty);
   return ExitCode.DONE;
 }

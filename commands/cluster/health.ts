@@ -12,13 +12,15 @@ import { withAdmin } from "../../core/tools/admin/connect.ts";
 import {
   type ClusterHealth,
   clusterHealth,
+  toleranceLines,
 } from "../../core/tools/admin/cluster_health.ts";
 
 export default command({
   details:
-    "Exits with 1, and prints why, if there is no controller or no coordinator, a partition\n" +
-    "has no leader, rejects acks=all or is under-replicated, or a broker reports lost\n" +
-    "records or logs that it has set aside.",
+    "Exits with 1, and prints why, if an acks=all write, an offset commit or a metadata\n" +
+    "change would fail, a broker or a voter is offline or unreachable, a partition is\n" +
+    "under-replicated, or a broker reports lost records or a bad replica. Also prints how\n" +
+    "many more failures of nodes, and of racks or machines, the cluster survives.",
   args: [],
   flags: {
     json: { kind: "switch", doc: "Same as -o json" },
@@ -33,7 +35,9 @@ export default command({
     if (format === "table" || format === "wide") {
       const state = problems.length === 0 ? "healthy" : "not healthy";
       await context.out.line(`${state}: ${sizeOf(health)}`);
-      for (const problem of problems) await context.out.line(problem);
+      for (const line of [...problems, ...toleranceLines(health)]) {
+        await context.out.line(line);
+      }
     } else {await printDocument(
         context.out,
         format,
@@ -52,8 +56,16 @@ function sizeOf({ facts, topicCount, partitions }: ClusterHealth): string {
 }
 
 function documentOf(
-  { facts, topicCount, partitions, missingBrokers, troubled, problems }:
-    ClusterHealth,
+  {
+    facts,
+    topicCount,
+    partitions,
+    missingBrokers,
+    troubled,
+    problems,
+    voters,
+    tolerance,
+  }: ClusterHealth,
 ) {
   const { controllerId, liveBrokers } = facts;
   const rows = (troubled: readonly DescribedPartition[]) =>
@@ -75,5 +87,13 @@ function documentOf(
     unavailable: rows(troubled.unavailable),
     underMinIsr: rows(troubled.underMinIsr),
     underReplicated: rows(troubled.underReplicated),
+    voters: voters.map(({ id }) => id),
+    offlineVoters: voters.filter(({ isOnline }) => !isOnline).map(({ id }) =>
+      id
+    ),
+    failureDomain: tolerance.domainKind,
+    survivableNodeFailures: tolerance.nodes?.failureCount ?? null,
+    survivableDomainFailures: tolerance.domains?.failureCount ?? null,
+    sharingDomain: rows(tolerance.sharingDomain),
   };
 }

@@ -8,11 +8,13 @@ import {
 } from "../../core/tools/cli/args/flags.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import type { DescribedPartition } from "../../core/client/admin/types.ts";
+import { majorityOf } from "../../core/replication/metadata/quorum_voters.ts";
 import { withAdmin } from "../../core/tools/admin/connect.ts";
 import {
   type ClusterHealth,
   clusterHealth,
   someNames,
+  toleranceLines,
 } from "../../core/tools/admin/cluster_health.ts";
 
 export default command({
@@ -21,7 +23,7 @@ export default command({
     "affect now. The controller comes last, so that it fails over only once. " +
     "Between\n" +
     "restarts, run kq wait cluster --healthy. Changes nothing.\n\n" +
-    "Exits with 3 if a restart would make partitions unavailable.",
+    "Exits with 3 if a restart would make partitions or the metadata quorum unavailable.",
   args: [],
   flags: {
     yes: {
@@ -34,15 +36,9 @@ export default command({
   },
   examples: ["kq cluster restart-order", "kq cluster restart-order -o name"],
   run: async (context, { flags }) => {
-    const { health, nodes } = await withAdmin(context, flags, async (admin) => {
-      const [{ nodes }, health] = await Promise.all([
-        admin.describeCluster(),
-        clusterHealth(admin),
-      ]);
-      return { nodes, health };
-    });
+    const health = await withAdmin(context, flags, clusterHealth);
     const { controllerId } = health.facts;
-    const rows = nodes.toSorted((a, b) =>
+    const rows = health.brokers.toSorted((a, b) =>
       Number(a.id === controllerId) - Number(b.id === controllerId) ||
       a.id - b.id
     ).map(({ id, host, port }, index) => ({
@@ -58,6 +54,17 @@ export default command({
       nameField: "broker",
       rows,
     });
+    for (const line of toleranceLines(health)) context.note(line);
+    const controllers = health.voters.map(({ id }) => id).filter((id) =>
+      !health.facts.liveBrokers.has(id)
+    );
+    if (health.problems.length === 0 && controllers.length > 0) {
+      context.note(
+        `not listed: the dedicated controllers ${
+          controllers.join(", ")
+        }; restart them one at a time`,
+      );
+    }
     if (health.problems.length > 0) {
       const problems = health.problems.join("; ");
       context.note(`run kq wait cluster --healthy first: ${problems}`);
@@ -68,10 +75,10 @@ export default command({
   },
 });
 
-/** What is worse while a broker is away; `null` for nothing. */
+/** What is worse while a broker is offline; `null` for nothing. */
 function hurtsOf(
   id: number,
-  { partitions, facts, troubled }: ClusterHealth,
+  { partitions, facts, troubled, voters }: ClusterHealth,
 ): string | null {
   const leaderless: DescribedPartition[] = [];
   const rejecting: DescribedPartition[] = [];
@@ -86,7 +93,12 @@ function hurtsOf(
       !alreadyRejecting.has(partition)
     ) rejecting.push(partition);
   }
+  const online = voters.filter(({ isOnline }) => isOnline);
+  // The only node of a cluster cannot restart without an outage, which is no news.
+  const isNeededVoter = online.some((each) => each.id === id) &&
+    online.length <= majorityOf(voters.length) && facts.liveBrokers.size > 1;
   const texts = [
+    isNeededVoter ? "no majority of voters in the metadata quorum" : [],
     leaderless.length === 0 ? [] : `no leader for ${someNames(leaderless)}`,
     rejecting.length === 0
       ? []

@@ -10,6 +10,7 @@ import {
 import { faultsFeature, type FaultsOptions } from "./faults/feature.ts";
 import { mirrorTopicsFeature } from "./mirror_topics/feature.ts";
 import { replicaChecksFeature } from "./replica_checks/feature.ts";
+import { selfRepairFeature } from "./self_repair/feature.ts";
 import { tieredFeature, type TieredOptions } from "./tiered/feature.ts";
 import { trashFeature } from "./trash/feature.ts";
 import { validationFeature } from "./validation/feature.ts";
@@ -26,6 +27,7 @@ export function builtInFeatures(options: FeatureOptions = {}): BrokerFeature[] {
     validationFeature,
     tieredFeature(options),
     replicaChecksFeature,
+    selfRepairFeature,
     consoleFeature(options),
     faultsFeature(options),
     // Last, so that it sees what an injected fault has made of a request.

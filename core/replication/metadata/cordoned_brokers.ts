@@ -5,6 +5,13 @@ import type { BrokerImage, ClusterImage } from "./cluster_image.ts";
 
 const KEY = "new.replicas.enable";
 
+export function isCordoned(
+  { brokerConfigs }: Pick<ClusterImage, "brokerConfigs">,
+  brokerId: number,
+): boolean {
+  return brokerConfigs.get(brokerId)?.get(KEY) === "false";
+}
+
 /**
  * The brokers to choose replicas from; those that are being emptied as well, where
  * there are too few others.
@@ -14,8 +21,6 @@ export function openBrokers(
   replicationFactor: number,
 ): BrokerImage[] {
   const all = [...brokers.values()];
-  const open = all.filter(({ id }) =>
-    brokerConfigs.get(id)?.get(KEY) !== "false"
-  );
+  const open = all.filter(({ id }) => !isCordoned({ brokerConfigs }, id));
   return open.length < replicationFactor ? all : open;
 }

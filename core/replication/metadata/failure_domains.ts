@@ -4,15 +4,20 @@
 // one load balancer look like one machine; since all of them do, they are placed as if
 // on separate machines.
 
-import type { BrokerImage } from "./cluster_image.ts";
-
 export interface BrokerPlaces {
   readonly kind: "rack" | "machine";
   /** The same text for brokers of one place, by their ids. */
   readonly of: ReadonlyMap<number, string>;
 }
 
-export function placesOf(brokers: readonly BrokerImage[]): BrokerPlaces {
+/** What decides a broker's failure domain. */
+export interface PlacedBroker {
+  readonly id: number;
+  readonly rack: string | null;
+  readonly endpoints: readonly { readonly host: string }[];
+}
+
+export function placesOf(brokers: readonly PlacedBroker[]): BrokerPlaces {
   // With only some racks known, none is taken into account, as in Kafka.
   const hasRacks = brokers.every(({ rack }) => rack !== null);
   return {
@@ -24,7 +29,7 @@ export function placesOf(brokers: readonly BrokerImage[]): BrokerPlaces {
   };
 }
 
-function machineOf({ endpoints }: BrokerImage): string {
+function machineOf({ endpoints }: PlacedBroker): string {
   const hosts = new Set(endpoints.map(({ host }) => host.toLowerCase()));
   return [...hosts].sort().join();
 }

@@ -2,7 +2,14 @@
 
 import type { Admin } from "../../client/admin.ts";
 import type { DescribedPartition } from "../../client/admin/types.ts";
+import type { ClusterNode } from "../../client/metadata.ts";
 import { dataHealth } from "./data_health.ts";
+import {
+  describeTolerance,
+  type FaultTolerance,
+  faultTolerance,
+} from "./fault_tolerance.ts";
+import { quorumHealth, type Voter } from "./quorum_health.ts";
 import {
   type ReplicaFacts,
   replicaFacts,
@@ -12,6 +19,10 @@ import {
 
 export interface ClusterHealth {
   readonly facts: ReplicaFacts;
+  readonly brokers: readonly ClusterNode[];
+  /** Empty unless the cluster has a KRaft-style quorum. */
+  readonly voters: readonly Voter[];
+  readonly tolerance: FaultTolerance;
   readonly topicCount: number;
   readonly partitions: readonly DescribedPartition[];
   /** Brokers that have replicas and are not there. */
@@ -28,14 +39,17 @@ export interface ClusterHealth {
 export async function clusterHealth(admin: Admin): Promise<ClusterHealth> {
   const topics = await admin.listTopics({ includeInternal: true });
   const names = topics.map(({ name }) => name);
-  const [described, facts] = await Promise.all([
+  const [described, facts, { nodes: brokers }] = await Promise.all([
     admin.describeTopics(names),
     replicaFacts(admin, names),
+    admin.describeCluster(),
   ]);
   // A topic that was deleted in the meantime has none.
   const partitions = described.flatMap((topic) => topic.partitions);
   const { liveBrokers } = facts;
   const data = await dataHealth(admin, liveBrokers);
+  // Last, because a request that waits for a quorum delays all others on its connection.
+  const { voters, problems: quorumProblems } = await quorumHealth(admin);
   const missing = new Set(
     partitions.flatMap(({ replicas }) => replicas)
       .filter((id) => !liveBrokers.has(id)),
@@ -54,16 +68,37 @@ export async function clusterHealth(admin: Admin): Promise<ClusterHealth> {
   const missingBrokers = [...missing].sort((a, b) => a - b);
   return {
     facts,
+    brokers,
+    voters,
+    tolerance: faultTolerance({
+      brokers,
+      voters,
+      partitions,
+      minInSync: facts.minInSync,
+    }),
     topicCount: described.filter(({ error }) => error === null).length,
     partitions,
     missingBrokers,
     troubled,
     problems: [
       ...problemsOf({ facts, missingBrokers, troubled }),
+      ...quorumProblems,
+      ...sharedAddresses(brokers),
       ...data.problems,
     ],
     dataProblems: data.dataProblems,
   };
+}
+
+function sharedAddresses(brokers: readonly ClusterNode[]): string[] {
+  return [...Map.groupBy(brokers, ({ host, port }) => `${host}:${port}`)]
+    .filter(([, sharing]) => sharing.length > 1)
+    .map(([address, sharing]) =>
+      `brokers ${
+        sharing.map(({ id }) => id).sort((a, b) => a - b).join(", ")
+      } advertise the same address ${address}: ` +
+      "clients reach only one of them (correct advertised.listeners)"
+    );
 }
 
 function problemsOf(
@@ -110,4 +145,20 @@ export function someNames(partitions: readonly DescribedPartition[]): string {
   const count = partitions.length;
   if (count <= NAMES_MAX) return names;
   return `${count} partitions, ${names} …`;
+}
+
+/** Lines on redundancy. They are no problems, and a single broker has none. */
+export function toleranceLines(
+  { tolerance, brokers }: ClusterHealth,
+): string[] {
+  const { sharingDomain, domainKind } = tolerance;
+  const summary = brokers.length > 1 ? describeTolerance(tolerance) : null;
+  return [
+    ...summary === null ? [] : [summary],
+    ...sharingDomain.length === 0 ? [] : [
+      `replicas share a ${domainKind}: ${
+        someNames(sharingDomain)
+      } (kq reassign plan)`,
+    ],
+  ];
 }

@@ -10,6 +10,7 @@ import { faultCheck } from "./fault_check.ts";
 import { machineChecks } from "./machine_checks.ts";
 import { networkChecks } from "./network_checks.ts";
 import { readerChecks } from "./consumer_checks.ts";
+import { redundancyChecks } from "./redundancy_checks.ts";
 import { securityChecks } from "./security_checks.ts";
 import { tieredCheck } from "./tiered_check.ts";
 import { voterCheck } from "./voter_check.ts";
@@ -21,6 +22,7 @@ export const CHECKS: readonly Check[] = [
   faultCheck,
   ...securityChecks,
   ...topicChecks,
+  ...redundancyChecks,
   ...dataChecks,
   adoptionCheck,
   schemasCheck,

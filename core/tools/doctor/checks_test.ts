@@ -256,6 +256,43 @@ const BREAKAGES: Record<string, Breakage> = {
     await fixed(scene, found, /topic -t allows unclean/);
     match(await found(configured(scene, key)), /allows unclean/);
   },
+  "failure-domains": async (scene, found) => {
+    const connect = await scene.coordinator();
+    for (const [index, rack] of ["a", "a", "b"].entries()) {
+      const keys = [connect, `broker.id=${index + 1}`, `broker.rack=${rack}`];
+      await scene.broker(keys, real, index === 0 ? scene.address : another());
+    }
+    await scene.kq("wait cluster --brokers 3 --interval 20ms");
+    await scene.kq("topic create apart --replica-assignment 1:3");
+    strictEqual(await found(), "");
+    await scene.kq("topic create close --replica-assignment 1:2");
+    match(
+      await found(),
+      /^replicas share a rack while another has none: close:0 =>/,
+    );
+    match(
+      await scene.kq("cluster health"),
+      /^healthy.*\nsurvives 1 more node failure .*, 0 rack failures \(limit: close:0\)\nreplicas share a rack: close:0/,
+    );
+  },
+  "rebuilt-replicas": async (scene, found) => {
+    await twoBrokers(scene);
+    await scene.kq("topic create t --replica-assignment 1:2");
+    await scene.kq("produce t", "first\n");
+    // The follower learns of the high watermark with the next record.
+    await scene.kq("produce t", "second\n");
+    match(await scene.kq("cluster verify"), /equal/);
+    strictEqual(await found(), "");
+    const path = `${scene.directory}/2/t-0/00000000000000000000.log`;
+    const bytes = Deno.readFileSync(path);
+    bytes[68] ^= 1;
+    Deno.writeFileSync(path, bytes);
+    const { exitCode, stderr } = await scene.run(["cluster", "verify", "t"]);
+    strictEqual(exitCode, 1);
+    match(stderr, /the replica on broker 2 is corrupt at offset 0/);
+    match(await scene.kq("cluster verify t:0 --repair"), /rebuilding/);
+    match(await found(), /^broker 2 has rebuilt 1 bad replica/);
+  },
   data: async (scene, found) => {
     Deno.mkdirSync(`${scene.directory}/new/orders-0`, { recursive: true });
     strictEqual(await found(configured(scene)), "");

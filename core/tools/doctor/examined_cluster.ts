@@ -17,6 +17,7 @@ import {
 } from "../../client/metadata.ts";
 import type { Host } from "../../platform/host/host.ts";
 import type { NameService } from "../../platform/host/name_service.ts";
+import { type ClusterHealth, clusterHealth } from "../admin/cluster_health.ts";
 import { REDRIVE_GROUP } from "../admin/dead_letters.ts";
 import {
   type FailedGroup,
@@ -123,6 +124,10 @@ export class ExaminedCluster {
         return [partitionKey(each), each.value!.offset];
       }));
     });
+  }
+
+  health(): Promise<ClusterHealth> {
+    return this.#once("health", () => clusterHealth(this.admin));
   }
 
   /** Groups without members. */

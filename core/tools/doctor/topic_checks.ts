@@ -1,7 +1,6 @@
 // kq doctor checks that partitions are available and will survive the loss of a broker.
 
 import type { TopicMetadata } from "../../client/metadata.ts";
-import { clusterHealth } from "../admin/cluster_health.ts";
 import { type Check, commandOn, type Findings, ofEach } from "./check.ts";
 
 const MIN_IN_SYNC = "min.insync.replicas";
@@ -11,8 +10,8 @@ const UNCLEAN_HURTS =
 
 export const topicChecks: readonly Check[] = [{
   name: "health",
-  ofCluster: async ({ admin }) =>
-    (await clusterHealth(admin)).problems.map((what) => ({
+  ofCluster: async (cluster) =>
+    (await cluster.health()).problems.map((what) => ({
       what,
       why: "clients fail now, or will after the next broker failure",
       mend:

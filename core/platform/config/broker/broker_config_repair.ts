@@ -1,9 +1,38 @@
 // Broker settings for comparing replicas, and for a cluster that repairs itself.
 
-import { DAY_MS, MIB } from "../../base/units.ts";
+import { DAY_MS, MIB, MINUTE_MS } from "../../base/units.ts";
 import type { ConfigRows } from "../row.ts";
 
+export const REPAIR_MODES = ["off", "dry-run", "on", "paused"] as const;
+
 export const brokerRowsRepair = {
+  "auto.repair.bytes.per.second": {
+    type: "long",
+    default: 30 * MIB,
+    min: 1024,
+    importance: "low",
+    dynamic: "cluster-wide",
+    doc:
+      "The throttle of the reassignments that `auto.repair.mode` starts, for each broker. Specific to kq.",
+  },
+  "auto.repair.grace.ms": {
+    type: "long",
+    default: 30 * MINUTE_MS,
+    min: 1000,
+    importance: "medium",
+    dynamic: "cluster-wide",
+    doc:
+      "How long a broker must be offline before its replicas are recreated elsewhere, and how long the set of brokers must be unchanged before any other repair. Specific to kq.",
+  },
+  "auto.repair.mode": {
+    type: "string",
+    default: "off",
+    oneOf: REPAIR_MODES,
+    importance: "medium",
+    dynamic: "cluster-wide",
+    doc:
+      "With `on`, the controller recreates a dead broker's replicas, spreads replicas over failure domains, moves replicas off a filling disk and fills a new broker. `dry-run` only logs the next step, and `paused` starts no further step. Specific to kq.",
+  },
   "replica.check.bytes.per.second": {
     type: "long",
     default: 4 * MIB,

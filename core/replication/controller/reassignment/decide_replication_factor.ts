@@ -1,4 +1,5 @@
-// Chooses additional replicas for a topic whose replication factor is below its target.
+// Chooses additional replicas for a topic whose replication factor is below its target,
+// and other replicas for one that does not use all failure domains.
 //
 // Existing replicas stay where they are. New ones go to racks, or machines, with few
 // replicas of the partition, and to brokers with few replicas of the topic. Preferred
@@ -14,7 +15,7 @@ import { placesOf } from "../../metadata/failure_domains.ts";
 import { isReassigning } from "./decide_reassignment.ts";
 
 /** A partition, and the replicas that it shall have. */
-interface ReplicationFactorIncrease {
+interface ReplicaTarget {
   readonly partition: PartitionImage;
   readonly target: readonly number[];
 }
@@ -32,10 +33,10 @@ export function decideReplicationFactor(
     readonly brokers: readonly BrokerImage[];
     readonly countMax: number;
   },
-): ReplicationFactorIncrease[] {
+): ReplicaTarget[] {
   if (brokers.length < replicationFactor) return [];
   const spread = new Spread(partitions);
-  const raises: ReplicationFactorIncrease[] = [];
+  const raises: ReplicaTarget[] = [];
   for (const partition of partitions) {
     if (raises.length >= countMax) break;
     const { replicas, leader } = partition;
@@ -48,6 +49,54 @@ export function decideReplicationFactor(
     raises.push({ partition, target });
   }
   return raises;
+}
+
+/**
+ * Replaces one replica of each partition that has two in one failure domain, while another
+ * domain has none. Only partitions with all replicas in sync are changed.
+ *
+ * @param open The live brokers that may be given replicas.
+ */
+export function decideDomainSpread(
+  { partitions }: TopicImage,
+  { live, open, countMax }: {
+    readonly live: readonly BrokerImage[];
+    readonly open: readonly BrokerImage[];
+    readonly countMax: number;
+  },
+): ReplicaTarget[] {
+  const domains = placesOf(live).of;
+  const held = new Map<number, number>();
+  for (const { replicas } of partitions) {
+    for (const id of replicas) add(held, id, 1);
+  }
+  const byLoad = (a: number, b: number) =>
+    (held.get(a) ?? 0) - (held.get(b) ?? 0);
+  const moves: ReplicaTarget[] = [];
+  for (const partition of partitions) {
+    if (moves.length >= countMax) break;
+    const { replicas, isr } = partition;
+    const used = replicas.map((id) => domains.get(id));
+    if (new Set(used).size === used.length || isReassigning(partition)) {
+      continue;
+    }
+    if (!replicas.every((id) => isr.includes(id) && domains.has(id))) continue;
+    const [to] = open.map(({ id }) => id).filter((id) =>
+      !used.includes(domains.get(id))
+    ).sort(byLoad);
+    if (to === undefined) continue;
+    // The first replica of each domain stays, and so does the preferred leader.
+    const from = replicas.filter((_, place) =>
+      used.indexOf(used[place]) < place
+    ).sort(byLoad).at(-1)!;
+    add(held, from, -1);
+    add(held, to, 1);
+    moves.push({
+      partition,
+      target: replicas.map((id) => id === from ? to : id),
+    });
+  }
+  return moves;
 }
 
 /** How many replicas of a topic each broker holds, and how many it leads by preference. */

@@ -10,7 +10,10 @@ import {
   isReassigning,
   type ReassignmentStep,
 } from "./decide_reassignment.ts";
-import { decideReplicationFactor } from "./decide_replication_factor.ts";
+import {
+  decideDomainSpread,
+  decideReplicationFactor,
+} from "./decide_replication_factor.ts";
 import { writeMoves } from "./reassignment_writes.ts";
 import { openBrokers } from "../../metadata/cordoned_brokers.ts";
 import type { ControllerEpoch } from "../fenced_writes.ts";
@@ -105,10 +108,18 @@ export class Reassignments {
     const inFlight = partitions.filter(({ addingReplicas }) =>
       addingReplicas.length > 0 && addingReplicas.every((id) => brokers.has(id))
     );
-    const raises = decideReplicationFactor(topic, factor, {
+    const countMax = RAISED_AT_ONCE - inFlight.length;
+    const increases = decideReplicationFactor(topic, factor, {
       brokers: openBrokers(image, factor),
-      countMax: RAISED_AT_ONCE - inFlight.length,
+      countMax,
     });
+    const raises = increases.length > 0
+      ? increases
+      : decideDomainSpread(topic, {
+        live: [...brokers.values()],
+        open: openBrokers(image, 0),
+        countMax,
+      });
     if (raises.length === 0) {
       if (inFlight.length === 0) this.#reported.delete(name);
       return [];
@@ -116,8 +127,10 @@ export class Reassignments {
     if (!this.#reported.has(name)) {
       this.#reported.add(name);
       this.#options.logger(
-        `Raising the replication factor of ${name} to the configured ` +
-          `${factor}, now that there are enough brokers`,
+        increases.length === 0
+          ? `Spreading the replicas of ${name} over more failure domains`
+          : `Raising the replication factor of ${name} to the configured ` +
+            `${factor}, now that there are enough brokers`,
         INFO,
       );
     }

@@ -1,0 +1,325 @@
+// Decides the next step of a cluster that repairs itself. Pure.
+//
+// In order of urgency: recreate a dead broker's replicas, spread replicas over failure
+// domains, relieve a filling disk, fill a new broker. A step is an ordinary reassignment,
+// which removes a replica only after its successor has joined the ISR.
+
+import { MIB } from "../../../platform/base/units.ts";
+import { brokerList } from "../../../replication/metadata/replica_logs.ts";
+import {
+  type MoveGoal,
+  type PlacedPartition,
+  PlanError,
+  type PlannedMove,
+  planReassignment,
+} from "../../../replication/planner/plan_reassignment.ts";
+
+const STEP_PARTITIONS_MAX = 20;
+/** A step has at least one partition, whatever its size. */
+const STEP_BYTES_MAX = 10_240 * MIB;
+
+/** Replicas leave a broker whose disks are fuller than this. */
+const FILLING_SHARE = 0.85;
+/** Optional moves fill a disk no further, so that they are not undone. */
+const OPTIONAL_SHARE = 0.75;
+/** A missing replica is worth more space. */
+const URGENT_SHARE = 0.9;
+
+export interface LiveBroker {
+  readonly id: number;
+  readonly domain: string;
+  readonly isCordoned: boolean;
+  readonly totalBytes: number;
+  readonly freeBytes: number;
+}
+
+export interface OfflineBroker {
+  readonly id: number;
+  /** `null` if it is not known. */
+  readonly domain: string | null;
+  readonly offlineMs: number;
+}
+
+export interface RepairPartition extends PlacedPartition {
+  readonly adding: readonly number[];
+  readonly isReassigning: boolean;
+}
+
+export interface RepairInput {
+  readonly live: readonly LiveBroker[];
+  /** Only those that have replicas. */
+  readonly offline: readonly OfflineBroker[];
+  readonly partitions: readonly RepairPartition[];
+  /** For how long the set of live brokers has not changed. */
+  readonly stableMs: number;
+  readonly graceMs: number;
+  /** Why the metadata quorum is in doubt; `null` if it is not. */
+  readonly quorumProblem: string | null;
+  /** The brokers that the last step was filling. */
+  readonly filling: readonly number[];
+}
+
+export interface RepairStep {
+  readonly kind: "step";
+  readonly reason: string;
+  /** `to: null` cancels a reassignment. */
+  readonly moves: readonly (Omit<PlannedMove, "to"> & {
+    readonly to: readonly number[] | null;
+  })[];
+  readonly filling?: readonly number[];
+}
+
+export type RepairDecision = RepairStep | {
+  readonly kind: "wait" | "idle";
+  readonly reason: string;
+};
+
+function wait(reason: string): RepairDecision {
+  return { kind: "wait", reason };
+}
+
+export function decideRepair(input: RepairInput): RepairDecision {
+  const { offline, partitions, graceMs, quorumProblem } = input;
+  if (quorumProblem !== null) return wait(quorumProblem);
+  const offlineIds = offline.map(({ id }) => id);
+  if (offlineDomainCount(input) > 1) {
+    return wait(
+      `more than one failure domain is down (${brokerList(offlineIds)})`,
+    );
+  }
+  if (offline.some(({ offlineMs }) => offlineMs < graceMs)) {
+    return wait(
+      `${brokerList(offlineIds)} may still return within auto.repair.grace.ms`,
+    );
+  }
+  if (partitions.some(({ isReassigning }) => isReassigning)) {
+    return cancelStuck(input) ?? wait("a reassignment is in progress");
+  }
+  if (offline.length > 0) return replaceDead(input);
+  if (partitions.some(({ isr, replicas }) => isr.length < replicas.length)) {
+    return wait("some replicas are not in sync");
+  }
+  if (input.stableMs < graceMs) {
+    return wait(
+      "the set of brokers, or the controller, has changed within auto.repair.grace.ms",
+    );
+  }
+  const decisions: RepairDecision[] = [];
+  for (const decide of [spreadDomains, relieveDisk, fillBrokers]) {
+    const decision = decide(input);
+    if (decision?.kind === "step") return decision;
+    if (decision !== null) decisions.push(decision);
+  }
+  return decisions[0] ?? { kind: "idle", reason: "nothing needs repair" };
+}
+
+/** If all brokers share one domain, or a broker's is not known, that broker counts by itself. */
+function offlineDomainCount({ live, offline }: RepairInput): number {
+  const hasDomains =
+    new Set([...live, ...offline].flatMap(({ domain }) => domain ?? [])).size >
+      1;
+  return new Set(
+    offline.map(({ id, domain }) =>
+      hasDomains && domain !== null ? domain : id
+    ),
+  ).size;
+}
+
+/** A reassignment to a dead broker would block all further steps. */
+function cancelStuck({ offline, partitions }: RepairInput): RepairStep | null {
+  const isDead = (id: number) => offline.some((each) => each.id === id);
+  const stuck = partitions.filter(({ adding }) => adding.some(isDead));
+  return stuck.length === 0 ? null : {
+    kind: "step",
+    reason: `a reassignment waits for the offline ${
+      brokerList([
+        ...new Set(stuck.flatMap(({ adding }) => adding.filter(isDead))),
+      ])
+    }`,
+    moves: stuck.slice(0, STEP_PARTITIONS_MAX).map((
+      { topic, partition, replicas },
+    ) => ({ topic, partition, from: replicas, to: null, sizeBytes: 0 })),
+  };
+}
+
+function replaceDead(input: RepairInput): RepairDecision {
+  const { live, offline, partitions } = input;
+  const ids = offline.map(({ id }) => id);
+  const cause = `${brokerList(ids)} ${
+    ids.length === 1 ? "has" : "have"
+  } been offline for longer than auto.repair.grace.ms`;
+  const goal = {
+    holders: live.map(({ id }) => id),
+    even: [],
+    share: URGENT_SHARE,
+  };
+  const candidates = partitions.filter(({ replicas, leader }) => {
+    const spareCount = live.filter(({ id, isCordoned }) =>
+      !isCordoned && !replicas.includes(id)
+    ).length;
+    const lostCount = replicas.filter((id) => ids.includes(id)).length;
+    return lostCount > 0 && lostCount <= spareCount &&
+      goal.holders.includes(leader);
+  }).sort((a, b) => a.isr.length - b.isr.length || a.sizeBytes - b.sizeBytes)
+    .slice(0, STEP_PARTITIONS_MAX);
+  // One partition that fits nowhere must not hold up the others.
+  for (let count = candidates.length; count > 0; count >>= 1) {
+    const step = stepOf(cause, plan(input, candidates.slice(0, count), goal));
+    if (step !== null) return step;
+  }
+  return wait(
+    `${cause}, but the remaining partitions have no leader, or no other broker can take their replicas`,
+  );
+}
+
+function spreadDomains(input: RepairInput): RepairDecision | null {
+  const { live, partitions } = input;
+  const openCount = new Set(
+    live.filter(({ isCordoned }) => !isCordoned).map(({ domain }) => domain),
+  ).size;
+  const crowded = partitions.filter(({ replicas }) =>
+    domainCount(live, replicas) < Math.min(replicas.length, openCount)
+  );
+  if (crowded.length === 0) return null;
+  const cause = "replicas share a failure domain while another domain has none";
+  const moves = plan(input, crowded.slice(0, STEP_PARTITIONS_MAX), {
+    holders: live.map(({ id }) => id),
+    even: "all",
+    share: OPTIONAL_SHARE,
+  })
+    .filter(({ from, to }) => domainCount(live, to) > domainCount(live, from));
+  return stepOf(cause, moves) ??
+    wait(`${cause}, but no broker there has enough free space`);
+}
+
+function relieveDisk(input: RepairInput): RepairDecision | null {
+  const { live, partitions } = input;
+  const usedShare = ({ freeBytes, totalBytes }: LiveBroker) =>
+    1 - freeBytes / totalBytes;
+  const filling = live.filter((each) => usedShare(each) > FILLING_SHARE).sort((
+    a,
+    b,
+  ) => usedShare(b) - usedShare(a));
+  if (filling.length === 0) return null;
+  const causeOf = ({ id }: LiveBroker) =>
+    `the disks of broker ${id} are over ${100 * FILLING_SHARE}% full`;
+  const roomBytes = Math.max(
+    ...live.map((each) => roomOf(each, OPTIONAL_SHARE)),
+  );
+  for (const broker of filling) {
+    const holders = live.map(({ id }) => id).filter((id) => id !== broker.id);
+    const largest = partitions
+      .filter(({ replicas, sizeBytes }) =>
+        replicas.includes(broker.id) && sizeBytes > 0 && sizeBytes <= roomBytes
+      )
+      .sort((a, b) => b.sizeBytes - a.sizeBytes).slice(0, STEP_PARTITIONS_MAX);
+    for (const partition of largest) {
+      const moves = plan(input, [partition], {
+        holders,
+        even: [],
+        share: OPTIONAL_SHARE,
+      });
+      const step = stepOf(
+        causeOf(broker),
+        moves.filter((move) => keepsSpread(live, move)),
+      );
+      if (step !== null) return step;
+    }
+  }
+  return wait(
+    `${causeOf(filling[0])}, but no other broker can take its replicas`,
+  );
+}
+
+/** A broker counts as new while it has less than half of its share, and is then filled up. */
+function fillBrokers(input: RepairInput): RepairDecision | null {
+  const { live, partitions } = input;
+  const open = live.filter(({ isCordoned }) => !isCordoned);
+  const counts = new Map(open.map(({ id }) => [id, 0]));
+  let total = 0;
+  for (const id of partitions.flatMap(({ replicas }) => replicas)) {
+    if (!counts.has(id)) continue;
+    counts.set(id, counts.get(id)! + 1);
+    total++;
+  }
+  const filling = open.map(({ id }) => id).filter((id) =>
+    input.filling.includes(id) ||
+    counts.get(id)! < Math.floor(total / open.length) / 2
+  );
+  if (filling.length === 0) return null;
+  const moves = plan(input, partitions, {
+    holders: live.map(({ id }) => id),
+    even: filling,
+    share: OPTIONAL_SHARE,
+  })
+    .filter((move) =>
+      keepsSpread(live, move) &&
+      filling.some((id) => move.to.includes(id) && !move.from.includes(id))
+    );
+  const step = stepOf(
+    `${brokerList(filling)} ${
+      filling.length === 1 ? "has" : "have"
+    } fewer replicas than the others`,
+    moves,
+  );
+  return step && { ...step, filling };
+}
+
+/** Plans moves of some partitions; the others count where they are. None if they do not fit. */
+function plan(
+  { live, partitions }: RepairInput,
+  movable: readonly RepairPartition[],
+  { holders, even, share }: Pick<MoveGoal, "holders" | "even"> & {
+    readonly share: number;
+  },
+): readonly PlannedMove[] {
+  const chosen = new Set(movable);
+  try {
+    return planReassignment(
+      partitions.map((each) => ({ ...each, isFixed: !chosen.has(each) })),
+      live.map((each) => ({
+        id: each.id,
+        place: each.domain,
+        isLive: !each.isCordoned,
+        roomBytes: roomOf(each, share),
+      })),
+      { holders, even, replicationFactor: null },
+    ).moves;
+  } catch (error) {
+    if (error instanceof PlanError) return [];
+    throw error;
+  }
+}
+
+/** Negative above that share, so that not even an empty partition goes there. */
+function roomOf({ freeBytes, totalBytes }: LiveBroker, share: number): number {
+  return freeBytes - totalBytes * (1 - share);
+}
+
+function domainCount(
+  live: readonly LiveBroker[],
+  replicas: readonly number[],
+): number {
+  return new Set(
+    live.filter(({ id }) => replicas.includes(id)).map(({ domain }) => domain),
+  ).size;
+}
+
+function keepsSpread(
+  live: readonly LiveBroker[],
+  { from, to }: PlannedMove,
+): boolean {
+  return domainCount(live, to) >= domainCount(live, from);
+}
+
+function stepOf(
+  reason: string,
+  planned: readonly PlannedMove[],
+): RepairStep | null {
+  let sizeBytes = 0;
+  const moves = planned.slice(0, STEP_PARTITIONS_MAX).filter((move, index) => {
+    sizeBytes += move.sizeBytes;
+    return index === 0 || sizeBytes <= STEP_BYTES_MAX;
+  });
+  return moves.length === 0 ? null : { kind: "step", reason, moves };
+}

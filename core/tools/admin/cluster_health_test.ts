@@ -1,0 +1,84 @@
+import { deepEqual, equal, match } from "node:assert/strict";
+import { createAdmin } from "../../client/admin.ts";
+import type { DescribedPartition } from "../../client/admin/types.ts";
+import { sleep } from "../../platform/host/host.ts";
+import { withKraftWorld } from "../../testing/fixtures/kraft_world.ts";
+import { loadLazyModules } from "../../testing/lazy_modules.ts";
+import { clusterHealth, toleranceLines } from "./cluster_health.ts";
+import { describeTolerance, faultTolerance } from "./fault_tolerance.ts";
+
+await loadLazyModules();
+
+Deno.test("the margin of a cluster counts racks, or else machines", () => {
+  const toleranceOf = (racks: readonly (string | null)[], replicas: number[]) =>
+    faultTolerance({
+      brokers: racks.map((rack, index) => ({
+        id: index + 1,
+        host: `m${index >> 1}`,
+        rack,
+      })),
+      voters: [],
+      partitions: [
+        {
+          topic: "t",
+          partition: 0,
+          replicas,
+          isr: replicas,
+        } as unknown as DescribedPartition,
+      ],
+      minInSync: new Map([["t", 2]]),
+    });
+  const spread = toleranceOf(["a", "a", "b", "c"], [1, 3, 4]);
+  equal(
+    describeTolerance(spread),
+    "survives 1 more node failure (limit: t:0), 1 rack failure (limit: t:0)",
+  );
+  deepEqual(spread.sharingDomain, []);
+  const crowded = toleranceOf(["a", "a", "b", "c"], [1, 2, 3]);
+  deepEqual([crowded.domains?.failureCount, crowded.sharingDomain.length], [
+    0,
+    1,
+  ]);
+  // Two machines cannot keep three replicas apart, and no reassignment would help.
+  const machines = toleranceOf(["a", "b", "c", null], [1, 2, 3]);
+  deepEqual([
+    machines.domainKind,
+    machines.domains?.failureCount,
+    machines.sharingDomain,
+  ], ["machine", 0, []]);
+});
+
+Deno.test("health names offline voters that hold no replica, and a quorum without a majority", () => {
+  const roles = "broker,controller";
+  return withKraftWorld(
+    { 1: roles, 2: roles, 3: roles, 4: roles, 5: roles },
+    async (world) => {
+      await world.start();
+      await world.untilSettled();
+      await world.broker(1).cluster.createTopic({
+        name: "t",
+        assignments: new Map([[0, [1, 2, 3]]]),
+      });
+      const admin = createAdmin(world.host, { "bootstrap.servers": "n1:9092" });
+      deepEqual((await clusterHealth(admin)).problems, []);
+      for (const id of [4, 5]) await world.stop(id);
+      await sleep(world.host.clock, 1000);
+      const health = await clusterHealth(admin);
+      match(
+        health.problems.join("\n"),
+        /^voters 4, 5 are offline: the metadata quorum has 3 of its 5 voters, and needs 3[^\n]*$/,
+      );
+      match(
+        toleranceLines(health)[0],
+        /^survives 0 more node failures \(limit: the metadata quorum\)/,
+      );
+      world.kill(3);
+      match(
+        (await clusterHealth(admin)).problems.join("\n"),
+        /the metadata quorum does not respond/,
+      );
+      await world.start([3]);
+      admin.close();
+    },
+  );
+});

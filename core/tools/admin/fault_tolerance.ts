@@ -1,0 +1,118 @@
+// How many more failures a cluster survives, and which replicas would fail together. Pure.
+//
+// To survive means that every partition still takes `acks=all`, and the metadata quorum
+// keeps its majority. The failure domains are racks, or machines if some broker has no rack.
+
+import type { DescribedPartition } from "../../client/admin/types.ts";
+import type { ClusterNode } from "../../client/metadata.ts";
+import { placesOf } from "../../replication/metadata/failure_domains.ts";
+import { majorityOf } from "../../replication/metadata/quorum_voters.ts";
+import type { Voter } from "./quorum_health.ts";
+
+export interface Margin {
+  readonly failureCount: number;
+  /** What fails first: a partition such as `orders:0`, or the metadata quorum. */
+  readonly limitedBy: string;
+}
+
+export interface FaultTolerance {
+  readonly domainKind: "rack" | "machine";
+  readonly domainCount: number;
+  /** Both `null` in a cluster without partitions and voters. */
+  readonly nodes: Margin | null;
+  readonly domains: Margin | null;
+  /** Partitions with two replicas in one domain, while another domain has none. */
+  readonly sharingDomain: readonly DescribedPartition[];
+}
+
+/** Something that works while enough of its members do. */
+interface Group {
+  readonly name: string;
+  readonly members: readonly number[];
+  readonly neededCount: number;
+}
+
+export function faultTolerance(
+  { brokers, voters, partitions, minInSync }: {
+    readonly brokers: readonly Pick<ClusterNode, "id" | "host" | "rack">[];
+    readonly voters: readonly Voter[];
+    readonly partitions: readonly DescribedPartition[];
+    readonly minInSync: ReadonlyMap<string, number>;
+  },
+): FaultTolerance {
+  const { kind, of } = placesOf(
+    brokers.map((each) => ({ ...each, endpoints: [each] })),
+  );
+  // A dedicated controller has no rack.
+  const domainOf = (id: number): string =>
+    of.get(id) ?? (kind === "machine"
+      ? voters.find((each) =>
+        each.id === id
+      )?.host?.toLowerCase()
+      : null) ??
+      `node ${id}`;
+  const groups: Group[] = partitions.map((
+    { topic, partition, replicas, isr },
+  ) => ({
+    name: `${topic}:${partition}`,
+    members: isr.filter((id) => of.has(id)),
+    neededCount: Math.min(minInSync.get(topic) ?? 1, replicas.length),
+  }));
+  if (voters.length > 0) {
+    const members = voters.filter(({ isOnline }) => isOnline).map(({ id }) =>
+      id
+    );
+    groups.unshift({
+      name: "the metadata quorum",
+      members,
+      neededCount: majorityOf(voters.length),
+    });
+  }
+  const domainCount = new Set(of.values()).size;
+  return {
+    domainKind: kind,
+    domainCount,
+    nodes: marginOf(groups, String),
+    domains: marginOf(groups, domainOf),
+    sharingDomain: partitions.filter(({ replicas }) =>
+      new Set(replicas.map(domainOf)).size <
+        Math.min(replicas.length, domainCount)
+    ),
+  };
+}
+
+/** In the worst case, the domains with the most members fail first. */
+function marginOf(
+  groups: readonly Group[],
+  domainOf: (id: number) => string,
+): Margin | null {
+  let least: Margin | null = null;
+  for (const { name, members, neededCount } of groups) {
+    const sizes = [...Map.groupBy(members, (id) => domainOf(id)).values()].map((
+      { length },
+    ) => length).sort((a, b) => b - a);
+    let leftCount = members.length;
+    const failureCount = sizes.filter((size) =>
+      (leftCount -= size) >= neededCount
+    ).length;
+    if (least === null || failureCount < least.failureCount) {
+      least = {
+        failureCount,
+        limitedBy: name,
+      };
+    }
+  }
+  return least;
+}
+
+/** Such as `survives 1 more node failure (limit: orders:0), 0 rack failures (limit: orders:3)`. */
+export function describeTolerance(
+  { nodes, domains, domainKind }: FaultTolerance,
+): string | null {
+  if (nodes === null || domains === null) return null;
+  const part = ({ failureCount, limitedBy }: Margin, what: string) =>
+    `${failureCount} ${what} failure${
+      failureCount === 1 ? "" : "s"
+    } (limit: ${limitedBy})`;
+  return `survives ${part(nodes, "more node")}, ${part(domains, domainKind)}`;
+}

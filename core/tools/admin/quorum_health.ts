@@ -1,0 +1,81 @@
+// The voters of a KRaft-style quorum, and whether a majority of them is online.
+
+import type { Admin } from "../../client/admin.ts";
+import { asError, errorOfCode } from "../../client/client_error.ts";
+import { exchange } from "../../platform/rpc/exchange.ts";
+import {
+  describeQuorumRequest,
+  describeQuorumResponse,
+} from "../../platform/wire/kafka/messages/describe_quorum.ts";
+import {
+  majorityOf,
+  METADATA_QUORUM,
+  onlineVoters,
+} from "../../replication/metadata/quorum_voters.ts";
+import { ifAvailable } from "./replica_status.ts";
+
+const DESCRIBE_QUORUM = exchange(describeQuorumRequest, describeQuorumResponse);
+/** Longer than an election takes. */
+const TIMEOUT_MS = 5000;
+
+export interface Voter {
+  readonly id: number;
+  /** `null` if it is not reported. */
+  readonly host: string | null;
+  readonly isOnline: boolean;
+}
+
+export interface QuorumHealth {
+  /** Empty if there is no such quorum, it does not respond, or this user may not describe it. */
+  readonly voters: readonly Voter[];
+  /** One line each. */
+  readonly problems: readonly string[];
+}
+
+export async function quorumHealth(admin: Admin): Promise<QuorumHealth> {
+  let voters: Voter[];
+  try {
+    voters = await ifAvailable(readVoters(admin));
+  } catch (error) {
+    const problem =
+      `the metadata quorum does not respond, so topics, leaders and ISRs cannot change: ${
+        asError(error).message
+      }`;
+    return { voters: [], problems: [problem] };
+  }
+  const offline = voters.filter(({ isOnline }) => !isOnline).map(({ id }) =>
+    id
+  );
+  if (offline.length === 0) return { voters, problems: [] };
+  const subject = offline.length === 1
+    ? `voter ${offline[0]} is`
+    : `voters ${offline.join(", ")} are`;
+  const problem =
+    `${subject} offline: the metadata quorum has ${
+      voters.length - offline.length
+    } of its ${voters.length} voters, ` +
+    `and needs ${
+      majorityOf(voters.length)
+    } (start the node, or kq kraft remove-voter)`;
+  return { voters, problems: [problem] };
+}
+
+async function readVoters({ cluster }: Admin): Promise<Voter[]> {
+  const { errorCode, errorMessage, topics, nodes } = await cluster.callAny(
+    DESCRIBE_QUORUM,
+    METADATA_QUORUM,
+    {
+      deadlineMs: cluster.deadline(TIMEOUT_MS),
+    },
+  );
+  const state = topics[0]?.partitions[0];
+  const error = errorOfCode(errorCode, errorMessage) ??
+    errorOfCode(state.errorCode, state.errorMessage);
+  if (error !== null) throw error;
+  const online = onlineVoters(state.currentVoters);
+  return state.currentVoters.map(({ replicaId: id }) => ({
+    id,
+    host: nodes.find(({ nodeId }) => nodeId === id)?.listeners[0]?.host ?? null,
+    isOnline: online.includes(id),
+  })).sort((a, b) => a.id - b.id);
+}

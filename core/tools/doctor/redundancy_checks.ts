@@ -1,0 +1,54 @@
+// Checks of kq doctor: failure domains, and replicas that were found to be bad.
+
+import { figureOf } from "../admin/broker_metrics.ts";
+import { someNames } from "../admin/cluster_health.ts";
+import { describeTolerance } from "../admin/fault_tolerance.ts";
+import { type Check, type Findings, ofEach } from "./check.ts";
+
+export const redundancyChecks: readonly Check[] = [{
+  name: "failure-domains",
+  ofCluster: async (cluster) => {
+    const { tolerance, brokers } = await cluster.health();
+    const { sharingDomain, domainKind, domainCount, nodes, domains } =
+      tolerance;
+    const findings: Findings[number][] = [];
+    if (sharingDomain.length > 0) {
+      findings.push({
+        what: `replicas share a ${domainKind} while another has none: ${
+          someNames(sharingDomain)
+        }`,
+        why: `the failure of one ${domainKind} takes several replicas`,
+        mend: "kq reassign plan, or kq cluster repair on",
+      });
+    } else if (
+      domainCount > 1 && domains?.failureCount === 0 && nodes!.failureCount > 0
+    ) {
+      findings.push({
+        what:
+          `${domains.limitedBy} does not survive the failure of one ${domainKind}`,
+        why:
+          "writes stop although the cluster survives the failure of one node",
+        mend: `spread the nodes over at least three ${domainKind}s`,
+      });
+    }
+    const note = brokers.length > 1 ? describeTolerance(tolerance) : null;
+    return findings.length === 0 && note !== null ? [{ note }] : findings;
+  },
+}, {
+  name: "rebuilt-replicas",
+  ofCluster: (cluster) =>
+    ofEach(cluster.brokers, async ({ id }) => {
+      const count = figureOf(
+        await cluster.beans(id, "kq:type=ReplicaCheck") ?? [],
+        "RebuildCount",
+      );
+      return !count ? [] : [{
+        what: `broker ${id} has rebuilt ${count} bad replica${
+          count === 1 ? "" : "s"
+        } since its start`,
+        why: "its disk or its memory may be failing",
+        mend:
+          "check the hardware, then remove the -stray folders that the broker's log names",
+      }];
+    }),
+}];
