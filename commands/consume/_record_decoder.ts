@@ -31,13 +31,18 @@ interface DecodeFlags extends RegistryFlags {
 const OPTIONS = { style: "plain", isFramed: true } as const;
 /** Binary keys often look framed. After this many unknown ids, `auto` stops asking for more. */
 const UNKNOWN_IDS_MAX = 20;
+/** After this time an id is looked up again, because a restored registry may give it to another schema. */
+const FRESH_MS = 30_000;
 
 export class RecordDecoder {
   readonly #sides: readonly Side[];
   /** Leaves what it cannot decode as it is, and counts it. */
   readonly #isAuto: boolean;
-  /** By schema id; a string is the reason why there is no decoder. */
-  readonly #decoders = new Map<number, Decode | string>();
+  /** By subject and schema id; a string is the reason why there is no decoder. */
+  readonly #decoders = new Map<
+    string,
+    { decode: Decode | string; untilMs: number }
+  >();
   readonly #unknownCounts = { key: 0, value: 0 };
   #skipped: { count: number; readonly first: string } | null = null;
 
@@ -76,9 +81,17 @@ export class RecordDecoder {
       if (bytes === null) continue;
       const id = schemaIdOf(bytes);
       if (this.#isAuto && (id === null || id <= 0)) continue;
+      const known = this.#decoders.get(`${id} ${record.topic}-${side}`);
+      if (known && this.context.host.clock.monotonicMs() > known.untilMs) {
+        known.untilMs = this.context.host.clock.monotonicMs() + FRESH_MS;
+        // While the registry is unavailable, the known schema stays in use.
+        return this.#fetch(id!, side, record).catch(() => {}).then(() =>
+          this.decode(record)
+        );
+      }
       const decode = id === null
         ? "it does not begin with a schema id"
-        : this.local ?? this.#decoders.get(id) ??
+        : this.local ?? known?.decode ??
           (this.#unknownCounts[side] < UNKNOWN_IDS_MAX
             ? null
             : `schema ${id} was not looked up`);
@@ -110,20 +123,26 @@ export class RecordDecoder {
 
   /** An unavailable registry is an error in every mode. */
   async #fetch(id: number, side: Side, record: PrintedRecord): Promise<void> {
+    const subject = `${record.topic}-${side}`;
     const schema = await withRegistry(
       this.context,
       this.config,
       this.flags,
-      (registry) => schemaById(registry, id),
+      (registry) => schemaById(registry, id, subject),
     ).catch((error) => {
       throw failureOf(record, side, error);
     });
+    const key = `${id} ${subject}`;
+    const untilMs = this.context.host.clock.monotonicMs() + FRESH_MS;
     try {
       if (schema === null) throw new Error(`the registry has no schema ${id}`);
-      this.#decoders.set(id, parseSchema(schema).decoder(OPTIONS));
+      this.#decoders.set(key, {
+        decode: parseSchema(schema).decoder(OPTIONS),
+        untilMs,
+      });
     } catch (error) {
-      this.#unknownCounts[side]++;
-      this.#decoders.set(id, (error as Error).message);
+      if (!this.#decoders.has(key)) this.#unknownCounts[side]++;
+      this.#decoders.set(key, { decode: (error as Error).message, untilMs });
     }
   }
 }

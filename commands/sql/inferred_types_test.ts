@@ -73,6 +73,39 @@ Deno.test("exact numbers and columns of text cause no warning", async () => {
   }
 });
 
+Deno.test("ISO times in JSON and CSV compare and sort as times, and keep their text", async () => {
+  const times = [
+    "2024-05-02T09:30:00Z",
+    "2024-05-02T01:00:00+02:00",
+    "2024-05-02 09:30:00.000001",
+    "2024-05-01T23:30:00Z",
+  ];
+  const files = {
+    ".csv": ["t", ...times].join("\n"),
+    ".ndjson": times.map((t) => JSON.stringify({ t })).join("\n"),
+  };
+  const expected = {
+    "select all t from @ order by t": [1, 3, 0, 2],
+    "select t from @ order by t desc limit 1": [2],
+    "select t from @ where t between '2024-05-02 00:00:00' and '2024-05-02 23:59:59'":
+      [0, 2],
+    "select t from @ where t in ('2024-05-01 23:00:00')": [1],
+    "select min(all t) from @": [1],
+    "select t from @ group by t having t > '2024-05-02 09:30'": [2],
+    "select t from @ qualify row_number() over (order by t) = 2": [3],
+  };
+  for (const [suffix, text] of Object.entries(files)) {
+    for (const [query, indexes] of Object.entries(expected)) {
+      const { stdout, stderr } = await queryFile(suffix, text, query);
+      equal(
+        stdout.replace(/.*\n/, ""),
+        indexes.map((index) => `${times[index]}\n`).join(""),
+        `${query}: ${stdout}${stderr}`,
+      );
+    }
+  }
+});
+
 /** More rows than the first prefix holds. Only the last has a fraction and the field `late`. */
 const ROWS = [
   ...Array.from(

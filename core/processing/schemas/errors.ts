@@ -31,6 +31,9 @@ export class SchemaMismatchError extends Error {
   }
 }
 
+/** A valid value cannot be read as the schema or column of its reader without changing it. */
+export class UnresolvedError extends SchemaMismatchError {}
+
 /** Returns `error` for rethrowing, with `step` added to its path if it is a mismatch. */
 export function within(error: unknown, step: string | number): unknown {
   return error instanceof SchemaMismatchError ? error.within(step) : error;

@@ -3,6 +3,7 @@
 import { SchemaError } from "./errors.ts";
 import { jsonDepth, parseExactJson } from "./exact_json.ts";
 import { SCHEMA_DEPTH_MAX } from "./limits.ts";
+import type { SqlType } from "../values/sql_type.ts";
 
 export type SchemaKind = "AVRO" | "PROTOBUF" | "JSON";
 
@@ -28,14 +29,23 @@ export interface ParseOptions {
  */
 export type JsonStyle = "plain" | "sql";
 
+/** The SQL type of a decoded value, or of a part of one. */
+export interface Column {
+  readonly type: SqlType;
+  /** True for inferred columns, which must hold a value unchanged. Declared ones convert it, as in ksqlDB. */
+  readonly isExact: boolean;
+}
+
 export interface CodecOptions {
   readonly style: JsonStyle;
   /** Protobuf: whether the payload begins with message indexes, as in a registry's framing. */
   readonly isFramed: boolean;
   /** Protobuf: the message to write, or to read without indexes. The default is the first one. */
   readonly messageName?: string | null;
-  /** Avro: the schema that decoded values are resolved to. The default is the writer's. */
+  /** The schema that decoded values are resolved to. The default is the writer's. Protobuf uses it only with `column`. */
   readonly reader?: Schema | null;
+  /** In the `sql` style: the type that decoded values are read as. */
+  readonly column?: Column;
 }
 
 /** A regular expression that matches in linear time, and reports its work to `onSteps`. */

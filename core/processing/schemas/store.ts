@@ -28,7 +28,26 @@ export function isSameSource(
 
 export class SchemaStore {
   readonly #byId = new Map<number, RegisteredSchema>();
+  readonly #bySubject = new Map<string, Map<number, RegisteredSchema>>();
   readonly #latest = new Map<string, RegisteredSchema>();
+
+  /** The schema of a record. It may differ by subject, because each context has its own ids. */
+  ofRecord(id: number, subject: string): RegisteredSchema | null {
+    return this.#bySubject.get(subject)?.get(id) ?? this.byId(id);
+  }
+
+  /** @param schema `null` if the registry no longer has the id. */
+  setOfRecord(
+    id: number,
+    subject: string,
+    schema: RegisteredSchema | null,
+  ): void {
+    const known = this.ofRecord(id, subject);
+    if (known && schema && isSameSource(known, schema)) return;
+    const schemas = this.#bySubject.get(subject) ?? new Map();
+    if (schema === null) schemas.delete(id);
+    else this.#bySubject.set(subject, schemas.set(id, schema));
+  }
 
   byId(id: number): RegisteredSchema | null {
     return this.#byId.get(id) ?? null;

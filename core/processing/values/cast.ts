@@ -15,8 +15,11 @@ import {
   type DecimalType,
   type Field,
   isNumber,
+  isTimeText,
+  preciseDigits,
   sameType,
   type SqlType,
+  TIME_TEXT,
   type Value,
 } from "./sql_type.ts";
 
@@ -250,6 +253,7 @@ function fromDouble(to: SqlType): Cast {
 
 /** The narrowest type that both widen to; `null` if there is none. */
 export function commonType(a: SqlType, b: SqlType): SqlType | null {
+  if (isTimeText(a) || isTimeText(b)) return commonTimeText(a, b);
   if (sameType(a, b)) return a;
   if (isNumber(a) && isNumber(b)) {
     if (a.kind === "DOUBLE" || b.kind === "DOUBLE") return { kind: "DOUBLE" };
@@ -279,6 +283,14 @@ export function commonType(a: SqlType, b: SqlType): SqlType | null {
     !a.fields.some((field) => field.name === name)
   );
   return { kind: "STRUCT", fields: [...fields, ...added] };
+}
+
+function commonTimeText(a: SqlType, b: SqlType): SqlType | null {
+  const [x, y] = [a, b].map((type) =>
+    type.kind === "TIMESTAMP" ? 3 : preciseDigits(type)
+  );
+  if (x !== null && y !== null) return x >= y ? a : b;
+  return a.kind === b.kind ? TIME_TEXT : null;
 }
 
 /** Like `castTo`, but a value that does not fit the target gives `null` instead of wrapping. */

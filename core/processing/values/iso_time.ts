@@ -42,6 +42,38 @@ export function timestampText(timestampMs: number): string {
   return `${dateText(days)}T${time}`;
 }
 
+/** A timestamp with 3, 6 or 9 decimal places, the fewest that hold it. Such texts sort by time. */
+export function preciseText(count: bigint, digits: number): string {
+  const perMs = digits === 9 ? 1_000_000n : digits === 6 ? 1000n : 1n;
+  const rest = (count % perMs + perMs) % perMs;
+  const text = timestampText(Number((count - rest) / perMs));
+  return rest === 0n
+    ? text
+    : text + String(rest).padStart(digits - 3, "0").replace(/000$/, "");
+}
+
+/** The nanoseconds since 1970 of a text that `parseTimestamp` accepts. */
+export function parseNanos(text: string): bigint | null {
+  const ms = parseTimestamp(text);
+  if (ms === null) return null;
+  return BigInt(ms) * 1_000_000n +
+    BigInt((/\.\d{3}(\d+)/.exec(text)?.[1] ?? "").padEnd(6, "0"));
+}
+
+/** Whether a text begins with a date and a time of day. */
+export function looksLikeTimestamp(text: string): boolean {
+  return /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d/.test(text);
+}
+
+/** A text that sorts a time with any offset among other times. Other texts stay as they are. */
+export function timeKey(text: string): string {
+  if (/^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d{3})?Z?$/.test(text)) {
+    return text.length > 20 ? text.slice(0, 23) : `${text.slice(0, 19)}.000`;
+  }
+  const nanos = /^\d{4}-\d\d-\d\d/.test(text) ? parseNanos(text) : null;
+  return nanos === null ? text : preciseText(nanos, 9);
+}
+
 /**
  * A point in time, its smaller parts optional: `2024`, `2024-05-01T09`,
  * `2024-05-01T09:30:05.007+0200`.

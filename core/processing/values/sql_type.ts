@@ -19,6 +19,17 @@ export type SimpleName =
   | "TIME"
   | "TIMESTAMP";
 
+/** Marks an inferred STRING that holds ISO 8601 times, so that it compares and sorts as times. */
+export interface TimeText {
+  /**
+   * The decimal places of a timestamp that is too precise for TIMESTAMP. Its values are in the
+   * form of `preciseText`. `null` for text as it was written, which may hold other values too.
+   */
+  readonly digits: 6 | 9 | null;
+  /** Whether its source declares an instant, and not a local time. */
+  readonly isUtc: boolean;
+}
+
 export interface Field {
   readonly name: string;
   readonly type: SqlType;
@@ -31,7 +42,7 @@ export type DecimalType = {
 };
 
 export type SqlType =
-  | { readonly kind: SimpleName }
+  | { readonly kind: SimpleName; readonly time?: TimeText }
   | DecimalType
   | { readonly kind: "ARRAY"; readonly item: SqlType }
   | { readonly kind: "MAP"; readonly key: SqlType; readonly value: SqlType }
@@ -56,6 +67,25 @@ export const DOUBLE: SqlType = { kind: "DOUBLE" };
 export const STRING: SqlType = { kind: "STRING" };
 export const BYTES: SqlType = { kind: "BYTES" };
 export const TIMESTAMP: SqlType = { kind: "TIMESTAMP" };
+
+export const UINT64: SqlType = { kind: "DECIMAL", precision: 20, scale: 0 };
+export const TIME_TEXT: SqlType = {
+  kind: "STRING",
+  time: { digits: null, isUtc: false },
+};
+
+export function preciseTimestamp(digits: 6 | 9, isUtc: boolean): SqlType {
+  return { kind: "STRING", time: { digits, isUtc } };
+}
+
+export function isTimeText(type: SqlType | null): boolean {
+  return type?.kind === "STRING" && type.time !== undefined;
+}
+
+/** 6 or 9 for a `preciseTimestamp`, else `null`. */
+export function preciseDigits(type: SqlType | null): 6 | 9 | null {
+  return type?.kind === "STRING" ? type.time?.digits ?? null : null;
+}
 
 /** Whether both are the same, down to precision, scale and names of fields. */
 export function sameType(a: SqlType, b: SqlType): boolean {

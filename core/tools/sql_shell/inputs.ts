@@ -89,6 +89,8 @@ export class SqlInputs {
   /** Of the present statement. */
   readonly #asOf = new Map<string, OffsetExpression>();
   #hasEnd = false;
+  /** Whether the statement writes to an existing topic, whose columns must be those of its schema. */
+  #isInsert = false;
   /** The files whose rows have no key or timestamp. */
   readonly #plainFiles = new Set<string>();
 
@@ -129,11 +131,14 @@ export class SqlInputs {
     screen?: SqlScreen,
   ): Promise<boolean> {
     this.#hasEnd = hasEnd;
+    const wasInsert = this.#isInsert;
+    this.#isInsert = "into" in statement;
     this.#asOf.clear();
     // Files and empty topics may have changed, and a declaration goes before a guess.
     for (const [name, isSure] of this.#inferred) {
       if (
-        isSure && !(hasEnd && statement.kind === "select") &&
+        isSure && wasInsert === this.#isInsert &&
+        !(hasEnd && statement.kind === "select") &&
         !(statement.kind === "create" && statement.name === name)
       ) {
         continue;
@@ -343,7 +348,13 @@ export class SqlInputs {
       });
       samples = await input.next().finally(() => input.close()) ?? [];
     }
-    const source = await inferFramed(name, topic, samples, this.schemas);
+    const source = await inferFramed(
+      name,
+      topic,
+      samples,
+      this.schemas,
+      !this.#isInsert,
+    );
     if (samples.length > 0) {
       this.context.note(printable(createStatement(source)));
     }

@@ -14,8 +14,6 @@ import {
 } from "../../processing/sql/engine/apply.ts";
 import type { Catalog } from "../../processing/sql/engine/catalog.ts";
 import { faultLines } from "../../processing/sql/engine/misfits.ts";
-import type { TopicRecord } from "../../processing/sql/engine/record_reader.ts";
-import { schemaIdOf } from "../../processing/sql/formats/registry.ts";
 import { RecordError } from "../../processing/sql/formats/format.ts";
 import { isCsvPath } from "../../processing/sql/input/file_records.ts";
 import { createStatement } from "../../processing/sql/input/infer_columns.ts";
@@ -67,7 +65,7 @@ export async function runInSinglePass(
     const source = await inputs.declare(from, witnesses);
     // A newer schema may have the same columns and other defaults.
     const isSame = createStatement(guess) === createStatement(source) &&
-      newestSchemaId(witnesses.samples) === newestSchemaId(prefix.lists.flat());
+      traitsOf(guess) === traitsOf(source);
     if (!isSame) throw new ColumnsChanged();
     isConfirmed = true;
     for (const note of notes) context.note(note);
@@ -118,9 +116,10 @@ function isJsonOrLog({ name, isFile }: SourceName): boolean {
   return !isFile || !isCsvPath(name) && !/\.parquet$/i.test(name);
 }
 
-function newestSchemaId(records: readonly TopicRecord[]): number {
-  return records.reduce(
-    (newest, { value }) => Math.max(newest, (value && schemaIdOf(value)) ?? 0),
-    0,
+/** What the statement of a source does not show: which text holds times, and the reader of each schema. */
+function traitsOf({ key, value, values }: Source): string {
+  const readers = [key, value].map(({ schemas }) =>
+    [...schemas?.readers ?? []].map(([id, reader]) => [id, reader.id])
   );
+  return JSON.stringify([values, readers]);
 }

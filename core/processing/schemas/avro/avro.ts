@@ -31,9 +31,11 @@ export class AvroSchema implements Schema {
     if (isStrict) records.forEach(checkDefaults);
   }
 
-  decoder({ style, reader }: CodecOptions): (payload: Uint8Array) => string {
+  decoder(
+    { style, reader, column }: CodecOptions,
+  ): (payload: Uint8Array) => string {
     const { type } = reader instanceof AvroSchema ? reader : this;
-    return avroDecoder(this.type, type, style);
+    return avroDecoder(this.type, type, style, column);
   }
 
   encoder({ style }: CodecOptions): (value: unknown) => Uint8Array {

@@ -10,7 +10,7 @@ import { decimalText } from "../../values/decimal.ts";
 import { quoted } from "../../values/json_text.ts";
 import { SchemaMismatchError, within } from "../errors.ts";
 import { doubleJson, floatJson, fromTwosComplement } from "../scalars.ts";
-import type { JsonStyle } from "../schema.ts";
+import type { Column, JsonStyle } from "../schema.ts";
 import { AvroEncoder } from "./avro_encoder.ts";
 import { AvroInput } from "./avro_input.ts";
 import {
@@ -27,6 +27,8 @@ import {
   symbolsOf,
 } from "./avro_types.ts";
 import { decimalTypeOf, timeJson, timeTypeOf } from "./logical_types.ts";
+import { fieldColumn, itemColumn, unresolved } from "../column_parts.ts";
+import { columnReader } from "./avro_sql_values.ts";
 
 type Read = (input: AvroInput) => string;
 
@@ -38,8 +40,17 @@ export function avroDecoder(
   writer: AvroType,
   reader: AvroType,
   style: JsonStyle,
+  column?: Column,
 ): (payload: Uint8Array) => string {
-  const read = new Compiler(style).compile(writer, reader);
+  // A record of another event type must not get the reader's defaults.
+  const isOtherType = style === "sql" &&
+    [writer, reader].every((type) => kindOf(type) === "record") &&
+    !namesMatch(reader, writer);
+  const read = new Compiler(style).compile(
+    writer,
+    isOtherType ? writer : reader,
+    column,
+  );
   const input = new AvroInput();
   return (payload) => {
     input.open(payload);
@@ -52,32 +63,49 @@ export function avroDecoder(
 }
 
 class Compiler {
-  readonly #records = new Map<AvroType, Map<AvroType, Read>>();
+  /** By writer, reader and column. */
+  readonly #records = new Map<
+    AvroType,
+    { reader: AvroType; column?: Column; read: Read }[]
+  >();
 
   constructor(private readonly style: JsonStyle) {}
 
-  compile(writer: AvroType, reader: AvroType): Read {
-    if (kindOf(writer) === "union") return this.#writerUnion(writer, reader);
-    if (kindOf(reader) === "union") return this.#readerUnion(writer, reader);
+  compile(writer: AvroType, reader: AvroType, column?: Column): Read {
+    if (kindOf(writer) === "union") {
+      return this.#writerUnion(writer, reader, column);
+    }
+    if (kindOf(reader) === "union") {
+      return this.#readerUnion(writer, reader, column);
+    }
     if (!matches(writer, reader) && !isPromotion(writer, reader)) {
       if (this.style !== "sql") return unresolvable(writer, reader);
       if (kindOf(writer) !== kindOf(reader)) reader = writer;
     }
     switch (kindOf(writer)) {
       case "record":
-        return this.#record(writer, reader);
+        return this.#record(writer, reader, column);
       case "enum":
         return this.#enum(writer, reader);
       case "array":
-        return arrayReader(this.compile(writer.itemsType, reader.itemsType));
+        return arrayReader(
+          this.compile(writer.itemsType, reader.itemsType, itemColumn(column)),
+        );
       case "map":
-        return mapReader(this.compile(writer.valuesType, reader.valuesType));
+        return mapReader(
+          this.compile(
+            writer.valuesType,
+            reader.valuesType,
+            itemColumn(column),
+          ),
+        );
       default:
-        return this.#scalar(writer, reader);
+        return (column && columnReader(writer, reader, column)) ??
+          this.#scalar(writer, reader, column);
     }
   }
 
-  #scalar(writer: AvroType, reader: AvroType): Read {
+  #scalar(writer: AvroType, reader: AvroType, column?: Column): Read {
     const { style } = this;
     const kind = kindOf(writer);
     switch (kind) {
@@ -103,19 +131,26 @@ class Compiler {
     }
     const size = kind === "fixed" ? writer.size : undefined;
     const decimal = decimalTypeOf(writer);
-    if (decimal !== null) {
+    if (decimal !== null && column?.type.kind !== "BYTES") {
       return (input) =>
         decimalText(fromTwosComplement(input.bytes(size)), decimal.scale);
     }
-    return kindOf(style === "sql" ? writer : reader) === "string"
+    const isPromoted = style !== "sql" ||
+      column?.type.kind === (kindOf(reader) === "string" ? "STRING" : "BYTES");
+    return kindOf(isPromoted ? reader : writer) === "string"
       ? (input) => quoted(input.string())
       : (input) => `"${encodeBase64(input.bytes(size))}"`;
   }
 
-  #writerUnion(writer: AvroType, reader: AvroType): Read {
+  #writerUnion(writer: AvroType, reader: AvroType, column?: Column): Read {
     const branches = writer.types.map((branch) =>
       this.style === "sql"
-        ? this.#labeled(writer, branch, branchFor(branch, reader) ?? branch)
+        ? this.#labeled(
+          [writer, reader],
+          branch,
+          branchFor(branch, reader) ?? branch,
+          column,
+        )
         : this.compile(branch, reader)
     );
     return (input) => {
@@ -126,18 +161,38 @@ class Compiler {
     };
   }
 
-  #readerUnion(writer: AvroType, reader: AvroType): Read {
+  #readerUnion(writer: AvroType, reader: AvroType, column?: Column): Read {
     const branch = branchFor(writer, reader);
-    if (branch !== undefined) return this.#labeled(reader, writer, branch);
+    if (branch !== undefined) {
+      return this.#labeled([reader], writer, branch, column);
+    }
     return this.style === "sql"
-      ? this.compile(writer, writer)
+      ? this.#labeled([reader], writer, writer, column)
       : unresolvable(writer, reader);
   }
 
-  #labeled(union: AvroType, writer: AvroType, branch: AvroType): Read {
-    const read = this.compile(writer, branch);
-    if (!isLabeledUnion(union) || kindOf(branch) === "null") return read;
+  /** Names the branch if one of `types` is a union of several, unless the column holds a single type. */
+  #labeled(
+    types: readonly AvroType[],
+    writer: AvroType,
+    branch: AvroType,
+    column?: Column,
+  ): Read {
     const name = this.style === "sql" ? shortNameOf(branch) : nameOf(branch);
+    const inner = fieldColumn(column, name);
+    const isUnion = (type: AvroType) =>
+      kindOf(type) === "union" && isLabeledUnion(type);
+    const isLabeled = kindOf(branch) !== "null" && types.some(isUnion) &&
+      (column === undefined ||
+        inner !== undefined && (inner !== column || isUnion(types.at(-1)!)) ||
+        column.type.kind === "STRUCT" && isUnion(types.at(-1)!));
+    if (!isLabeled) return this.compile(writer, branch, column);
+    const read = this.compile(writer, branch, inner);
+    if (column?.isExact && inner === undefined) {
+      return () => {
+        throw unresolved(`the union's branch ${name}`, column);
+      };
+    }
     const label = `{${quoted(name)}:`;
     return (input) => `${label}${read(input)}}`;
   }
@@ -161,20 +216,21 @@ class Compiler {
   }
 
   /** Compiled on first use, because a record may contain itself. */
-  #record(writer: AvroType, reader: AvroType): Read {
-    const byReader = this.#records.get(writer) ?? new Map<AvroType, Read>();
-    this.#records.set(writer, byReader);
-    if (!byReader.has(reader)) {
-      let read: Read | undefined;
-      byReader.set(
-        reader,
-        (input) => (read ??= this.#fields(writer, reader))(input),
-      );
-    }
-    return byReader.get(reader)!;
+  #record(writer: AvroType, reader: AvroType, column?: Column): Read {
+    const known = this.#records.get(writer) ?? [];
+    this.#records.set(writer, known);
+    const found = known.find((each) =>
+      each.reader === reader && each.column === column
+    );
+    if (found !== undefined) return found.read;
+    let fields: Read | undefined;
+    const read: Read = (input) =>
+      (fields ??= this.#fields(writer, reader, column))(input);
+    known.push({ reader, column, read });
+    return read;
   }
 
-  #fields(writer: AvroType, reader: AvroType): Read {
+  #fields(writer: AvroType, reader: AvroType, column?: Column): Read {
     const isSql = this.style === "sql";
     const written = fieldsOf(writer);
     const indexes = new Map(written.map(({ name }, index) => [name, index]));
@@ -185,16 +241,32 @@ class Compiler {
       const index = [field.name, ...field.aliases]
         .map((name) => indexes.get(name)).find((each) => each !== undefined);
       if (index !== undefined) targets[index] ??= field;
-      const member = index ?? this.#defaultJson(field, written);
+      const member = index ??
+        this.#defaultJson(field, written, fieldColumn(column, field.name));
       if (member !== null) members.set(field.name, member);
     }
-    const reads = written.map(({ type }, index) =>
-      this.compile(type, targets[index]?.type ?? type)
+    // Another event type may have a column with a field's former name.
+    for (const [index, { name }] of column?.isExact ? written.entries() : []) {
+      if (
+        members.get(name) === index && (targets[index]?.name ?? name) !== name
+      ) members.delete(name);
+    }
+    const reads = written.map(({ name, type }, index) =>
+      this.compile(
+        type,
+        targets[index]?.type ?? type,
+        fieldColumn(column, targets[index]?.name ?? name) ??
+          fieldColumn(column, name),
+      )
     );
     return recordReader(written.map(({ name }) => name), reads, members);
   }
 
-  #defaultJson(field: AvroField, written: readonly AvroField[]): string | null {
+  #defaultJson(
+    field: AvroField,
+    written: readonly AvroField[],
+    column?: Column,
+  ): string | null {
     const { name, type } = field;
     const isSql = this.style === "sql";
     const upper = name.toUpperCase();
@@ -206,7 +278,7 @@ class Compiler {
         throw new SchemaMismatchError("was not written and has no default");
       }
       const bytes = new AvroEncoder().encode(type, field.default, "default");
-      return avroDecoder(type, type, this.style)(bytes);
+      return avroDecoder(type, type, this.style, column)(bytes);
     } catch (error) {
       if (isSql && error instanceof SchemaMismatchError) return null;
       throw within(error, name);

@@ -1,6 +1,12 @@
 // Columns as schemas of Avro, and schemas as columns.
 
-import { type Field, type SqlType, STRING } from "../../values/sql_type.ts";
+import {
+  type Field,
+  preciseTimestamp,
+  type SqlType,
+  STRING,
+  TIMESTAMP,
+} from "../../values/sql_type.ts";
 import {
   attributesOf,
   type AvroType,
@@ -9,7 +15,7 @@ import {
   shortNameOf,
 } from "../avro/avro_types.ts";
 import type { AvroSchema } from "../avro/avro.ts";
-import { decimalTypeOf } from "../avro/logical_types.ts";
+import { decimalTypeOf, timeTypeOf } from "../avro/logical_types.ts";
 import { parseSchema } from "../parse_schema.ts";
 import type { SchemaSource } from "../schema.ts";
 import { sqlCodec } from "./codecs.ts";
@@ -34,8 +40,8 @@ export const avro: SchemaLanguage = {
     const { fields } = record(columns, name);
     return JSON.stringify({ type: "record", name, namespace, fields });
   },
-  columnsOf(schema, { isBare }) {
-    const type = sqlTypeOf(parse(schema).type, []);
+  columnsOf(schema, { isBare, isExact = false }) {
+    const type = sqlTypeOf(parse(schema).type, [], isExact);
     if (type.kind === "STRUCT" && !isBare) return [...type.fields];
     return [{ name: "ROWVAL", type }];
   },
@@ -110,38 +116,48 @@ const SQL_KINDS: Readonly<Record<string, SqlType["kind"]>> = {
 };
 
 /** @param outer The records that enclose this type. */
-function sqlTypeOf(type: AvroType, outer: readonly AvroType[]): SqlType {
+function sqlTypeOf(
+  type: AvroType,
+  outer: readonly AvroType[],
+  isExact: boolean,
+): SqlType {
+  const time = isExact ? timeTypeOf(type) : null;
+  if (time?.form.endsWith("timestamp")) {
+    return time.digits === 3
+      ? TIMESTAMP
+      : preciseTimestamp(time.digits as 6 | 9, time.form === "timestamp");
+  }
+  if (time !== null && time.digits > 3) return STRING;
   const decimal = decimalTypeOf(type);
   if (decimal !== null) return { kind: "DECIMAL", ...decimal };
   const kind = kindOf(type);
   switch (kind) {
     case "array":
-      return { kind: "ARRAY", item: sqlTypeOf(type.itemsType, outer) };
+      return { kind: "ARRAY", item: sqlTypeOf(type.itemsType, outer, isExact) };
     case "map":
       return {
         kind: "MAP",
         key: STRING,
-        value: sqlTypeOf(type.valuesType, outer),
+        value: sqlTypeOf(type.valuesType, outer, isExact),
       };
     case "union": {
       const fields = type.types.filter((branch) => kindOf(branch) !== "null")
         .map((branch) => ({
           name: shortNameOf(branch),
-          type: sqlTypeOf(branch, outer),
+          type: sqlTypeOf(branch, outer, isExact),
         }));
       return fields.length > 1
         ? { kind: "STRUCT", fields }
         : fields[0]?.type ?? STRING;
     }
     case "record":
-      if (outer.includes(type)) {
-        throw new RangeError(`${type.name} is recursive`);
-      }
+      // From here on, a recursive value is JSON.
+      if (outer.includes(type)) return STRING;
       return {
         kind: "STRUCT",
         fields: fieldsOf(type).map((field) => ({
           name: field.name,
-          type: sqlTypeOf(field.type, [...outer, type]),
+          type: sqlTypeOf(field.type, [...outer, type], isExact),
         })),
       };
     default:

@@ -8,7 +8,7 @@ import type { Codec, SchemaOptions } from "./language.ts";
 /** @param reader The schema whose defaults and aliases apply to decoded values. */
 export function sqlCodec(
   schema: Schema,
-  { isFramed, fullName }: SchemaOptions,
+  { isFramed, fullName, column }: SchemaOptions,
   reader: Schema | null = null,
 ): Codec {
   const options = {
@@ -16,6 +16,7 @@ export function sqlCodec(
     isFramed,
     messageName: fullName,
     reader,
+    column,
   } as const;
   let encode: ((value: unknown) => Uint8Array) | undefined;
   return {

@@ -3,8 +3,17 @@
 // Source: JSON Schema draft 7, and the `connect.…` fields that Kafka Connect adds.
 
 import { decodeUtf8 } from "../../../platform/base/bytes.ts";
-import { type Field, type SqlType, STRING } from "../../values/sql_type.ts";
+import {
+  type Field,
+  type SqlType,
+  STRING,
+  TIME_TEXT,
+} from "../../values/sql_type.ts";
 import type { SchemaLanguage } from "./language.ts";
+import { parseSchema } from "../parse_schema.ts";
+import type { JsonSchema as ParsedSchema } from "../json/json_schema.ts";
+import { refTargets } from "../json/ref_targets.ts";
+import { mergeTypes, widerType } from "../../values/merge_types.ts";
 
 interface JsonSchema {
   readonly type?: string | readonly string[];
@@ -14,6 +23,11 @@ interface JsonSchema {
   readonly items?: JsonSchema;
   readonly additionalProperties?: JsonSchema | boolean;
   readonly title?: string;
+  readonly allOf?: readonly JsonSchema[];
+  readonly enum?: readonly unknown[];
+  readonly const?: unknown;
+  readonly format?: string;
+  readonly prefixItems?: unknown;
   readonly "connect.type"?: string;
   readonly "connect.index"?: number;
   readonly "connect.parameters"?: { readonly [name: string]: string };
@@ -26,20 +40,61 @@ const TITLES: { readonly [title: string]: SqlType["kind"] } = {
 };
 const DECIMAL_TITLE = "org.apache.kafka.connect.data.Decimal";
 
-function typeOfSchema(schema: JsonSchema): SqlType {
-  const choices = schema.oneOf ?? schema.anyOf;
-  if (choices !== undefined) {
-    const others = choices.filter(({ type }) => type !== "null");
-    if (others.length === 1) {
-      return typeOfSchema({
-        ...schema,
-        oneOf: undefined,
-        anyOf: undefined,
-        ...others[0],
-      });
-    }
-    throw new Error("a choice of several types is no column");
-  }
+/** The `$ref` targets of a schema, and the subschemas that enclose the current one. */
+interface Walk {
+  readonly targets: ReadonlyMap<unknown, unknown>;
+  readonly outer: readonly JsonSchema[];
+  readonly isExact: boolean;
+}
+
+const ALL_FIELDS = { addsFields: true, others: widerType };
+
+/** `null` if the schema says nothing of a value's type. A value without a single type is JSON in a STRING. */
+function typeOfSchema(schema: JsonSchema, around: Walk): SqlType | null {
+  if (typeof schema !== "object" || schema === null) return null;
+  if (around.outer.includes(schema)) return STRING;
+  const walk = { ...around, outer: [...around.outer, schema] };
+  const typesOf = (schemas: readonly JsonSchema[]) =>
+    schemas.map((each) => typeOfSchema(each, walk));
+  const choices = (schema.oneOf ?? schema.anyOf ?? []).filter((each) =>
+    each?.type !== "null"
+  );
+  // Kafka Connect may put the title of a logical type beside the choice.
+  const alternatives = choices.length === 1 && !walk.targets.has(choices[0])
+    ? typesOf([{
+      ...schema,
+      oneOf: undefined,
+      anyOf: undefined,
+      ...choices[0],
+    }])
+    : typesOf(choices);
+  const parts = [
+    alternatives.length === 0 || alternatives.every((type) => type === null)
+      ? null
+      : alternatives.map((type) => type ?? STRING).reduce((a, b) =>
+        mergeTypes(a, b, ALL_FIELDS)
+      ),
+    ownType(schema, walk),
+    ...typesOf([walk.targets.get(schema) as JsonSchema, ...schema.allOf ?? []]),
+  ].filter((type) => type !== null);
+  // All parts apply, so the most specific one describes the value.
+  const others = (a: SqlType, b: SqlType) => a === STRING ? b : a;
+  return parts.length === 0
+    ? null
+    : parts.reduce((a, b) => mergeTypes(a, b, { addsFields: true, others }));
+}
+
+function typeNameOf(value: unknown): string {
+  return value === null
+    ? "null"
+    : Number.isInteger(value)
+    ? "integer"
+    : typeof value;
+}
+
+function ownType(schema: JsonSchema, walk: Walk): SqlType | null {
+  const inner = (part: JsonSchema | undefined) =>
+    (part && typeOfSchema(part, walk)) || STRING;
   const { title = "", type, items, properties } = schema;
   const connect = schema["connect.type"];
   if (title === DECIMAL_TITLE) {
@@ -51,10 +106,14 @@ function typeOfSchema(schema: JsonSchema): SqlType {
     };
   }
   if (Object.hasOwn(TITLES, title)) return { kind: TITLES[title] } as SqlType;
-  const own = typeof type === "string"
-    ? type
-    : type?.find((name) => name !== "null");
-  switch (own) {
+  const values = "const" in schema ? [schema.const] : schema.enum;
+  const names = new Set(
+    [type ?? values?.map(typeNameOf) ?? (properties ? "object" : [])].flat(),
+  );
+  names.delete("null");
+  if (names.has("number")) names.delete("integer");
+  if (names.size !== 1) return names.size === 0 ? null : STRING;
+  switch ([...names][0]) {
     case "boolean":
       return { kind: "BOOLEAN" };
     case "integer":
@@ -66,27 +125,35 @@ function typeOfSchema(schema: JsonSchema): SqlType {
     case "number":
       return { kind: "DOUBLE" };
     case "string":
-      return { kind: connect === "bytes" ? "BYTES" : "STRING" };
+      if (connect === "bytes") return { kind: "BYTES" };
+      return walk.isExact && schema.format === "date-time" ? TIME_TEXT : STRING;
     case "array":
-      return { kind: "ARRAY", item: typeOfSchema(items ?? { type: "string" }) };
+      return {
+        kind: "ARRAY",
+        item: schema.prefixItems || Array.isArray(items)
+          ? STRING
+          : inner(items),
+      };
     case "object": {
-      const values = schema.additionalProperties;
-      if (properties === undefined && typeof values === "object") {
-        return { kind: "MAP", key: STRING, value: typeOfSchema(values) };
+      const others = schema.additionalProperties;
+      if (properties === undefined) {
+        return typeof others === "object"
+          ? { kind: "MAP", key: STRING, value: inner(others) }
+          : STRING;
       }
-      const fields = Object.entries(properties ?? {}).sort(([, a], [, b]) =>
+      const fields = Object.entries(properties).sort(([, a], [, b]) =>
         (a["connect.index"] ?? 0) - (b["connect.index"] ?? 0)
       );
       return {
         kind: "STRUCT",
         fields: fields.map(([name, field]) => ({
-          name: name,
-          type: typeOfSchema(field),
+          name,
+          type: inner(field),
         })),
       };
     }
     default:
-      throw new Error(`SQL has no type for JSON's ${own}`);
+      return STRING;
   }
 }
 
@@ -152,48 +219,17 @@ function objectOf(fields: readonly Field[]): JsonSchema {
   };
 }
 
-/** A schema with what each `$ref` points to in its place. */
-function inlined(
-  root: unknown,
-  references: ReadonlyMap<string, string>,
-): JsonSchema {
-  type Part = Record<string, unknown>;
-  const visit = (
-    part: unknown,
-    file: unknown,
-    open: readonly string[],
-  ): unknown => {
-    if (typeof part !== "object" || part === null) return part;
-    if (Array.isArray(part)) return part.map((item) => visit(item, file, open));
-    const { $ref, ...rest } = part as Part;
-    if (typeof $ref !== "string") {
-      return Object.fromEntries(
-        Object.entries(rest).map((
-          [name, inner],
-        ) => [name, visit(inner, file, open)]),
-      );
-    }
-    if (open.includes($ref)) throw new Error(`${$ref} holds itself`);
-    const [name, pointer = ""] = $ref.split("#");
-    const other = name === ""
-      ? file
-      : JSON.parse(references.get(name) ?? "null");
-    const target = pointer.split("/").slice(1).reduce(
-      (inner, step) => inner?.[step],
-      other,
-    );
-    if (!target) throw new Error(`there is no ${$ref}`);
-    return visit({ ...target, ...rest }, other, [...open, $ref]);
-  };
-  return visit(root, root, []) as JsonSchema;
-}
-
 export const jsonSchema: SchemaLanguage = {
   kind: "JSON",
   schemaOf: (columns, { isBare }) =>
     JSON.stringify(isBare ? nullable(columns[0].type) : objectOf(columns)),
-  columnsOf({ text, references }, { isBare }) {
-    const type = typeOfSchema(inlined(JSON.parse(text), references));
+  columnsOf(source, { isBare, isExact = false }) {
+    const schema = parseSchema({ ...source, kind: "JSON" }) as ParsedSchema;
+    const type = typeOfSchema(schema.json as JsonSchema, {
+      targets: refTargets(schema),
+      outer: [],
+      isExact,
+    }) ?? STRING;
     return type.kind === "STRUCT" && !isBare
       ? [...type.fields]
       : [{ name: "ROWVAL", type }];

@@ -3,6 +3,7 @@
 
 import type { Field } from "../../values/sql_type.ts";
 import type { RegisteredSchema, SchemaKind } from "../store.ts";
+import type { Column } from "../schema.ts";
 
 /** A schema that is ready to be used. */
 export interface Codec {
@@ -21,6 +22,10 @@ export interface SchemaOptions {
   readonly isFramed: boolean;
   /** How PROTOBUF says NULL: not at all, by `optional`, or by a wrapper. */
   readonly nullable: "NONE" | "OPTIONAL" | "WRAPPER";
+  /** Whether columns get types that hold all values unchanged, in place of ksqlDB's. */
+  readonly isExact?: boolean;
+  /** The type that decoded values are read as. */
+  readonly column?: Column;
 }
 
 export const PLAIN_SCHEMA: SchemaOptions = {

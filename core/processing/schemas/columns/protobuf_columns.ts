@@ -7,8 +7,10 @@ import {
   DOUBLE,
   type Field,
   INT,
+  preciseTimestamp,
   type SqlType,
   STRING,
+  UINT64,
 } from "../../values/sql_type.ts";
 import type { Field as ProtoField, Type } from "protobufjs";
 import { parseSchema } from "../parse_schema.ts";
@@ -36,9 +38,14 @@ export function parseProtobuf(source: SchemaSource): ProtobufSchema {
 export const protobuf: SchemaLanguage = {
   kind: "PROTOBUF",
   schemaOf: protoTextOf,
-  columnsOf: (schema, { fullName }) =>
-    columnsOfMessage(parseProtobuf(schema).message(fullName), []),
-  codecOf: (schema, options) => sqlCodec(parseProtobuf(schema), options),
+  columnsOf: (schema, { fullName, isExact = false }) =>
+    columnsOfMessage(parseProtobuf(schema).message(fullName), [], isExact),
+  codecOf: (schema, options, reader) =>
+    sqlCodec(
+      parseProtobuf(schema),
+      options,
+      reader ? parseProtobuf(reader) : null,
+    ),
 };
 
 const SCALARS: { readonly [name: string]: SqlType } = {
@@ -60,13 +67,18 @@ const SCALARS: { readonly [name: string]: SqlType } = {
 };
 
 /** @param outer The messages that enclose this one. */
-function columnsOfMessage(message: Type, outer: readonly Type[]): Field[] {
-  if (outer.includes(message)) {
-    throw new RangeError(`${nameOf(message)} is recursive`);
-  }
+function columnsOfMessage(
+  message: Type,
+  outer: readonly Type[],
+  isExact: boolean,
+): Field[] {
   return declaredFields(message).map((field) => {
     const entry = entryTypeOf(field);
-    const type = typeOfField(entry?.fields.value ?? field, [...outer, message]);
+    const type = typeOfField(
+      entry?.fields.value ?? field,
+      [...outer, message],
+      isExact,
+    );
     return {
       name: field.name,
       type: field.map || entry !== null
@@ -78,12 +90,25 @@ function columnsOfMessage(message: Type, outer: readonly Type[]): Field[] {
   });
 }
 
-function typeOfField(field: ProtoField, outer: readonly Type[]): SqlType {
+function typeOfField(
+  field: ProtoField,
+  outer: readonly Type[],
+  isExact: boolean,
+): SqlType {
   const { resolvedType: type } = field;
-  if (type === null) return SCALARS[field.type];
-  if (!isMessage(type) || isFreeForm(type)) return STRING;
+  if (type === null) {
+    return isExact && /^(uint|fixed)64$/.test(field.type)
+      ? UINT64
+      : SCALARS[field.type];
+  }
+  // Free-form and recursive values are JSON.
+  if (!isMessage(type) || isFreeForm(type) || outer.includes(type)) {
+    return STRING;
+  }
   switch (nameOf(type)) {
     case DECIMAL:
+      // Without this option, each value has its own scale.
+      if (isExact && parameter(field, "scale") === undefined) return STRING;
       return {
         kind: "DECIMAL",
         precision: Number(parameter(field, "precision") ?? 64),
@@ -92,11 +117,11 @@ function typeOfField(field: ProtoField, outer: readonly Type[]): SqlType {
     case DATE:
       return { kind: "DATE" };
     case TIME:
-      return { kind: "TIME" };
+      return isExact ? STRING : { kind: "TIME" };
     case TIMESTAMP:
-      return { kind: "TIMESTAMP" };
+      return isExact ? preciseTimestamp(9, true) : { kind: "TIMESTAMP" };
   }
-  const fields = columnsOfMessage(type, outer);
+  const fields = columnsOfMessage(type, outer, isExact);
   return isWrapper(type) ? fields[0].type : { kind: "STRUCT", fields };
 }
 

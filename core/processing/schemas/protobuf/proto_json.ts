@@ -2,9 +2,13 @@
 // presence do not encode their zero value, so a NULL is read back as zero.
 
 import type { Enum, Field, MapField, Type } from "protobufjs";
-import { encodeBase64 } from "../../../platform/base/bytes.ts";
+import {
+  decodeUtf8,
+  encodeBase64,
+  encodeUtf8,
+} from "../../../platform/base/bytes.ts";
 import { decimalText } from "../../values/decimal.ts";
-import { utcMs } from "../../values/iso_time.ts";
+import { pad, preciseText, utcMs } from "../../values/iso_time.ts";
 import { quoted } from "../../values/json_text.ts";
 import { within } from "../errors.ts";
 import { isJsonMap } from "../exact_json.ts";
@@ -22,6 +26,8 @@ import {
   toText,
   toTwosComplement,
 } from "../scalars.ts";
+import { fieldColumn, itemColumn } from "../column_parts.ts";
+import type { Column } from "../schema.ts";
 
 type Message = Record<string, unknown>;
 
@@ -37,10 +43,20 @@ const number = (value: unknown) => Number(String(value));
 const SPECIALS: Readonly<
   Record<
     string,
-    { toJson(message: Message): string; toFields(value: unknown): Message }
+    {
+      toJson(message: Message): string;
+      /** With all digits, for a STRING column. */
+      toText?(message: Message): string;
+      toFields(value: unknown): Message;
+    }
   >
 > = {
   [TIMESTAMP]: {
+    toText: ({ seconds, nanos }) =>
+      preciseText(
+        BigInt(String(seconds)) * 1_000_000_000n + BigInt(number(nanos)),
+        9,
+      ),
     toJson: ({ seconds, nanos }) =>
       String(number(seconds) * 1000 + Math.floor(number(nanos) / 1e6)),
     toFields(value) {
@@ -62,6 +78,10 @@ const SPECIALS: Readonly<
     },
   },
   [TIME]: {
+    toText: ({ hours, minutes, seconds, nanos }) =>
+      `${
+        [hours, minutes, seconds].map((part) => pad(number(part), 2)).join(":")
+      }.${pad(number(nanos), 9).replace(/(000){1,2}$/, "")}`,
     toJson: ({ hours, minutes, seconds, nanos }) =>
       String(
         ((number(hours) * 60 + number(minutes)) * 60 + number(seconds)) * 1000 +
@@ -125,19 +145,60 @@ export function declaredFields(type: Type): Field[] {
   return type.fieldsArray.filter((field) => !field.declaringField);
 }
 
-export function messageJson(type: Type, message: Message): string {
-  const members = declaredFields(type).map((field) =>
-    `${quoted(field.name)}:${fieldJson(field, message)}`
-  );
+/** @param reader The reader's version of the message. Fields are matched by number, and get its names. */
+export function messageJson(
+  type: Type,
+  message: Message,
+  column?: Column,
+  reader: Type = type,
+): string {
+  const members: string[] = [];
+  const add = (name: string, field: Field, from: Message, target: Field) => {
+    try {
+      members.push(
+        `${quoted(name)}:${
+          fieldJson(field, from, fieldColumn(column, name), target)
+        }`,
+      );
+    } catch (error) {
+      throw within(error, name);
+    }
+  };
+  for (const field of declaredFields(type)) {
+    const target = reader.fieldsById[field.id];
+    if (target !== undefined) add(target.name, field, message, target);
+    // A declared column may have the former name.
+    const keepsName = target === undefined || !column?.isExact;
+    if (keepsName && !Object.hasOwn(reader.fields, field.name)) {
+      add(field.name, field, message, field);
+    }
+  }
+  if (reader !== type && column?.isExact) {
+    for (const field of declaredFields(reader)) {
+      if (type.fieldsById[field.id] === undefined) {
+        add(field.name, field, {}, field);
+      }
+    }
+  }
   return `{${members.join(",")}}`;
 }
 
-function fieldJson(field: Field, message: Message): string {
-  const value = message[field.name];
+function fieldJson(
+  field: Field,
+  message: Message,
+  column?: Column,
+  target: Field = field,
+): string {
+  const isSet = Object.hasOwn(message, field.name);
+  const value = isSet ? message[field.name] : [];
   const entry = entryTypeOf(field);
+  const items = itemColumn(column);
   if (entry !== null) {
+    const inner = entryTypeOf(target)?.fields.value;
     const members = (value as Message[]).map((each) =>
-      `${quoted(String(each.key))}:${fieldJson(entry.fields.value, each)}`
+      `${quoted(String(each.key))}:${
+        fieldJson(entry.fields.value, each, items, inner)
+      }`
     );
     return `{${members.join(",")}}`;
   }
@@ -149,28 +210,43 @@ function fieldJson(field: Field, message: Message): string {
         ? String(util.longFromKey(key, /^[uf]/.test(keyType)))
         : key;
     const members = Object.entries(value as Message).map(([key, item]) =>
-      `${quoted(keyText(key))}:${valueJson(field, item)}`
+      `${quoted(keyText(key))}:${valueJson(field, item, items, target)}`
     );
     return `{${members.join(",")}}`;
   }
-  if (field.repeated) {
+  if (field.repeated || target.repeated && column?.type.kind === "ARRAY") {
+    const all = field.repeated || !isSet ? value as unknown[] : [value];
     return `[${
-      (value as unknown[]).map((item) => valueJson(field, item)).join(",")
+      all.map((item) => valueJson(field, item, items, target)).join(",")
     }]`;
   }
-  if (Object.hasOwn(message, field.name)) return valueJson(field, value);
-  if (isMessage(field.resolvedType)) return "null";
-  const hasDefault = field.options?.default !== undefined;
-  return field.hasPresence && !hasDefault
-    ? "null"
-    : valueJson(field, field.defaultValue);
+  if (!isSet && isMessage(field.resolvedType)) return "null";
+  if (!isSet && field.hasPresence && field.options?.default === undefined) {
+    return "null";
+  }
+  const json = valueJson(
+    field,
+    isSet ? value : field.defaultValue,
+    items,
+    target,
+  );
+  return column?.isExact && column.type.kind === "ARRAY"
+    ? `[${isSet ? json : ""}]`
+    : json;
 }
 
-function valueJson({ type, resolvedType }: Field, value: unknown): string {
+function valueJson(
+  { type, resolvedType }: Field,
+  value: unknown,
+  column: Column | undefined,
+  target: Field,
+): string {
+  const wanted = target.resolvedType;
+  const kind = column?.type.kind;
   if (isMessage(resolvedType)) {
     const message = value as Message;
     if (isWrapper(resolvedType)) {
-      return fieldJson(resolvedType.fields.value, message);
+      return fieldJson(resolvedType.fields.value, message, column);
     }
     if (isFreeForm(resolvedType)) {
       return quoted(
@@ -178,16 +254,49 @@ function valueJson({ type, resolvedType }: Field, value: unknown): string {
       );
     }
     const name = nameOf(resolvedType);
-    return Object.hasOwn(SPECIALS, name)
-      ? SPECIALS[name].toJson(message)
-      : messageJson(resolvedType, message);
+    if (!Object.hasOwn(SPECIALS, name)) {
+      return messageJson(
+        resolvedType,
+        message,
+        column,
+        isMessage(wanted) ? wanted : undefined,
+      );
+    }
+    const { toJson, toText } = SPECIALS[name];
+    return toText && column?.isExact && kind === "STRING"
+      ? `"${toText(message)}"`
+      : toJson(message);
   }
-  if (resolvedType !== null) {
-    return quoted(resolvedType.valuesById[value as number] ?? String(value));
+  const isNumber = kind === "INT" || kind === "BIGINT" || kind === "DECIMAL";
+  if (
+    isNumber && (resolvedType !== null || type === "bool") && wanted === null &&
+    target.type !== "bool"
+  ) {
+    return String(Number(value));
   }
-  if (type === "string") return quoted(value as string);
-  if (type === "bytes") {
-    return `"${encodeBase64(Uint8Array.from(value as Uint8Array))}"`;
+  const symbols = wanted === null || isMessage(wanted)
+    ? null
+    : wanted.valuesById;
+  if (resolvedType !== null || symbols !== null && kind === "STRING") {
+    return quoted(
+      symbols?.[number(value)] ?? resolvedType?.valuesById[number(value)] ??
+        String(value),
+    );
+  }
+  if (type === "string" || type === "bytes") {
+    const isText = kind === (target.type === "string" ? "STRING" : "BYTES")
+      ? kind === "STRING"
+      : type === "string";
+    if (type === "string") {
+      return isText
+        ? quoted(value as string)
+        : `"${encodeBase64(encodeUtf8(value as string))}"`;
+    }
+    const bytes = Uint8Array.from(value as Uint8Array);
+    return isText ? quoted(decodeUtf8(bytes)) : `"${encodeBase64(bytes)}"`;
+  }
+  if (kind === "BOOLEAN" && target.type === "bool") {
+    return String(number(value) !== 0 && value !== false);
   }
   return type === "float" || type === "double"
     ? doubleJson(value as number, "sql")

@@ -24,6 +24,42 @@ export function codecType(type: Type): Type {
   return structFile.lookupType(type.fullName);
 }
 
+const ANY_CONTENTS = [
+  "duration",
+  "empty",
+  "field_mask",
+  "struct",
+  "timestamp",
+  "wrappers",
+];
+
+/**
+ * Lets an `Any` hold a type that the schema does not import. A well-known type has its usual JSON,
+ * and an unknown one is `{"@type": URL, "value": BASE64}`.
+ */
+export function allowAnyType(root: Type["root"]): void {
+  if (root.lookup(".google.protobuf.Any") === null) return;
+  const { Root, Type, Field, Writer } = libraries.protobufjs();
+  const known = new Root();
+  for (const name of ANY_CONTENTS) {
+    addWellKnownFile(known, `google/protobuf/${name}.proto`);
+  }
+  const opaque = new Type("Opaque").add(new Field("value", 1, "bytes"));
+  known.add(opaque).resolveAll();
+  opaque.setup();
+  opaque.decode = (value) => opaque.create({ value });
+  opaque.encode = (message) =>
+    Object.assign(Writer.create(), {
+      finish: () =>
+        (message as { value?: Uint8Array }).value ?? new Uint8Array(),
+    });
+  // ProtoJSON finds the content's type with this method.
+  root.lookupType = (name) =>
+    [root, known].map((each) => each.lookup(`.${name}`)).find((type) =>
+      type instanceof Type
+    ) ?? opaque;
+}
+
 /** @throws {SchemaMismatchError} If the message has no JSON form, such as a timestamp out of range. */
 export function toProtoJson(type: Type, message: object): string {
   try {

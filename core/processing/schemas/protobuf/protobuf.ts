@@ -28,6 +28,7 @@ import {
 } from "./proto_files.ts";
 import { messageJson, messageOfJson, nameOf } from "./proto_json.ts";
 import {
+  allowAnyType,
   asMismatch,
   codecType,
   fromProtoJson,
@@ -113,8 +114,13 @@ export class ProtobufSchema implements Schema {
   }
 
   decoder(
-    { style, isFramed, messageName }: CodecOptions,
+    { style, isFramed, messageName, column, reader: later }: CodecOptions,
   ): (payload: Uint8Array) => string {
+    const laterTypes = column && later instanceof ProtobufSchema
+      ? allMessages(later.file.declarations)
+      : [];
+    const readers = new Map(laterTypes.map((type) => [type.fullName, type]));
+    if (style !== "sql") allowAnyType(this.file.root);
     const { Reader } = libraries.protobufjs();
     const own = isFramed ? null : this.message(messageName);
     return (payload) => {
@@ -131,7 +137,7 @@ export class ProtobufSchema implements Schema {
         throw asMismatch(error);
       }
       return style === "sql"
-        ? messageJson(type, message)
+        ? messageJson(type, message, column, readers.get(type.fullName))
         : toProtoJson(type, message);
     };
   }
@@ -157,6 +163,7 @@ export class ProtobufSchema implements Schema {
     ) {
       Object.defineProperty(field, "packed", { value: false });
     }
+    if (style !== "sql") allowAnyType(this.file.root);
     const written = style === "sql" ? type : codecType(type);
     return (value) => {
       const writer = libraries.protobufjs().Writer.create();

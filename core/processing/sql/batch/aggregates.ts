@@ -22,8 +22,10 @@ import {
   sameType,
   type SqlType,
   STRING,
+  TIME_TEXT,
   typeText,
 } from "../../values/sql_type.ts";
+import { timeKey } from "../../values/iso_time.ts";
 
 export interface Aggregate {
   readonly name: string;
@@ -78,6 +80,18 @@ export function resolveAggregate(
   table: AggregateTable,
 ): ResolvedAggregate {
   const name = AGGREGATE_ALIASES[call.name] ?? call.name;
+  const last = call.args.at(-1);
+  if (
+    /^(MIN|MAX)(_BY)?$/.test(name) && last &&
+    compile(last, scope).type === TIME_TEXT &&
+    call.args.length === (name.endsWith("_BY") ? 2 : 1)
+  ) {
+    return byTime(
+      name.slice(0, 3),
+      call.args,
+      compile(call.args[0], scope).type ?? STRING,
+    );
+  }
   const rows = STANDARD.get(name);
   if (rows === undefined) return ksqlAggregate(call, scope, table);
   const typesOf = (args: readonly Expression[]) =>
@@ -125,6 +139,27 @@ export function resolveAggregate(
         : castExpression(arg, wanted[index])
     ),
   };
+}
+
+/** MIN or MAX by the time in the last argument's text. */
+function byTime(
+  extreme: string,
+  args: readonly Expression[],
+  type: SqlType,
+): ResolvedAggregate {
+  const name = `${extreme}_BY`;
+  const [row] = STANDARD.get(name)!;
+  const start = (): Accumulator => {
+    const best = row.start([type, STRING]);
+    return {
+      add(values) {
+        const text = values.at(-1) as string | null;
+        best.add([values[0], text && timeKey(text)]);
+      },
+      result: () => best.result(),
+    };
+  };
+  return { aggregate: { name, type, isSmall: true, start }, args };
 }
 
 function ksqlAggregate(

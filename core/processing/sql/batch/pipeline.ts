@@ -2,7 +2,7 @@
 
 import { placeOf } from "../engine/misfits.ts";
 import { RecordReader, type TopicRecord } from "../engine/record_reader.ts";
-import { RecordError } from "../formats/format.ts";
+import { RecordError, UnresolvedRecordError } from "../formats/format.ts";
 import { compile } from "../plan/compile.ts";
 import type { Faults, Scope } from "../plan/scope.ts";
 import type { Expression } from "../text/syntax.ts";
@@ -237,7 +237,8 @@ class Pipeline {
     misfits.last = `${
       placeOf({ ...record, topic: table.source.topic })
     }: ${error.message}`;
-    if (!this.context.isStrict(table)) return;
+    const isStrict = table.isStrict || error instanceof UnresolvedRecordError;
+    if (!this.context.isStrict({ ...table, isStrict })) return;
     throw new RecordError(
       `${misfits.last}; SET 'ksql.fail.on.deserialization.error'='false' skips such rows`,
     );

@@ -13,10 +13,12 @@ import { compile } from "../plan/compile.ts";
 import type { Expression, ExpressionOf } from "../text/syntax.ts";
 import { everyExpression } from "../text/walk.ts";
 import {
+  isTimeText,
   type Row,
   sameType,
   type SqlType,
   STRING,
+  TIME_TEXT,
   type Value,
 } from "../../values/sql_type.ts";
 import type { Aggregate } from "./aggregates.ts";
@@ -30,6 +32,8 @@ import type {
   WindowCall,
 } from "./plan.ts";
 import type { Planner } from "./planner.ts";
+import { timeKey } from "../../values/iso_time.ts";
+import { comparesAsTimes } from "../plan/comparisons.ts";
 
 const OPERATORS: Readonly<Record<string, string>> = {
   "=": "=",
@@ -114,6 +118,12 @@ export class SqlExpressions {
     if (operator === "AND" || operator === "OR") return infix(operator);
     if (!Object.hasOwn(OPERATORS, operator)) return null;
     const [a, b] = [left, right].map((side) => this.planner.typeOf(side));
+    if (isTimeText(a) || isTimeText(b)) {
+      const sides = [left, right].map((side) =>
+        compile(side, this.planner.scope)
+      );
+      if (comparesAsTimes(operator, ...sides)) return null;
+    }
     const isAlike = a !== null && b !== null &&
       (sameType(a, b) || isInteger(a) && isInteger(b));
     return isAlike ? infix(OPERATORS[operator]) : null;
@@ -172,10 +182,19 @@ export class SqlExpressions {
     };
   }
 
+  #sortKey(of: Expression): string {
+    if (this.planner.typeOf(of) !== TIME_TEXT) return this.sql(of);
+    const { encode } = cellCodec(STRING);
+    return this.#callback(
+      of,
+      (text) => encode(text && timeKey(text as string)),
+    );
+  }
+
   orderBy(keys: readonly Sort[]): string {
     if (keys.length === 0) return "";
     const texts = keys.map(({ of, descending, nullsFirst }) =>
-      `${this.sql(of)} ${descending ? "DESC" : "ASC"} NULLS ${
+      `${this.#sortKey(of)} ${descending ? "DESC" : "ASC"} NULLS ${
         nullsFirst ? "FIRST" : "LAST"
       }`
     );

@@ -17,6 +17,7 @@ import {
 import { keySides, type Planner } from "./planner.ts";
 import { HashGroups, TOP_COUNT_MAX, TopRows } from "./reducers.ts";
 import { columnName, SqlExpressions } from "./sql_expressions.ts";
+import { TIME_TEXT } from "../../values/sql_type.ts";
 
 export interface TemporaryTable {
   readonly name: string;
@@ -268,7 +269,10 @@ export class SqlProgram {
     const order = this.#expressions.orderBy(keys);
     if (limit === null && offset === 0) return this.#from(input, inner) + order;
     const range = ` LIMIT ${limit ?? -1} OFFSET ${offset}`;
-    if (isPipeline(input) && TopRows.canRun(plan)) {
+    if (
+      isPipeline(input) && TopRows.canRun(plan) &&
+      keys.every(({ of }) => this.#expressions.planner.typeOf(of) !== TIME_TEXT)
+    ) {
       return this.#load(input, inner, { top: plan }).name + order + range;
     }
     const isLarge = keys.length > 0 && !this.#isCorrelated(plan) &&

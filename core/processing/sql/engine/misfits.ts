@@ -1,7 +1,7 @@
 // Records that do not match their columns are counted and skipped, unless a setting
 // makes them fail the query.
 
-import { RecordError } from "../formats/format.ts";
+import { RecordError, UnresolvedRecordError } from "../formats/format.ts";
 import type { Faults, Scope } from "../plan/scope.ts";
 import { SqlError } from "../sql_error.ts";
 
@@ -33,6 +33,7 @@ export function leaveOut(
     : `${placeOf(place)}: ${error.message}`;
   misfits.count++;
   misfits.last = text;
+  if (error instanceof UnresolvedRecordError) throw new RecordError(text);
   if (isStrict) {
     throw new SqlError(
       `${text}; ksql.fail.on.deserialization.error ends the query`,

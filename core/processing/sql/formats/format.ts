@@ -2,13 +2,16 @@
 // read and written.
 
 import type { SchemaOptions } from "../../schemas/columns/language.ts";
-import type { SchemaStore } from "../../schemas/store.ts";
+import type { RegisteredSchema, SchemaStore } from "../../schemas/store.ts";
 import type { Field, Row, Value } from "../../values/sql_type.ts";
 
 /** Bytes that do not fit the columns: counted, shown, and left out. */
 export class RecordError extends Error {
   override readonly name = "RecordError";
 }
+
+/** A valid record whose values the inferred columns cannot hold. It fails the query. */
+export class UnresolvedRecordError extends RecordError {}
 
 export interface FormatOptions {
   /** A single column without an object around it. */
@@ -31,6 +34,8 @@ export interface SideSchemas {
   /** The schema that is written by, where a statement names it. */
   readonly writeId: number | null;
   readonly nullable: SchemaOptions["nullable"];
+  /** Only for inferred columns: by schema id, the newest version of its event type. */
+  readonly readers?: ReadonlyMap<number, RegisteredSchema>;
 }
 
 /**

@@ -3,7 +3,7 @@
 //
 // Source: Confluent's documentation, "Wire format".
 
-import { encodeUtf8 } from "../../../platform/base/bytes.ts";
+import { decodeUtf8, encodeUtf8 } from "../../../platform/base/bytes.ts";
 import type { SideFormat } from "../plan/source.ts";
 import { avro } from "../../schemas/columns/avro_columns.ts";
 import type {
@@ -13,16 +13,22 @@ import type {
 } from "../../schemas/columns/language.ts";
 import { jsonSchema } from "../../schemas/columns/json_schema_columns.ts";
 import { protobuf } from "../../schemas/columns/protobuf_columns.ts";
-import { NO_REFERENCES, type SchemaKind } from "../../schemas/store.ts";
-import { type Field, typeText } from "../../values/sql_type.ts";
+import {
+  NO_REFERENCES,
+  type RegisteredSchema,
+  type SchemaKind,
+} from "../../schemas/store.ts";
+import { type Field, type SqlType, typeText } from "../../values/sql_type.ts";
 import {
   type Format,
   type FormatOptions,
   RecordError,
   type SideSchemas,
+  UnresolvedRecordError,
 } from "./format.ts";
 import { FRAME_BYTES, framed, schemaIdOf } from "../../schemas/framing.ts";
 import { json } from "./json.ts";
+import { UnresolvedError } from "../../schemas/errors.ts";
 
 export { schemaIdOf };
 
@@ -61,31 +67,47 @@ export function messageReader(
     const codec = language.codecOf({ text, references: NO_REFERENCES }, own);
     return (bytes) => codec.toJson(bytes);
   }
-  const codecs = new Map<number, Codec>();
+  const { schemas } = options;
+  const isExact = schemas?.readers !== undefined;
+  const type: SqlType | undefined = options.isBare
+    ? columns[0]?.type
+    : { kind: "STRUCT", fields: columns };
+  const column = columns.length === 0 ? undefined : { type, isExact };
+  const codecs = new WeakMap<RegisteredSchema, Codec>();
   return (bytes) => {
     const id = schemaIdOf(bytes);
     if (id === null) {
+      if (isExact && bytes[0] === 0x7b) return decodeUtf8(bytes);
       throw new RecordError(`no ${name}: the schema's id is missing`);
     }
-    let codec = codecs.get(id);
+    const schema = schemas?.store.ofRecord(id, schemas.subject) ?? null;
+    if (schema === null) {
+      throw new RecordError(`the registry has no schema ${id}`);
+    }
+    let codec = codecs.get(schema);
     if (codec === undefined) {
-      const schema = options.schemas?.store.byId(id) ?? null;
-      if (schema === null) {
-        throw new RecordError(`the registry has no schema ${id}`);
-      }
-      const { store, subject, writeId } = options.schemas!;
-      const reader = writeId === null
-        ? store.latest(subject)
-        : store.byId(writeId);
-      codec = language.codecOf(
+      const reader = readerOf(schema, schemas!);
+      codec = (isExact ? formatOfKind(schema.kind).language : language).codecOf(
         schema,
-        { ...own, fullName: null },
+        { ...own, fullName: null, column },
         reader?.kind === schema.kind && reader.id !== id ? reader : null,
       );
-      codecs.set(id, codec);
+      codecs.set(schema, codec);
     }
     return codec.toJson(bytes.subarray(FRAME_BYTES));
   };
+}
+
+/** The version that the records of a schema are resolved to. */
+function readerOf(
+  { id }: RegisteredSchema,
+  { store, subject, writeId, readers }: SideSchemas,
+): RegisteredSchema | null {
+  // A version that is newer than the query is resolved to its first event type, if the names match.
+  if (readers !== undefined) {
+    return readers.get(id) ?? readers.values().next().value ?? null;
+  }
+  return writeId === null ? store.latest(subject) : store.byId(writeId);
 }
 
 /** Registers the schema of a topic's columns, which its records will name. */
@@ -138,19 +160,41 @@ function make(
       json.whyNot(columns, isKey) ?? options.whyNot?.(columns, isKey) ?? null,
     reader(columns, given) {
       const toJson = messageReader(format, columns, given);
-      const reader = json.reader(columns, given);
+      const { schemas } = given;
+      const isExact = schemas?.readers !== undefined;
+      const reader = json.reader(columns, { ...given, isGuessed: isExact });
+      let id: number | null = null;
+      const unresolved = (reason: string) =>
+        new UnresolvedRecordError(
+          `schema ${id} does not fit the query's columns: ${reason}`,
+        );
       return {
         open(bytes) {
+          id = schemaIdOf(bytes);
           let text: string;
           try {
             text = toJson(bytes);
           } catch (error) {
             if (error instanceof RecordError) throw error;
+            if (error instanceof UnresolvedError) {
+              throw unresolved(error.message);
+            }
             throw new RecordError(`no ${name}: ${(error as Error).message}`);
           }
           reader.open(encodeUtf8(text));
         },
-        read: (column) => reader.read(column),
+        read(column) {
+          try {
+            return reader.read(column);
+          } catch (error) {
+            // JSON may be invalid for its own schema. The other formats have been decoded with theirs.
+            const isValid = isExact && id !== null &&
+              schemas.store.ofRecord(id, schemas.subject)?.kind !== "JSON";
+            throw isValid && error instanceof RecordError
+              ? unresolved(`column ${columns[column].name}: ${error.message}`)
+              : error;
+          }
+        },
       };
     },
     writer(columns, given) {

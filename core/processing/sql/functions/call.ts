@@ -8,6 +8,7 @@ import type { Expression, ExpressionOf } from "../text/syntax.ts";
 import { castTo } from "../../values/cast.ts";
 import {
   isTime,
+  preciseDigits,
   sameType,
   type SqlType,
   typeText,
@@ -65,7 +66,11 @@ export function callFunction(
     );
   let types = typesNow();
   let found = bestOf(rows, types);
-  if (found === null && scope.isStandard) {
+  if (
+    found === null &&
+    (scope.isStandard ||
+      compiled.some((arg) => preciseDigits(arg?.type ?? null)))
+  ) {
     const coerced = coerceArguments(name, args, rows, types);
     if (coerced !== null) {
       compiled = coerced.map((arg) =>

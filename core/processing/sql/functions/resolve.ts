@@ -2,7 +2,7 @@
 // widening.
 
 import { widerDecimal } from "../../values/decimal.ts";
-import { widenTo } from "../../values/cast.ts";
+import { commonType, widenTo } from "../../values/cast.ts";
 import { sameType, type SqlType } from "../../values/sql_type.ts";
 import type { Parameter, Pattern, Signature } from "./signature.ts";
 
@@ -93,7 +93,10 @@ function fit(
         bindings.set(pattern.name, type);
         return 1;
       }
-      if (sameType(bound, type)) return 1;
+      if (sameType(bound, type)) {
+        bindings.set(pattern.name, commonType(bound, type)!);
+        return 1;
+      }
       if (bound.kind !== "DECIMAL" || type.kind !== "DECIMAL") return null;
       // Sizes of decimals may differ within one call.
       bindings.set(pattern.name, widerDecimal(bound, type));

@@ -28,6 +28,7 @@ export async function openArrivals(
   options: ArrivalOptions,
 ): Promise<AsyncGenerator<Arrivals>> {
   const { open, schemas, clock, hasEnd, isOrdered } = options;
+  schemas.expire();
   const inputs = new Map<string, Input>();
   const close = () => inputs.forEach((input) => input.close());
   try {

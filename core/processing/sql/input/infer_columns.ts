@@ -24,8 +24,10 @@ import {
   isNumber,
   type SqlType,
   STRING,
+  TIME_TEXT,
   typeText,
 } from "../../values/sql_type.ts";
+import { looksLikeTimestamp } from "../../values/iso_time.ts";
 
 export interface Sample {
   readonly key: Uint8Array | null;
@@ -184,7 +186,11 @@ function known(type: Guess): SqlType {
 function typeAt(bytes: Uint8Array, start: number): Guess {
   switch (String.fromCharCode(bytes[start])) {
     case '"':
-      return STRING;
+      return looksLikeTimestamp(
+          String.fromCharCode(...bytes.subarray(start + 1, start + 17)),
+        )
+        ? TIME_TEXT
+        : STRING;
     case "t":
     case "f":
       return BOOLEAN;
@@ -242,7 +248,7 @@ function both(a: Guess, b: Guess): Guess {
     return { kind: "ARRAY", item: known(both(a.item, b.item)) };
   }
   if (isNumber(a) && isNumber(b)) return widerNumber(a, b);
-  if (a.kind === b.kind) return a;
+  if (a.kind === b.kind) return b === TIME_TEXT ? b : a;
   return STRING;
 }
 

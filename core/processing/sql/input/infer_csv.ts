@@ -17,8 +17,10 @@ import {
   isNumber,
   type SqlType,
   STRING,
+  TIME_TEXT,
   type Value,
 } from "../../values/sql_type.ts";
+import { looksLikeTimestamp } from "../../values/iso_time.ts";
 
 /** The delimiter that a file's first line has most of. */
 export function delimiterOf(line: string): string {
@@ -44,6 +46,7 @@ export function inferCsv(
   const types = header.map((): SqlType | null => null);
   const numbers = header.map(() => new ColumnNumbers(path));
   const cells = new CsvCells(delimiter, header.length, true);
+  const hasTimes = header.map(() => false);
   const empty = { count: 0, line: 0 };
   const add = (record: TopicRecord) => {
     const { length } = record.value!;
@@ -64,6 +67,7 @@ export function inferCsv(
       if (type === null) continue;
       if (type === BOOLEAN || type === STRING && !INTEGER.test(text)) {
         numbers[index].addText(text, record);
+        hasTimes[index] ||= looksLikeTimestamp(text);
       } else numbers[index].add(text, record);
       types[index] = widened(types[index], type);
     }
@@ -90,7 +94,7 @@ export function inferCsv(
     let name = plain === "" ? `COLUMN_${index + 1}` : plain;
     while (seen.has(name)) name += "_";
     seen.add(name);
-    return { name, type: types[index] ?? STRING };
+    return { name, type: hasTimes[index] ? TIME_TEXT : types[index] ?? STRING };
   });
   const isSpaced = header.length > 1 &&
     header.slice(1).every((cell) => cell.startsWith(" "));

@@ -2,7 +2,11 @@
 
 import { decodeUtf8Lossy, encodeHex } from "../../../platform/base/bytes.ts";
 import { type Input, listsOf } from "../cluster/cluster.ts";
-import { formatOfKind, messageReader } from "../formats/registry.ts";
+import {
+  formatOfKind,
+  messageReader,
+  schemaIdOf,
+} from "../formats/registry.ts";
 import type { Schemas } from "../registry/schemas.ts";
 import type { StatementOf } from "../text/syntax.ts";
 import { doubleText } from "../../values/java_text.ts";
@@ -12,7 +16,7 @@ type Guess = readonly [format: string, text: string];
 
 /** The lines of each list of records; a format is said where it is another than before. */
 export async function* printedLines(
-  { interval, limit }: StatementOf<"print">,
+  { topic, interval, limit }: StatementOf<"print">,
   input: Input,
   schemas: Schemas,
 ): AsyncGenerator<string[]> {
@@ -25,7 +29,8 @@ export async function* printedLines(
     const shown = async (side: keyof typeof said, bytes: Uint8Array | null) => {
       const [format, text] = bytes === null
         ? [said[side] || "NONE", "<null>"]
-        : await framed(bytes, schemas) ?? plain(bytes);
+        : await framed(bytes, `${topic}-${side.toLowerCase()}`, schemas) ??
+          plain(bytes);
       if (format !== said[side]) lines.push(`${side} format: ${format}`);
       said[side] = format;
       return text;
@@ -50,14 +55,16 @@ export async function* printedLines(
 
 async function framed(
   bytes: Uint8Array,
+  subject: string,
   schemas: Schemas,
 ): Promise<Guess | null> {
-  const schema = await schemas.of(bytes);
+  const id = schemaIdOf(bytes);
+  const schema = id === null ? null : await schemas.ofRecord(id, subject);
   if (schema === null) return null;
   const format = formatOfKind(schema.kind);
   const sides = {
     store: schemas.store,
-    subject: "",
+    subject,
     fullName: null,
     writeId: null,
     nullable: "NONE",

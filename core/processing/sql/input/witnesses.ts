@@ -5,9 +5,11 @@ import { schemaIdOf } from "../formats/registry.ts";
 import { SqlError } from "../sql_error.ts";
 import type { TopicRecord } from "../engine/record_reader.ts";
 import { exceedsDouble } from "./inference_notes.ts";
+import { FRAME_BYTES } from "../../schemas/framing.ts";
 
 const FIRST_COUNT = 200;
 const FEATURES_MAX = 20_000;
+const SHORT_ID_MAX = 200;
 
 export class Witnesses {
   readonly samples: TopicRecord[] = [];
@@ -24,6 +26,7 @@ export class Witnesses {
     if (key !== null) this.#features.add(-1 - 2 * plainFeature(key));
     if (value !== null && !isFamiliar && !this.#scan(value)) {
       this.#features.add(-2 - 2 * plainFeature(value));
+      if (value[0] === 0) this.#addFramed(value);
     }
     if (this.#features.size === size && this.samples.length >= FIRST_COUNT) {
       return;
@@ -39,6 +42,20 @@ export class Witnesses {
       key: key && key.slice(),
       value: value && value.slice(),
     });
+  }
+
+  /** The fields of framed JSON, and the first Protobuf message index, which may tell another event type. */
+  #addFramed(bytes: Uint8Array): void {
+    const id = schemaIdOf(bytes) ?? 0;
+    // Eight bytes may also be a number, whose "id" takes any value.
+    if (id <= 0 || id > (bytes.length === 8 ? SHORT_ID_MAX : Infinity)) return;
+    const index = bytes[FRAME_BYTES] === 2 && bytes[FRAME_BYTES + 1] < 64
+      ? bytes[FRAME_BYTES + 1]
+      : 64;
+    this.#features.add(Math.min(id, 1_000_000) + (index + 1) / 128);
+    if (bytes[FRAME_BYTES] === 0x7b && bytes.at(-1) === 0x7d) {
+      this.#scan(bytes.subarray(FRAME_BYTES));
+    }
   }
 
   /** @returns False if the bytes are not a complete JSON object. */

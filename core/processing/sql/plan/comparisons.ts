@@ -10,13 +10,22 @@ import {
   BOOLEAN,
   isNumber,
   isTime,
+  isTimeText,
+  preciseDigits,
   type SqlType,
+  STRING,
   TIMESTAMP,
   typeText,
   type Value,
 } from "../../values/sql_type.ts";
 import { sameValue } from "../../values/same_value.ts";
 import type { Compiled, Evaluate } from "./scope.ts";
+import {
+  parseNanos,
+  preciseText,
+  timeKey,
+  timestampText,
+} from "../../values/iso_time.ts";
 
 export type Comparison = Extract<
   BinaryOperator,
@@ -28,6 +37,8 @@ export interface Side {
   readonly compiled: Compiled;
   readonly expression: Expression;
 }
+
+const DAY_MS = 86_400_000;
 
 /** Names of BIGINT columns that hold times, and so take dates in quotes. */
 const TIME_NAMES = new Set(["ROWTIME", "WINDOWSTART", "WINDOWEND"]);
@@ -64,6 +75,16 @@ export function compare(
       at,
     );
   }
+  if (comparesAsTimes(operator, left.compiled, right.compiled)) {
+    const f = test(
+      operator,
+      STRING,
+      timeKeyOf(left, rightType),
+      timeKeyOf(right, leftType),
+      unknown,
+    );
+    return { type: BOOLEAN, f, isConstant: false };
+  }
   const common = comparable(left, right);
   const isOrdered = operator !== "=" && operator !== "<>" &&
     operator !== "DISTINCT";
@@ -88,6 +109,46 @@ export function compare(
     unknown,
   );
   return { type: BOOLEAN, f, isConstant: false };
+}
+
+/** Two text columns are equal only if their texts are, as in GROUP BY, so that joins can use an index. */
+export function comparesAsTimes(
+  operator: string,
+  ...sides: Pick<Compiled, "type" | "isConstant">[]
+): boolean {
+  const kinds = sides.map(({ type }) => type?.kind ?? "");
+  if (
+    !sides.some(({ type }) => isTimeText(type)) ||
+    !kinds.every((kind) => /^(STRING|TIMESTAMP|DATE)$/.test(kind))
+  ) return false;
+  return /^[<>]=?$/.test(operator) || kinds[0] !== kinds[1] ||
+    sides.some(({ isConstant }) => isConstant);
+}
+
+function timeKeyOf(
+  { compiled: { type, f, isConstant }, expression }: Side,
+  other: SqlType,
+): Evaluate {
+  if (preciseDigits(type) !== null) return f;
+  const keyOf = (value: Value) =>
+    value === null
+      ? null
+      : typeof value === "string"
+      ? timeKey(value)
+      : timestampText(Number(value) * (type!.kind === "DATE" ? DAY_MS : 1));
+  if (!isConstant) return (row) => keyOf(f(row));
+  let key = keyOf(f([]));
+  if (key !== null && preciseDigits(other) !== null) {
+    const nanos = parseNanos(key);
+    if (nanos === null) {
+      throw new SqlError(
+        `${expressionText(expression)} is no TIMESTAMP`,
+        expression.at,
+      );
+    }
+    key = preciseText(nanos, 9);
+  }
+  return () => key;
 }
 
 /** The type in which both sides are compared; `null` if they cannot be. */

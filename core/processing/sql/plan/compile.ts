@@ -8,6 +8,7 @@ import type { Expression, ExpressionOf } from "../text/syntax.ts";
 import { castTo, checkedCast } from "../../values/cast.ts";
 import {
   BOOLEAN,
+  isTimeText,
   type SqlType,
   STRING,
   typeText,
@@ -86,7 +87,9 @@ export function compile(expression: Expression, scope: Scope): Compiled {
     case "like":
       return like(expression, scope);
     case "in":
-      return membership(expression, scope);
+      return isTimeText(compile(expression.of, scope).type)
+        ? compileStandard(expression, scope, compile)!
+        : membership(expression, scope);
     case "isNull": {
       const { f } = compile(expression.of, scope);
       return { type: BOOLEAN, f: (row) => f(row) === null, isConstant: false };

@@ -3,11 +3,12 @@
 import { isSchemaFormat, schemaOptions } from "../formats/registry.ts";
 import type { SchemaStore } from "../../schemas/store.ts";
 import { SqlError } from "../sql_error.ts";
-import { type Field, type SqlType, typeText } from "../../values/sql_type.ts";
+import { type Field, typeText } from "../../values/sql_type.ts";
 import type { CheckedProperties } from "./properties.ts";
 import type { Settings } from "./settings.ts";
 import { formatNamed, sideSchemas } from "./side_formats.ts";
 import type { SideFormat } from "./source.ts";
+import { inUpperCase } from "../../values/merge_types.ts";
 
 interface RegisteredOptions {
   readonly properties: CheckedProperties;
@@ -80,11 +81,8 @@ export function registeredColumns(
   try {
     columns = format.language.columnsOf(schema, options);
   } catch (error) {
-    const reason = error instanceof RangeError
-      ? "it holds itself"
-      : (error as Error).message;
     throw new SqlError(
-      `schema ${schema.id}: ${reason}; declare the columns`,
+      `schema ${schema.id}: ${(error as Error).message}; declare the columns`,
       at,
     );
   }
@@ -92,7 +90,7 @@ export function registeredColumns(
   const named = isSingle
     ? [{ ...columns[0], name: side === "KEY" ? "ROWKEY" : "ROWVAL" }]
     : columns;
-  return id === null ? named.map(inUpperCase) : named;
+  return id === null ? inUpperCase(named) : named;
 }
 
 /** @throws {SqlError} If columns do not fit the schema that a statement names. */
@@ -124,21 +122,4 @@ export function checkRegistered(
 function isFalse(properties: CheckedProperties): boolean {
   return properties.has("WRAP_SINGLE_VALUE") &&
     String(properties.text("WRAP_SINGLE_VALUE")) === "false";
-}
-
-function inUpperCase({ name, type }: Field): Field {
-  return { name: name.toUpperCase(), type: upperType(type) };
-}
-
-function upperType(type: SqlType): SqlType {
-  switch (type.kind) {
-    case "STRUCT":
-      return { kind: "STRUCT", fields: type.fields.map(inUpperCase) };
-    case "ARRAY":
-      return { kind: "ARRAY", item: upperType(type.item) };
-    case "MAP":
-      return { ...type, value: upperType(type.value) };
-    default:
-      return type;
-  }
 }

@@ -14,6 +14,8 @@ import {
   isNumber,
   isScalar,
   isTime,
+  isTimeText,
+  preciseDigits,
   sameType,
   type SqlType,
   STRING,
@@ -193,7 +195,8 @@ class StandardCompiler {
   #parsedTime(side: Side, other: Side): Side {
     const type = typeOfSide(other);
     const needsCast = typeOfSide(side)?.kind === "STRING" &&
-      !side.compiled.isConstant && type !== null && isTime(type);
+      preciseDigits(typeOfSide(side)) === null && !side.compiled.isConstant &&
+      type !== null && isTime(type);
     if (!needsCast) return side;
     return this.side(
       castExpression(side.expression, type.kind === "DATE" ? TIMESTAMP : type),
@@ -330,6 +333,7 @@ class StandardCompiler {
         : side;
     });
     const isLookup = own !== null && isScalar(own) && own.kind !== "BYTES" &&
+      !isTimeText(own) &&
       items.every(({ compiled: { type, isConstant } }) =>
         isConstant &&
         (type === null || sameType(commonType(own, type) ?? type, own))

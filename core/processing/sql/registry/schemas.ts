@@ -26,9 +26,11 @@ import { type Field, typeText } from "../../values/sql_type.ts";
 import type { Registry } from "../../schemas/registry/registry.ts";
 import { latestSchema, schemaById } from "../../schemas/registry/resolve.ts";
 
-/** For so long, an id that the registry does not have is not asked for again. */
-const MISSING_MS = 5000;
-const MISSING_MAX = 10_000;
+/** After this time an id is looked up again, because a restored registry may give it to another schema. */
+const FRESH_MS = 5000;
+/** While the registry is unavailable, a known schema stays in use for this long. */
+const BACKOFF_MS = 60_000;
+const LOOKUPS_MAX = 10_000;
 
 /** The latest schema of a subject, or one by its id, as a statement found it. */
 export interface FoundSchema {
@@ -39,8 +41,15 @@ export interface FoundSchema {
 type Sides = Pick<TopicRecord, "key" | "value">;
 
 export class Schemas {
-  readonly #missing = new Map<number, number>();
-  readonly #written = new WeakMap<Source, Source>();
+  /** Until when the last lookup of an id holds, by `ID SUBJECT`. */
+  readonly #lookups = new Map<
+    string,
+    { readonly untilMs: number; readonly hasFailed: boolean }
+  >();
+  #written = new WeakMap<
+    Source,
+    { readonly source: Source; readonly untilMs: number }
+  >();
 
   /** @param registry Asked for when it is first needed. */
   constructor(
@@ -48,6 +57,14 @@ export class Schemas {
     readonly registry: () => Promise<Registry>,
     readonly clock: Clock,
   ) {}
+
+  /** Makes the next query look up its schemas again. */
+  expire(): void {
+    for (const [key, { hasFailed }] of this.#lookups) {
+      if (!hasFailed) this.#lookups.delete(key);
+    }
+    this.#written = new WeakMap();
+  }
 
   /** Fetches what a statement takes its columns from. */
   async forStatement(
@@ -97,34 +114,54 @@ export class Schemas {
           source.topic === topic && isFramed(source[side])
         )
       ) continue;
+      let lastId: number | null = null;
+      const ids = new Set<number>();
       for (const { [side]: bytes } of records) {
         const id = bytes && schemaIdOf(bytes);
-        if (id !== null && this.store.byId(id) === null) await this.of(bytes!);
+        if (id !== null && id !== lastId) ids.add(lastId = id);
       }
+      for (const id of ids) await this.ofRecord(id, `${topic}-${side}`);
     }
   }
 
-  /** The schema that bytes name, if they do. */
-  async of(bytes: Uint8Array): Promise<RegisteredSchema | null> {
-    const id = schemaIdOf(bytes);
+  /** The schema that a record of a subject names; `null` if the registry does not have it. */
+  async ofRecord(
+    id: number,
+    subject: string,
+  ): Promise<RegisteredSchema | null> {
+    const key = `${id} ${subject}`;
     const nowMs = this.clock.monotonicMs();
-    if (id === null || id <= 0 || nowMs < (this.#missing.get(id) ?? 0)) {
-      return null;
+    if (id > 0 && nowMs >= (this.#lookups.get(key)?.untilMs ?? -Infinity)) {
+      if (this.#lookups.size >= LOOKUPS_MAX) this.#lookups.clear();
+      try {
+        this.store.setOfRecord(
+          id,
+          subject,
+          await schemaById(await this.registry(), id, subject),
+        );
+        this.#lookups.set(key, { untilMs: nowMs + FRESH_MS, hasFailed: false });
+      } catch (error) {
+        if (this.store.ofRecord(id, subject) === null) throw error;
+        this.#lookups.set(key, {
+          untilMs: nowMs + BACKOFF_MS,
+          hasFailed: true,
+        });
+      }
     }
-    const schema = await this.#byId(id);
-    if (this.#missing.size >= MISSING_MAX) this.#missing.clear();
-    if (schema === null) this.#missing.set(id, nowMs + MISSING_MS);
-    return schema;
+    return this.store.ofRecord(id, subject);
   }
 
   /** The source with the ids that its records are written by, registered where they are new. */
   async forWriting(source: Source): Promise<Source> {
-    const ready = this.#written.get(source) ?? {
+    const nowMs = this.clock.monotonicMs();
+    const known = this.#written.get(source);
+    if (known !== undefined && nowMs < known.untilMs) return known.source;
+    const ready = {
       ...source,
       key: await this.#withId(source.key, source.keys, source),
       value: await this.#withId(source.value, source.values, source),
     };
-    this.#written.set(source, ready);
+    this.#written.set(source, { source: ready, untilMs: nowMs + FRESH_MS });
     return ready;
   }
 
@@ -169,9 +206,7 @@ export class Schemas {
   }
 
   async #byId(id: number): Promise<RegisteredSchema | null> {
-    if (this.store.byId(id) === null) {
-      this.store.add(null, await schemaById(await this.registry(), id));
-    }
+    this.store.add(null, await schemaById(await this.registry(), id));
     return this.store.byId(id);
   }
 }

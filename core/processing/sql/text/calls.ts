@@ -25,7 +25,7 @@ export function parseCall(
     reader.expect(")");
     return special;
   }
-  const isDistinct = reader.take("DISTINCT");
+  const isDistinct = !reader.take("ALL") && reader.take("DISTINCT");
   const args = reader.is(")") || name === "COUNT" && reader.take("*")
     ? []
     : reader.list(() => read());

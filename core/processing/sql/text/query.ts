@@ -176,6 +176,7 @@ function select(reader: TokenReader): Query {
     ? expressionList(reader)
     : [];
   const isDistinct = distinctOn.length === 0 && reader.take("DISTINCT");
+  if (!isDistinct && distinctOn.length === 0) reader.take("ALL");
   const items = reader.list(() => selectItem(reader));
   const hasFrom = reader.take("FROM");
   const from: SourceName = hasFrom
