@@ -186,7 +186,7 @@ Deno.test("what cannot be done is one line that says where and why", () =>
       [`select * from '${directory}/x.csv'`, 2, /there is no file/],
       ["select id + 'x' from orders", 2, /line 1:/],
       ["drop stream nothing", 2, /there is no stream NOTHING/],
-      ["", 2, /specify a statement/],
+      ["", 2, /STATEMENTS is empty/],
     ];
     for (const [statement, exitCode, stderr] of cases) {
       const result = await broker.kq(["sql", statement, "--until-end"]);
