@@ -1,45 +1,34 @@
 // kq compact
 
-import { nextBackoffMs } from "../../core/platform/base/backoff.ts";
 import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import {
   connectionFlags,
+  dryRunFlags,
   outputFlags,
+  type OutputFormat,
+  partialFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { parseTopicSpec } from "../../core/tools/cli/expressions/topic_spec.ts";
-import { ExitError } from "../../core/tools/cli/usage_error.ts";
-import type { Admin } from "../../core/client/admin.ts";
-import type { CompactionDescription } from "../../core/client/admin/compaction.ts";
-import type { PartitionResult } from "../../core/client/leader_calls.ts";
-import { sleep } from "../../core/platform/host/host.ts";
 import {
   errorField,
   reportItems,
   withAdmin,
 } from "../../core/tools/admin/connect.ts";
-import { runFields, servedByKq } from "./_compaction.ts";
+import { runFields } from "./_compaction.ts";
 import { partitionsOf } from "../../core/tools/admin/topic_partitions.ts";
-
-/** One partition, from the request to its end. */
-interface Job {
-  readonly topic: string;
-  readonly partition: number;
-  readonly requestId: number;
-  description: CompactionDescription | null;
-  error: Error | null;
-  isOver: boolean;
-}
+import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
+import { planJobs, type ReplicaJob, runJobs } from "./_replica_jobs.ts";
+import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
+import { partitionKey } from "../../core/client/metadata.ts";
 
 export default command({
-  details: "Compacts now, regardless of the dirty ratio, keeping the last " +
-    "record of each\n" +
-    "key. Covers all records except those held back by min.compaction.lag.ms " +
-    "or an\n" +
-    "open transaction. Waits for completion; compaction continues if this " +
-    "command\n" +
-    "is interrupted. Requires kq brokers.",
+  details:
+    "Compacts every replica now, regardless of the dirty ratio, keeping the last record of\n" +
+    "each key. Exits with 1 if a replica is offline, or if min.compaction.lag.ms or an open\n" +
+    "transaction holds records back. Compaction continues if this command is interrupted.\n" +
+    "Requires kq brokers.",
   args: [{
     name: "TOPIC",
     flag: "topic",
@@ -52,6 +41,8 @@ export default command({
       value: "TIME",
       doc: "Maximum time to wait; then exits with 5",
     },
+    ...partialFlags,
+    ...dryRunFlags,
     ...outputFlags,
     ...connectionFlags,
   },
@@ -60,120 +51,78 @@ export default command({
     withAdmin(context, flags, async (admin) => {
       const specs = args.map((text) => parseTopicSpec(text));
       const partitions = await partitionsOf(admin, specs);
-      const started = servedByKq(await admin.compactPartitions(partitions));
-      const jobs = started.map((result): Job => jobOf(result));
-      await waitForAll(context, admin, jobs, flags.for ?? Infinity);
-      await printRows(context.out, flags.output, {
-        columns: [
-          { field: "topic" },
-          { field: "partition" },
-          { field: "bytesBefore" },
-          { field: "bytesAfter" },
-          { field: "recordsBefore" },
-          { field: "recordsAfter" },
-          { field: "elapsedMs", wide: true },
-        ],
-        nameField: "topic",
-        rows: jobs.map(({ topic, partition, description, error }) => ({
-          topic,
-          partition,
-          ...runFields(error === null ? description?.lastRun ?? null : null),
-          ...errorField(error),
-        })),
-      });
+      const jobs = await planJobs(admin, partitions);
+      if (flags["dry-run"]) {
+        noteDryRun(
+          context,
+          `compact ${jobs.filter(({ isOver }) => !isOver).length} replicas`,
+        );
+      } else await runJobs(context, admin, jobs, flags.for ?? Infinity);
+      await print(context, flags.output, jobs);
+      const nameOf = ({ topic, partition, broker }: ReplicaJob) =>
+        `${topic}:${partition} on broker ${broker}`;
+      const isPartial = (job: ReplicaJob) => PARTIAL.includes(errorNameOf(job));
+      for (const job of jobs.filter(isPartial)) {
+        context.incomplete(`${nameOf(job)}: ${job.error!.message}`);
+      }
       const exitCode = reportItems(
         context,
-        jobs.map(({ topic, partition, error }) => ({
-          name: `${topic}:${partition}`,
-          error,
+        jobs.filter((job) => !isPartial(job)).map((job) => ({
+          name: nameOf(job),
+          error: job.error,
         })),
       );
-      return jobs.every(({ error }) => isNoPolicy(error))
+      return jobs.every((job) => errorNameOf(job) === "POLICY_VIOLATION")
         ? ExitCode.REFUSED
         : exitCode;
     }),
 });
 
-function jobOf({ topic, partition, error, value }: PartitionResult<number>) {
-  return {
+/** The errors that `--allow-partial` accepts. */
+const PARTIAL = [
+  "BROKER_NOT_AVAILABLE",
+  "LEADER_NOT_AVAILABLE",
+  "OFFSET_NOT_AVAILABLE",
+];
+
+function errorNameOf({ error }: ReplicaJob): string {
+  return error instanceof KafkaError ? error.errorName : "";
+}
+
+/** A table has a row for each replica. The other formats have the leader's figures for each partition, and its `replicas`. */
+function print(
+  { out }: CommandContext,
+  format: OutputFormat,
+  jobs: readonly ReplicaJob[],
+): Promise<void> {
+  const rowOf = (
+    { topic, partition, broker, description, error }: ReplicaJob,
+  ) => ({
     topic,
     partition,
-    requestId: value ?? 0,
-    description: null,
-    error,
-    isOver: error !== null,
-  };
-}
-
-/** Looks again and again, says how far it is, and ends with all jobs over. */
-async function waitForAll(
-  context: CommandContext,
-  admin: Admin,
-  jobs: readonly Job[],
-  waitMs: number,
-): Promise<void> {
-  const { clock } = context.host;
-  const startMs = clock.monotonicMs();
-  let saidMs = startMs;
-  for (let pauseMs = 20;; pauseMs = nextBackoffMs(pauseMs, 500)) {
-    const open = jobs.filter(({ isOver }) => !isOver);
-    if (open.length > 0) {
-      const described = await admin.describeCompaction(open);
-      open.forEach((job, index) => update(job, described[index]));
-    }
-    if (jobs.every(({ isOver }) => isOver)) return;
-    const nowMs = clock.monotonicMs();
-    if (nowMs - startMs >= waitMs) {
-      throw new ExitError(
-        ExitCode.TIMED_OUT,
-        `${progressOf(jobs)}, after ${waitMs / 1000} s; compaction continues`,
-      );
-    }
-    if (nowMs - saidMs >= SAY_EVERY_MS) {
-      context.note(progressOf(jobs));
-      saidMs = nowMs;
-    }
-    await sleep(clock, pauseMs);
-  }
-}
-
-function update(
-  job: Job,
-  { error, value }: PartitionResult<CompactionDescription>,
-): void {
-  job.description = value;
-  if (value === null) {
-    job.error = error;
-    job.isOver = true;
-  } else if (value.endedRequestId >= job.requestId) {
-    job.error = value.requestError;
-    job.isOver = true;
-  } else if (value.openRequestId === 0) {
-    job.error = new Error(
-      "the broker restarted or the leader changed: retry",
-    );
-    job.isOver = true;
-  }
-}
-
-function progressOf(jobs: readonly Job[]): string {
-  const overCount = jobs.filter(({ isOver }) => isOver).length;
-  const running = jobs.filter(({ isOver, description }) =>
-    !isOver && description?.isRunning
-  );
-  const now = running.map(({ topic, partition, description }) => {
-    const { readBytes, totalBytes } = description!;
-    const percent = Math.floor(100 * readBytes / Math.max(totalBytes, 1));
-    return `, ${topic}:${partition} ${
-      Math.min(percent, 100)
-    } % of ${totalBytes} bytes`;
+    broker,
+    ...runFields(error === null ? description?.lastRun ?? null : null),
+    ...errorField(error),
   });
-  return `${overCount} of ${jobs.length} partitions compacted${now.join("")}`;
+  const isTable = format === "table" || format === "wide";
+  return printRows(out, format, {
+    columns: [
+      { field: "topic" },
+      { field: "partition" },
+      { field: "bytesBefore" },
+      { field: "bytesAfter" },
+      { field: "recordsBefore" },
+      { field: "recordsAfter" },
+      { field: "elapsedMs", wide: true },
+      ...isTable ? [{ field: "broker" }] : [],
+    ],
+    nameField: "topic",
+    rows: isTable
+      ? jobs.map(rowOf)
+      : [...Map.groupBy(jobs, partitionKey).values()].map((own) => ({
+        ...rowOf(own.find(({ isLeader }) => isLeader) ?? own[0]),
+        ...errorField(own.find(({ error }) => error !== null)?.error ?? null),
+        replicas: own.map(rowOf),
+      })),
+  });
 }
-
-function isNoPolicy(error: Error | null): boolean {
-  return error !== null && "errorName" in error &&
-    error.errorName === "POLICY_VIOLATION";
-}
-
-const SAY_EVERY_MS = 1000;

@@ -82,7 +82,7 @@ Deno.test("compact refuses what is not compacted, and names what is not there", 
     await printed(broker, "topic create plain");
     const plain = await broker.kq(["compact", "plain"]);
     equal(plain.exitCode, 3);
-    match(plain.stderr, /plain:0: .*cleanup\.policy is "delete"/);
+    match(plain.stderr, /plain:0 on broker \d+: .*cleanup\.policy is "delete"/);
     equal((await broker.kq(["compact", "none"])).exitCode, 4);
     equal((await broker.kq(["compact", "plain:7"])).exitCode, 4);
     equal((await broker.kq(["compact"])).exitCode, 2);
@@ -99,7 +99,7 @@ Deno.test("compact says that it goes on where it is not waited for", () =>
     equal(exitCode, 5);
     match(
       stderr,
-      /0 of 1 partitions compacted.*after 0\.3 s; compaction continues/,
+      /0 of 1 replicas compacted.*after 0\.3 s; compaction continues/,
     );
     // The rate is read again while the cleaner waits for it.
     await printed(
@@ -119,7 +119,7 @@ Deno.test("a damaged partition is set aside, shown, and told of by compact", () 
     await Deno.writeFile(path, bytes);
     const { exitCode, stderr } = await broker.kq(["compact", "t"]);
     equal(exitCode, 1);
-    match(stderr, /^kq compact: t:0: .*0{20}\.log/);
+    match(stderr, /^kq compact: t:0 on broker \d+: .*0{20}\.log/);
     const [row] = JSON.parse(
       await printed(broker, "compact status --uncleanable -o json"),
     );

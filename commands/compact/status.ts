@@ -20,6 +20,7 @@ import {
 } from "../../core/tools/admin/connect.ts";
 import { runFields, servedByKq } from "./_compaction.ts";
 import { partitionsOf } from "../../core/tools/admin/topic_partitions.ts";
+import { warnIfHidden } from "../../core/tools/admin/visibility.ts";
 
 export default command({
   details: "Shows each partition's dirty ratio, the result of the last " +
@@ -54,11 +55,12 @@ export default command({
         admin,
         specs.length > 0 ? specs : await allTopics(admin),
       );
+      if (specs.length === 0) await warnIfHidden(context, admin, "topics");
       const all = servedByKq(await admin.describeCompaction(partitions));
       // Of topics that nobody named, only those that it is about.
       const shown = all.filter(({ value, error }) =>
         flags.uncleanable
-          ? value !== null && value.uncleanableReason !== null
+          ? value === null || value.uncleanableReason !== null
           : specs.length > 0 || error !== null || value!.isCompacted
       );
       await printRows(context.out, flags.output, {

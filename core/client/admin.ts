@@ -330,17 +330,16 @@ export class Admin {
     return await deleteRecords(this.cluster, partitions, this.#timed(options));
   }
 
-  /** Compacts partitions now. The value is the request's number. Needs kq brokers. */
+  /** Compacts the leaders' replicas now, or those of `brokerId`. The value is the request's number. Needs kq brokers. */
   async compactPartitions(
     partitions: readonly TopicPartition[],
-    options: TimeoutOption = {},
+    options: TimeoutOption & { readonly brokerId?: number } = {},
   ): Promise<PartitionResult<number>[]> {
     const { compactPartitions } = await import("./admin/compaction.ts");
-    return await compactPartitions(
-      this.cluster,
-      partitions,
-      this.#timed(options),
-    );
+    return await compactPartitions(this.cluster, partitions, {
+      ...this.#timed(options),
+      brokerId: options.brokerId,
+    });
   }
 
   /** Lists the topics in the trash, the newest first. Needs kq brokers. */
@@ -390,14 +389,13 @@ export class Admin {
   /** Returns the compaction status of partitions. Needs kq brokers. */
   async describeCompaction(
     partitions: readonly TopicPartition[],
-    options: TimeoutOption = {},
+    options: TimeoutOption & { readonly brokerId?: number } = {},
   ): Promise<PartitionResult<CompactionDescription>[]> {
     const { describeCompaction } = await import("./admin/compaction.ts");
-    return await describeCompaction(
-      this.cluster,
-      partitions,
-      this.#timed(options),
-    );
+    return await describeCompaction(this.cluster, partitions, {
+      ...this.#timed(options),
+      brokerId: options.brokerId,
+    });
   }
 
   /** Looks up offsets by timestamp, or by one of `OffsetAt`. */

@@ -11,7 +11,7 @@ import {
 import type { InferInput } from "../../platform/wire/kafka/schema.ts";
 import { type RequestContext, serve } from "../api/context.ts";
 import { rejectionOf } from "../common/error_response.ts";
-import { eachPartition, ledLog } from "./each_partition.ts";
+import { eachPartition, replicaLog } from "./each_partition.ts";
 
 type PartitionResponse = InferInput<
   typeof compactPartitionsResponse
@@ -47,7 +47,7 @@ function compactOne(
 ): PartitionResponse {
   const { broker } = context;
   try {
-    const log = ledLog(topic, partitionIndex, context, "Alter");
+    const log = replicaLog(topic, partitionIndex, context, "Alter");
     if (!isCompacted(log)) {
       throw new KafkaError(
         "POLICY_VIOLATION",

@@ -13,7 +13,7 @@ import type { InferInput } from "../../platform/wire/kafka/schema.ts";
 import { type RequestContext, serve } from "../api/context.ts";
 import { type Failure } from "../common/error_response.ts";
 import { rejectionOf } from "../common/error_response.ts";
-import { eachPartition, ledLog } from "./each_partition.ts";
+import { eachPartition, replicaLog } from "./each_partition.ts";
 
 type PartitionResponse = InferInput<
   typeof describeCompactionResponse
@@ -45,7 +45,7 @@ function describeOne(
 ): PartitionResponse {
   const { broker } = context;
   try {
-    const log = ledLog(topic, partitionIndex, context, "Describe");
+    const log = replicaLog(topic, partitionIndex, context, "Describe");
     const state = broker.logDirs.cleaner.state(log);
     const common = {
       ...NOTHING,
@@ -60,6 +60,7 @@ function describeOne(
       isCompacted: true,
       dirtyRatio: range.dirtyRatio,
       cleanBytes: range.cleanBytes,
+      cleanOffset: range.firstDirtyOffset,
       dirtyBytes: range.dirtyBytes,
     };
   } catch (error) {

@@ -28,19 +28,19 @@ export function eachPartition<P>(
 }
 
 /**
- * The log of a partition that this broker leads, where the client has a right to it.
+ * The log of this broker's replica, as leader or follower, if the client is authorized.
  *
  * @throws {KafkaError} INVALID_TOPIC_EXCEPTION, TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC_OR_PARTITION,
  * NOT_LEADER_OR_FOLLOWER, KAFKA_STORAGE_ERROR.
  */
-export function ledLog(
+export function replicaLog(
   topic: string,
   partitionIndex: number,
   context: RequestContext,
   operation: Operation,
 ): PartitionLog {
   return authorizedPartition(topic, partitionIndex, context, operation)
-    .leaderLog(-1);
+    .replicaLog(-1);
 }
 
 /**

@@ -1,5 +1,5 @@
 // Admin calls for compaction. These are kq's own APIs: only a kq broker serves them,
-// and only for partitions that it leads.
+// each for its own replicas.
 
 import { byTopic } from "../../platform/base/by_topic.ts";
 import { exchange } from "../../platform/rpc/exchange.ts";
@@ -15,8 +15,12 @@ import {
 import type { Infer } from "../../platform/wire/kafka/schema.ts";
 import { errorOfCode } from "../client_error.ts";
 import type { Cluster } from "../cluster.ts";
-import { askLeaders, type PartitionResult } from "../leader_calls.ts";
-import { type TopicPartition } from "../metadata.ts";
+import {
+  askLeaders,
+  type LeaderCall,
+  type PartitionResult,
+} from "../leader_calls.ts";
+import { partitionKey, type TopicPartition } from "../metadata.ts";
 
 const COMPACT_PARTITIONS = exchange(
   compactPartitionsRequest,
@@ -48,6 +52,8 @@ export interface CompactionDescription {
   readonly dirtyRatio: number;
   readonly cleanBytes: number;
   readonly dirtyBytes: number;
+  /** The log is compacted below this offset; -1 if the broker does not report it. */
+  readonly cleanOffset: number;
   /** Of the run in progress. */
   readonly readBytes: number;
   readonly totalBytes: number;
@@ -63,6 +69,12 @@ export interface CompactionDescription {
   readonly requestError: Error | null;
 }
 
+interface CompactionCall {
+  readonly deadlineMs: number;
+  /** The broker whose replicas are meant. Default: each partition's leader. */
+  readonly brokerId?: number;
+}
+
 /**
  * Has partitions compacted now.
  *
@@ -72,9 +84,9 @@ export interface CompactionDescription {
 export function compactPartitions(
   cluster: Cluster,
   partitions: readonly TopicPartition[],
-  options: { readonly deadlineMs: number },
+  options: CompactionCall,
 ): Promise<PartitionResult<number>[]> {
-  return askLeaders(cluster, partitions, {
+  return askReplicas(cluster, partitions, options.brokerId, {
     deadlineMs: options.deadlineMs,
     ask: async (nodeId, asked) => {
       const response = await cluster.callNode(
@@ -91,9 +103,9 @@ export function compactPartitions(
 export function describeCompaction(
   cluster: Cluster,
   partitions: readonly TopicPartition[],
-  options: { readonly deadlineMs: number },
+  options: CompactionCall,
 ): Promise<PartitionResult<CompactionDescription>[]> {
-  return askLeaders(cluster, partitions, {
+  return askReplicas(cluster, partitions, options.brokerId, {
     deadlineMs: options.deadlineMs,
     ask: async (nodeId, asked) => {
       const response = await cluster.callNode(
@@ -111,6 +123,30 @@ export function describeCompaction(
 export function isNotServed(error: Error | null): boolean {
   return error instanceof KafkaError &&
     error.errorName === "UNSUPPORTED_VERSION";
+}
+
+async function askReplicas<T>(
+  cluster: Cluster,
+  partitions: readonly TopicPartition[],
+  brokerId: number | undefined,
+  call: LeaderCall<TopicPartition, T>,
+): Promise<PartitionResult<T>[]> {
+  if (brokerId === undefined) {
+    return await askLeaders(cluster, partitions, call);
+  }
+  await cluster.ensureNodes(call.deadlineMs);
+  const results = new Map(
+    (await call.ask(brokerId, partitions)).map((
+      each,
+    ) => [partitionKey(each), each]),
+  );
+  return partitions.map(({ topic, partition }) => {
+    const { errorCode, errorMessage, value } = results.get(
+      partitionKey({ topic, partition }),
+    )!;
+    const error = errorOfCode(errorCode, errorMessage);
+    return { topic, partition, error, value: error === null ? value : null };
+  });
 }
 
 function requestFor(partitions: readonly TopicPartition[]) {
@@ -158,6 +194,7 @@ function descriptionOf(response: Described): CompactionDescription {
     dirtyRatio: response.dirtyRatio,
     cleanBytes: response.cleanBytes,
     dirtyBytes: response.dirtyBytes,
+    cleanOffset: response.cleanOffset,
     readBytes: response.readBytes,
     totalBytes: response.totalBytes,
     lastRun: response.endedMs < 0 ? null : {

@@ -66,6 +66,8 @@ export const describeCompactionResponse = message({
               nullableSince: 0,
               default: null,
             },
+            /** The log is compacted below this offset; -1 from a broker that does not report it. */
+            cleanOffset: { type: "int64", default: -1, tag: 0 },
           },
         },
       },
