@@ -10,7 +10,6 @@ import {
   Execution,
   readPlan,
 } from "../../core/tools/apply/apply.ts";
-import { parseDefinition } from "../../core/tools/apply/definition.ts";
 import { checkKeepsOwnUser } from "../../core/tools/apply/own_user.ts";
 import {
   connectionFlags,
@@ -22,13 +21,19 @@ import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { readText, sourceName } from "../../core/tools/cli/read_text.ts";
 import { changeFactor } from "../shared/replication_factor.ts";
+import { parseDefinitions } from "../../core/tools/apply/definition.ts";
+import { requireVisible } from "../../core/tools/admin/visibility.ts";
 
 export default command({
   details:
     "Prints the plan, then creates and updates what differs from the file. Works on any\n" +
     "Kafka cluster. Passwords cannot be read back, so existing users keep theirs unless you\n" +
     "give --update-passwords. `kq export` writes such a file.",
-  args: [{ name: "FILE", doc: "YAML or JSON; - for standard input" }],
+  args: [{
+    name: "FILE",
+    doc: "YAML or JSON; - for standard input. Several files are merged",
+    many: true,
+  }],
   flags: {
     "dry-run": {
       kind: "switch",
@@ -50,15 +55,29 @@ export default command({
     "kq apply cluster.yaml",
     "kq apply cluster.yaml --prune --dry-run",
   ],
-  run: async (context, { flags, args: [path] }) => {
+  run: async (context, { flags, args: paths }) => {
     const { out, note } = context;
-    const file = await parseDefinition(
-      await readText(context, path),
-      sourceName(path),
-    );
+    const files = [];
+    for (const path of paths) {
+      files.push({
+        text: await readText(context, path),
+        source: sourceName(path),
+      });
+    }
+    const file = await parseDefinitions(files);
+    for (const { name, ignoredSettings } of file.topics ?? []) {
+      if (ignoredSettings.length > 0) {
+        note(
+          `warning: topic ${name}: ignoring ${
+            ignoredSettings.join(", ")
+          }, which kq manages itself`,
+        );
+      }
+    }
     const config = await clientConfig(context, flags);
     return await withAdminOf(context, config, async (admin) => {
       const updatePasswords = flags["update-passwords"];
+      if (flags.prune && file.topics) await requireVisible(admin, "topics");
       const changes = await readPlan(admin, file, {
         prune: flags.prune,
         updatePasswords,
@@ -91,9 +110,13 @@ export default command({
       }
       if (changes.length === 0) return note("no changes");
       checkKeepsOwnUser(changes, config);
-      if (flags["dry-run"]) return ExitCode.DRIFT;
+
       const execution = new Execution(context, admin, changes, (request) =>
         changeFactor(context, admin, request));
+      if (flags["dry-run"]) {
+        await execution.askCluster();
+        return ExitCode.DRIFT;
+      }
       await execution.validate();
       if (
         changes.some(({ prunes }) =>

@@ -3,9 +3,13 @@
 import { withAdmin } from "../../core/tools/admin/connect.ts";
 import { SECTIONS } from "../../core/tools/apply/definition.ts";
 import { exportCluster } from "../../core/tools/apply/export.ts";
-import { connectionFlags } from "../../core/tools/cli/args/flags.ts";
+import {
+  connectionFlags,
+  partialFlags,
+} from "../../core/tools/cli/args/flags.ts";
 import { command } from "../../core/tools/cli/command.ts";
 import { toYaml } from "../../core/tools/cli/formats/rows.ts";
+import { incompleteIfHidden } from "../../core/tools/admin/visibility.ts";
 
 export default command({
   details:
@@ -28,6 +32,7 @@ export default command({
       value: "FORMAT",
       doc: "Output format",
     },
+    ...partialFlags,
     ...connectionFlags,
   },
   examples: ["kq export > cluster.yaml", "kq export --only topics -o json"],
@@ -36,7 +41,12 @@ export default command({
     const document = await withAdmin(
       context,
       flags,
-      (admin) => exportCluster(admin, sections, context.note),
+      async (admin) => {
+        if (sections.includes("topics")) {
+          await incompleteIfHidden(context, admin, "topics");
+        }
+        return await exportCluster(admin, sections, context.note);
+      },
     );
     await context.out.text(
       flags.output === "json"

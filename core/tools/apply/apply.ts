@@ -16,9 +16,12 @@ import {
 import { Secret } from "../../platform/config/secret.ts";
 import { sleep } from "../../platform/host/host.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
-import { readAcls, readGroups, readTopics } from "./cluster_state.ts";
+import { readGroups, readTopics } from "./cluster_state.ts";
 import type { Definition, UserDefinition } from "./definition.ts";
 import { type Change, plan, type PlanOptions, type Step } from "./plan.ts";
+import type { AclEntry } from "../../client/admin/acls_and_quotas.ts";
+import { permissions } from "../../platform/security/acl/rule.ts";
+import { readAcls } from "../admin/acls.ts";
 
 type Environment = Pick<CommandContext, "host" | "process">;
 
@@ -83,6 +86,11 @@ export class Execution {
     for (const { step: { user } } of this.#of("setUser")) {
       this.#passwords.set(user.name, readPassword(this.environment, user));
     }
+    await this.askCluster();
+  }
+
+  /** The part of `validate` that needs no passwords. */
+  async askCluster(): Promise<void> {
     await this.#changeTopics(true);
     await this.#changeGroups(true);
   }
@@ -100,11 +108,16 @@ export class Execution {
           password: this.#passwords.get(user.name)!,
         }]))[0].error,
     );
-    await this.#batch(
-      this.#of("createAcl"),
-      false,
-      (all) => admin.createAcls(all.map(({ step }) => step.entry)),
-    );
+    // Deny ACLs are created first and deleted last, so that a partial run grants nothing extra.
+    const isDeny = ({ step }: Change<Step & { entry: AclEntry }>) =>
+      step.entry.permissionType === permissions.Deny;
+    for (const denies of [true, false]) {
+      await this.#batch(
+        this.#of("createAcl").filter((change) => isDeny(change) === denies),
+        false,
+        (all) => admin.createAcls(all.map(({ step }) => step.entry)),
+      );
+    }
     await this.#each(
       this.#of("setQuota"),
       ({ step }) =>
@@ -119,7 +132,10 @@ export class Execution {
       this.#of("deleteUser"),
       async ({ step }) => (await admin.deleteUsers([step.user]))[0].error,
     );
-    await this.#each(this.#of("deleteAcl"), async ({ step: { entry } }) => {
+    const deletions = this.#of("deleteAcl").toSorted((a, b) =>
+      Number(isDeny(a)) - Number(isDeny(b))
+    );
+    await this.#each(deletions, async ({ step: { entry } }) => {
       const [result] = await admin.deleteAcls({
         resourceTypeFilter: entry.resourceType,
         resourceNameFilter: entry.resourceName,

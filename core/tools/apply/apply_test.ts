@@ -104,3 +104,24 @@ Deno.test("apply is idempotent, validates first, and deletes only with --prune",
     await Deno.remove(directory, { recursive: true });
   }
 });
+
+Deno.test("a file's size, depth and aliases are limited", async () => {
+  const level = (n: number) =>
+    `x-${n}: &a${n} {<<: [${Array(9).fill(`*a${n - 1}`)}]}\n`;
+  const merges = `x-0: &a0 {name: t}\n${
+    [1, 2, 3, 4, 5, 6, 7].map(level).join("")
+  }topics: [*a7]`;
+  await rejects(parseDefinition(merges, "f"), /with its aliases expanded/);
+  await rejects(
+    parseDefinition(`topics: ${"[".repeat(100_000)}`, "f"),
+    /f:1 is nested more than/,
+  );
+  await rejects(
+    parseDefinition(`topics:\n${"- ".repeat(100_000)}`, "f"),
+    /f:2 is nested more than/,
+  );
+  await rejects(
+    parseDefinition(" ".repeat(9 * 2 ** 20), "f"),
+    /is larger than/,
+  );
+});

@@ -12,6 +12,7 @@ import type {
 } from "../../client/admin/acls_and_quotas.ts";
 import { isUnsupported } from "../../client/client_error.ts";
 import { partitionKey } from "../../client/metadata.ts";
+import { MANAGED_TOPIC_SETTINGS } from "../../broker/features/managed_settings.ts";
 
 export interface TopicState {
   /** Internal topics, and those of tools (`_schemas`), are neither exported nor pruned. */
@@ -31,9 +32,14 @@ export interface ClusterState {
   readonly quotas: readonly QuotaDescription[];
 }
 
-const ANY = 1;
 /** Reassignments set and remove these. */
 export const THROTTLE_SETTING = /\.replication\.throttled\.replicas$/;
+
+/** True for a topic setting that reassignments or a broker feature set and remove. */
+export function isManagedSetting(name: string): boolean {
+  return THROTTLE_SETTING.test(name) ||
+    MANAGED_TOPIC_SETTINGS.has(name);
+}
 
 /** @param needsConfig Selects the topics whose settings are read. */
 export async function readTopics(
@@ -110,16 +116,4 @@ export async function readGroups(
     }
   }
   return groups;
-}
-
-export function readAcls(admin: Admin): Promise<AclEntry[]> {
-  return admin.describeAcls({
-    resourceTypeFilter: ANY,
-    resourceNameFilter: null,
-    patternTypeFilter: ANY,
-    principalFilter: null,
-    hostFilter: null,
-    operation: ANY,
-    permissionType: ANY,
-  });
 }

@@ -18,9 +18,10 @@ import {
   patternTypes,
   permissions,
   resourceTypes,
-  wordOf,
 } from "../../platform/security/acl/rule.ts";
 import { parseYaml, type Value } from "./yaml_value.ts";
+import { MANAGED_TOPIC_SETTINGS } from "../../broker/features/managed_settings.ts";
+import { aclName } from "../admin/acls.ts";
 
 interface Positioned {
   readonly position: ConfigPosition;
@@ -33,6 +34,8 @@ export interface ConfiguredDefinition extends Positioned {
 }
 
 export interface TopicDefinition extends ConfiguredDefinition {
+  /** Listed in the file, but owned by a broker feature. */
+  readonly ignoredSettings: readonly string[];
   readonly partitions?: Positioned & { readonly count: number };
   readonly replicationFactor?: Positioned & { readonly count: number };
 }
@@ -87,41 +90,39 @@ const QUOTAS = [
 const MECHANISMS = { "SCRAM-SHA-256": 0, "SCRAM-SHA-512": 1 } as const;
 
 /** @throws {ConfigError} For the first mistake, with its line. */
-export async function parseDefinition(
+export function parseDefinition(
   text: string,
   source: string,
 ): Promise<Definition> {
-  const root = await parseYaml(text, source);
-  const { topics, groups, users, acls, quotas } = root.isNull
-    ? {} as Record<string, undefined>
-    : root.fields(SECTIONS);
-  if (!topics && !groups && !users && !acls && !quotas) {
-    root.fail(`expected at least one of ${SECTIONS.join(", ")}`);
-  }
-  return {
-    topics: distinct(topics, (v) => [readTopic(v)], ({ name }) => name),
-    groups: distinct(groups, (v) => [readGroup(v)], ({ name }) => name),
-    users: distinct(users, (v) => [readUser(v)], ({ name }) => name),
-    acls: distinct(acls, readAcls, ({ entry }) => aclName(entry)),
-    quotas: distinct(quotas, (v) => [readQuota(v)], (q) => quotaName(q.entity)),
-  };
+  return parseDefinitions([{ text, source }]);
 }
 
-/** Identifies an ACL, in plans and errors too. */
-export function aclName(acl: AclEntry): string {
-  const word = (words: Readonly<Record<string, number>>, code: number) =>
-    wordOf(words, code) ?? code;
-  return [
-    word(permissions, acl.permissionType),
-    JSON.stringify(acl.principal),
-    word(operations, acl.operation),
-    "on",
-    word(patternTypes, acl.resourcePatternType),
-    word(resourceTypes, acl.resourceType),
-    JSON.stringify(acl.resourceName),
-    "from",
-    acl.host,
-  ].join(" ");
+/** Several files that together describe one cluster. An item may appear in only one of them. */
+export async function parseDefinitions(
+  files: readonly { readonly text: string; readonly source: string }[],
+): Promise<Definition> {
+  const roots: Partial<Record<typeof SECTIONS[number], Value>>[] = [];
+  for (const { text, source } of files) {
+    const root = await parseYaml(text, source);
+    const sections = root.isNull ? {} : root.fields(SECTIONS);
+    if (!SECTIONS.some((name) => name in sections)) {
+      root.fail(`expected at least one of ${SECTIONS.join(", ")}`);
+    }
+    roots.push(sections);
+  }
+  const all = (name: typeof SECTIONS[number]) =>
+    roots.flatMap((root) => root[name] ?? []);
+  return {
+    topics: distinct(all("topics"), (v) => [readTopic(v)], ({ name }) => name),
+    groups: distinct(all("groups"), (v) => [readGroup(v)], ({ name }) => name),
+    users: distinct(all("users"), (v) => [readUser(v)], ({ name }) => name),
+    acls: distinct(all("acls"), readAcls, ({ entry }) => aclName(entry)),
+    quotas: distinct(
+      all("quotas"),
+      (v) => [readQuota(v)],
+      (q) => quotaName(q.entity),
+    ),
+  };
 }
 
 export function quotaName(entity: readonly QuotaEntityPart[]): string {
@@ -133,17 +134,21 @@ export function quotaName(entity: readonly QuotaEntityPart[]): string {
 }
 
 function distinct<T extends Positioned>(
-  section: Value | undefined,
+  sections: readonly Value[],
   read: (value: Value) => T[],
   nameOf: (item: T) => string,
 ): T[] | undefined {
   const seen = new Map<string, T>();
-  return section?.list().flatMap((value) =>
+  if (sections.length === 0) return undefined;
+  return sections.flatMap((section) => section.list()).flatMap((value) =>
     read(value).map((item) => {
       const name = nameOf(item);
-      const first = seen.get(name)?.position.line;
+      const first = seen.get(name)?.position;
       if (first !== undefined) {
-        value.fail(`${name} is a duplicate of line ${first}`);
+        const file = first.source === item.position.source
+          ? ""
+          : ` of ${first.source}`;
+        value.fail(`${name} is a duplicate of line ${first.line}${file}`);
       }
       seen.set(name, item);
       return item;
@@ -178,6 +183,10 @@ function readTopic(value: Value): TopicDefinition {
   } catch (error) {
     fields.name!.fail((error as Error).message);
   }
+  // Earlier releases exported these.
+  const settings = [...readSettings(fields.config)];
+  const isManaged = ([key]: typeof settings[number]) =>
+    MANAGED_TOPIC_SETTINGS.has(key);
   const count = (field: Value | undefined, max: number) =>
     field && { count: field.integer(1, max), position: field.position };
   return {
@@ -185,7 +194,8 @@ function readTopic(value: Value): TopicDefinition {
     position: value.position,
     partitions: count(fields.partitions, INT_MAX),
     replicationFactor: count(fields.replicationFactor, 32_767),
-    config: readSettings(fields.config),
+    config: new Map(settings.filter((each) => !isManaged(each))),
+    ignoredSettings: settings.filter(isManaged).map(([key]) => key),
   };
 }
 
@@ -268,6 +278,9 @@ function readAcls(value: Value): (Positioned & { entry: AclEntry })[] {
   const wanted = (fields.operations ?? value.fail("operations is missing"))
     .oneOrMore();
   const { pattern, permission, host } = fields;
+  if (names.length * wanted.length === 0) {
+    value.fail("the list of names or operations is empty");
+  }
   return names.flatMap((resourceName) =>
     wanted.map((operation) => ({
       position: value.position,

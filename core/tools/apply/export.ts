@@ -8,20 +8,15 @@ import {
   permissions,
   wordOf,
 } from "../../platform/security/acl/rule.ts";
-import {
-  readAcls,
-  readGroups,
-  readTopics,
-  THROTTLE_SETTING,
-} from "./cluster_state.ts";
+import { isManagedSetting, readGroups, readTopics } from "./cluster_state.ts";
 import {
   ACL_RESOURCES,
-  aclName,
   DEFAULT_ENTITY,
   QUOTA_ENTITIES,
   quotaName,
   SECTIONS,
 } from "./definition.ts";
+import { aclName, readAcls } from "../admin/acls.ts";
 
 type Section = typeof SECTIONS[number];
 
@@ -60,7 +55,7 @@ async function topics(admin: Admin): Promise<object[]> {
   return sorted(all, ([name]) => name).filter(([, topic]) => !topic.isInternal)
     .map(([name, { replicaCounts, config }]) => {
       const settings = sorted(config, ([key]) => key).filter(([key, value]) =>
-        value !== null && !THROTTLE_SETTING.test(key)
+        value !== null && !isManagedSetting(key)
       );
       return {
         name,
@@ -85,9 +80,22 @@ async function groups(admin: Admin): Promise<object[]> {
 }
 
 async function users(admin: Admin): Promise<object[]> {
-  return (await admin.listUsers()).map(({ name, credentials }) => ({
+  const taken = new Set<string>();
+  // Names such as a.b and a_b would share a variable, and so a password.
+  const variableOf = (name: string) => {
+    const base = `PASSWORD_${name.toUpperCase().replaceAll(/\W/g, "_")}`;
+    let variable = base;
+    for (let count = 2; taken.has(variable); count++) {
+      variable = `${base}_${count}`;
+    }
+    taken.add(variable);
+    return variable;
+  };
+  return sorted(await admin.listUsers(), ({ name }) => name).map((
+    { name, credentials },
+  ) => ({
     name,
-    password: { env: `PASSWORD_${name.toUpperCase().replaceAll(/\W/g, "_")}` },
+    password: { env: variableOf(name) },
     mechanisms: credentials.map(({ mechanism }) => mechanism).sort(),
     iterations: credentials[0]?.iterations,
   }));

@@ -11,17 +11,17 @@ import {
 } from "../../platform/config/config_error.ts";
 import {
   type ClusterState,
-  THROTTLE_SETTING,
+  isManagedSetting,
   type TopicState,
 } from "./cluster_state.ts";
 import {
-  aclName,
   type ConfiguredDefinition,
   type Definition,
   quotaName,
   type TopicDefinition,
   type UserDefinition,
 } from "./definition.ts";
+import { aclMistake, aclName } from "../admin/acls.ts";
 
 export type Step =
   | { readonly type: "createTopic"; readonly topic: TopicDefinition }
@@ -150,6 +150,9 @@ function* topicChanges(
   };
 }
 
+/** `--from-beginning` of a queue worker sets it, so it is not pruned. */
+const OFFSET_RESET = "share.auto.offset.reset";
+
 function settingChanges(
   wanted: ConfiguredDefinition["config"],
   existing: ReadonlyMap<string, string | null>,
@@ -165,7 +168,7 @@ function settingChanges(
     changes.push({ name: key, operation: "set", value: text });
   }
   for (const key of prune ? existing.keys() : []) {
-    if (!wanted.has(key) && !THROTTLE_SETTING.test(key)) {
+    if (!wanted.has(key) && !isManagedSetting(key) && key !== OFFSET_RESET) {
       changes.push({ name: key, operation: "delete", value: null });
     }
   }
@@ -276,6 +279,12 @@ function* aclChanges(
   for (const { entry, position } of acls) {
     const name = aclName(entry);
     if (unlisted.delete(name)) continue;
+    const mistake = aclMistake(entry);
+    if (mistake !== null) {
+      throw new ConfigError(`acls: this ACL can never match: ${mistake}`, {
+        position,
+      });
+    }
     yield {
       action: "create",
       kind: "acl",

@@ -1,7 +1,7 @@
 // Reads YAML or JSON into values that know their line. Every scalar stays the text that was
 // written, so that `007`, `no` and 9223372036854775807 arrive unchanged.
 
-import type { Document, LineCounter, Node } from "yaml";
+import type { Alias, Document, LineCounter, Node } from "yaml";
 import {
   ConfigError,
   type ConfigPosition,
@@ -11,17 +11,26 @@ import { didYouMean } from "../../platform/config/did_you_mean.ts";
 interface Source {
   readonly name: string;
   readonly yaml: typeof import("yaml");
-  readonly document: Document;
   readonly lines: LineCounter;
+  readonly aliases: ReadonlyMap<Alias, unknown>;
+  /** How many more values may be read. An alias counts each time it is used. */
+  valuesLeft: number;
 }
 
 const MERGE_DEPTH_MAX = 8;
+const LENGTH_MAX = 8 * 1024 * 1024;
+const DEPTH_MAX = 64;
+const VALUES_MAX = 1_000_000;
+/** A long text counts as several values. */
+const CHARACTERS_PER_VALUE = 64;
 
 /** @throws {ConfigError} For a syntax error, with its line. */
 export async function parseYaml(text: string, name: string): Promise<Value> {
   const yaml = await import("yaml");
+  text = text.replaceAll(/\r\n?/g, "\n");
+  checkSize(yaml, text, name);
   const lines = new yaml.LineCounter();
-  const document = yaml.parseDocument(text.replaceAll(/\r\n?/g, "\n"), {
+  const document = yaml.parseDocument(text, {
     schema: "failsafe",
     lineCounter: lines,
     prettyErrors: false,
@@ -38,10 +47,51 @@ export async function parseYaml(text: string, name: string): Promise<Value> {
     throw new ConfigError(reason, { position: { source: name, line } });
   }
   return new Value(
-    { name, yaml, document, lines },
+    {
+      name,
+      yaml,
+      lines,
+      aliases: resolveAliases(yaml, document),
+      valuesLeft: VALUES_MAX,
+    },
     "the file",
     document.contents,
   );
+}
+
+/** Runs the parser's first stage, which does not recurse, and measures its stack. */
+function checkSize(yaml: Source["yaml"], text: string, source: string): void {
+  if (text.length > LENGTH_MAX) {
+    throw new ConfigError(
+      `is larger than ${LENGTH_MAX} characters: split it into several files`,
+      { position: { source } },
+    );
+  }
+  const parser = new yaml.Parser();
+  for (const token of new yaml.Lexer().lex(text)) {
+    Array.from(parser.next(token));
+    if (parser.stack.length <= DEPTH_MAX) continue;
+    const line = text.slice(0, parser.offset).split("\n").length;
+    throw new ConfigError(`is nested more than ${DEPTH_MAX} levels deep`, {
+      position: { source, line },
+    });
+  }
+}
+
+/** In one pass; the library searches the whole document for each alias. */
+function resolveAliases(
+  yaml: Source["yaml"],
+  document: Document,
+): Map<Alias, unknown> {
+  const anchors = new Map<string, unknown>();
+  const aliases = new Map<Alias, unknown>();
+  yaml.visit(document, {
+    Node(_key, node) {
+      if (yaml.isAlias(node)) aliases.set(node, anchors.get(node.source));
+      else if (node.anchor) anchors.set(node.anchor, node);
+    },
+  });
+  return aliases;
 }
 
 /** A node of the document. Each accessor throws a `ConfigError` if it has another type. */
@@ -59,8 +109,9 @@ export class Value {
       (key as Node | null)?.range?.[0] ?? 0,
     );
     this.position = { source: source.name, line };
+    this.#count(1);
     this.#node = source.yaml.isAlias(node)
-      ? node.resolve(source.document) ??
+      ? source.aliases.get(node) ??
         this.fail(
           `unknown alias *${node.source}; quote values that start with *`,
         )
@@ -88,9 +139,21 @@ export class Value {
   text(): string {
     const node = this.#node;
     if (this.isNull) this.fail("the value is missing");
-    return this.source.yaml.isScalar(node)
-      ? String(node.value)
-      : this.fail("expected a single value");
+    if (!this.source.yaml.isScalar(node)) {
+      return this.fail("expected a single value");
+    }
+    const text = String(node.value);
+    this.#count(1 + Math.floor(text.length / CHARACTERS_PER_VALUE));
+    return text;
+  }
+
+  #count(values: number): void {
+    this.source.valuesLeft -= values;
+    if (this.source.valuesLeft < 0) {
+      this.fail(
+        `the file has more than ${VALUES_MAX} values with its aliases expanded`,
+      );
+    }
   }
 
   integer(min: number, max: number): number {
