@@ -56,6 +56,26 @@ export function Field(
   );
 }
 
+export function TextArea(
+  { label, set, ...input }: Bound & {
+    label: string;
+    rows: number;
+    placeholder?: string;
+  },
+) {
+  return (
+    <label class="field wide">
+      {label}
+      <textarea
+        aria-label={label}
+        spellcheck={false}
+        {...input}
+        onInput={(event) => set(event.currentTarget.value)}
+      />
+    </label>
+  );
+}
+
 /** @param props.of Each value with what it is called. */
 export function Choice(
   { label, of, value, set }: Bound & {

@@ -9,6 +9,14 @@ import { Card } from "../parts/card.tsx";
 import { Choice, Field, Form, useFields } from "../parts/form.tsx";
 import { type Column, column, Table } from "../parts/table.tsx";
 import { useCall } from "../use_call.ts";
+import {
+  ChangeAcl,
+  ChangeUser,
+  choices,
+  OPERATIONS,
+} from "./access_actions.tsx";
+import type { ComponentType } from "preact";
+import type { Changes } from "../parts/action.tsx";
 
 type Rule = Readonly<
   Record<
@@ -64,31 +72,6 @@ const QUOTA_COLUMNS: Column<Quota>[] = [
   ),
 ];
 
-/** What can be done to each kind of thing, by its flag. */
-const OPERATIONS: Readonly<Record<string, readonly string[]>> = {
-  "topic": [
-    "write",
-    "read",
-    "describe",
-    "create",
-    "delete",
-    "alter",
-    "describe-configs",
-    "alter-configs",
-  ],
-  "group": ["read", "describe", "delete"],
-  "transactional-id": ["write", "describe"],
-  "cluster": [
-    "describe",
-    "create",
-    "alter",
-    "describe-configs",
-    "alter-configs",
-    "cluster-action",
-    "idempotent-write",
-  ],
-};
-
 export function Access() {
   return (
     <>
@@ -98,12 +81,14 @@ export function Access() {
         title="Rules"
         command="acl list"
         columns={RULE_COLUMNS}
+        Change={ChangeAcl}
         empty="No ACLs. Add one with kq acl add."
       />
       <List
         title="Users"
         command="user list"
         columns={USER_COLUMNS}
+        Change={ChangeUser}
         empty="No SCRAM users. Create one with kq user create NAME."
       />
       <List
@@ -117,7 +102,8 @@ export function Access() {
 }
 
 function List<T>(
-  { title, command, ...table }: {
+  { title, command, Change, ...table }: {
+    Change?: ComponentType<Changes>;
     title: string;
     command: string;
     columns: Column<T>[];
@@ -126,9 +112,12 @@ function List<T>(
 ) {
   const listed = useCall<T>({ command }, "once");
   return (
-    <Card title={title} of={listed}>
-      <Table rows={listed.rows} {...table} />
-    </Card>
+    <>
+      <Card title={title} of={listed}>
+        <Table rows={listed.rows} {...table} />
+      </Card>
+      {Change && <Change onChanged={listed.again} />}
+    </>
   );
 }
 
@@ -146,8 +135,7 @@ function Question() {
   const operation =
     OPERATIONS[kind].find((each) => each === fields.operation) ??
       OPERATIONS[kind][0];
-  const choices = (words: readonly string[]) =>
-    words.map((word) => [word, word] as const);
+
   const ask = () => {
     setCall({
       command: "acl check",

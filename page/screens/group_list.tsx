@@ -1,6 +1,6 @@
 // Groups with their lag, those furthest behind first.
 
-import { duration } from "../format.ts";
+import { count, duration } from "../format.ts";
 import { Badge, Named } from "../parts/basics.tsx";
 import { Card } from "../parts/card.tsx";
 import { type Column, column, figure, Table } from "../parts/table.tsx";
@@ -13,6 +13,8 @@ export interface GroupRow {
   readonly memberCount: number | null;
   readonly topics: readonly string[];
   readonly lag: number | null;
+  /** True if the lag of every partition is known. */
+  readonly isComplete?: boolean;
 }
 
 /** Seconds take a fetch from each partition: they are looked up for so many groups. */
@@ -46,7 +48,11 @@ export const GROUP_COLUMNS: Column<GroupRow>[] = [
     topics.length > TOPICS_SHOWN && ` and ${topics.length - TOPICS_SHOWN} more`,
   ]),
   figure("Members", (row) => row.memberCount),
-  figure("Lag in records", (row) => row.lag),
+  {
+    ...figure("Lag in records", (row: GroupRow) => row.lag),
+    cell: (row) =>
+      row.isComplete ? count(row.lag) : <Badge tone="warn">unknown</Badge>,
+  },
 ];
 
 export function GroupState({ state }: { state: string }) {
@@ -60,7 +66,10 @@ export function GroupState({ state }: { state: string }) {
 }
 
 export function byLag(groups: readonly GroupRow[]): GroupRow[] {
-  return groups.toSorted((a, b) => (b.lag ?? 0) - (a.lag ?? 0));
+  // An unknown lag may be the highest.
+  const lagOf = ({ lag, isComplete }: GroupRow) =>
+    isComplete ? lag ?? 0 : Number.MAX_SAFE_INTEGER;
+  return groups.toSorted((a, b) => lagOf(b) - lagOf(a));
 }
 
 export function GroupList({ title, topic }: { title: string; topic?: string }) {

@@ -10,6 +10,8 @@ import { useCall } from "../use_call.ts";
 import { GroupList, GroupState } from "./group_list.tsx";
 import { DeadLetters, type QueueCounts, QueueTiles } from "./group_queue.tsx";
 import { Reset } from "./group_reset.tsx";
+import { Action } from "../parts/action.tsx";
+import { Field, useFields } from "../parts/form.tsx";
 
 interface Lag {
   readonly lag: number | null;
@@ -32,6 +34,7 @@ interface Member {
 }
 
 interface Described extends Lag, QueueCounts {
+  readonly isComplete: boolean;
   readonly error?: string;
   readonly state: string;
   readonly type: string;
@@ -114,7 +117,9 @@ function Group({ name }: { name: string }) {
           <>
             <Tiles
               of={{
-                "Lag in records": count(group.lag),
+                "Lag in records": group.isComplete
+                  ? count(group.lag)
+                  : "unknown",
                 "Lag in time": duration(group.lagSeconds),
                 "Members": count(group.members.length),
                 "Coordinator": `broker ${group.coordinator}`,
@@ -144,6 +149,23 @@ function Group({ name }: { name: string }) {
       )}
       {isShare && <DeadLetters group={name} />}
       {isShare && <Configs type="group" name={name} />}
+      <DeleteGroup name={name} />
     </>
+  );
+}
+
+function DeleteGroup({ name }: { name: string }) {
+  const [{ typed }, bind] = useFields({ typed: "" });
+  return (
+    <Action
+      title="Delete the group"
+      button="Delete"
+      call={typed === name
+        ? { command: "group delete", args: [name], flags: { yes: true } }
+        : null}
+      done={(group) => `Deleted ${group} and its offsets.`}
+    >
+      <Field label="Type the group's name" {...bind("typed")} />
+    </Action>
   );
 }

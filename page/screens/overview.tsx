@@ -53,7 +53,9 @@ export function Overview() {
       ? null
       : { command: "group list", flags: { lag: true } },
   );
-  const behind = byLag(groups.rows).filter(({ lag }) => lag).slice(
+  const behind = byLag(groups.rows).filter(({ lag, isComplete }) =>
+    lag || !isComplete
+  ).slice(
     0,
     GROUPS_SHOWN,
   );
@@ -74,7 +76,9 @@ export function Overview() {
         <Table
           rows={behind}
           columns={GROUP_COLUMNS}
-          empty="No group is behind."
+          empty={groups.exitCode === 0
+            ? "No group is behind."
+            : "The lag of some groups is unknown."}
         />
       </Card>
     </>

@@ -6,6 +6,8 @@ import { PayloadLine, PayloadWhole } from "../parts/payload.tsx";
 import { type Column, column, figure, Table } from "../parts/table.tsx";
 import type { Params } from "../place.ts";
 import { useCall } from "../use_call.ts";
+import { Action, type Changes } from "../parts/action.tsx";
+import { Choice, Field, TextArea, useFields } from "../parts/form.tsx";
 
 interface Version {
   readonly subject: string;
@@ -58,6 +60,43 @@ export function Schemas({ params: { name } }: { params: Params }) {
           empty="There are no subjects. kq schema register SUBJECT FILE creates one."
         />
       </Card>
+      <RegisterSchema name={name} onChanged={listed.again} />
     </>
+  );
+}
+
+const FORMATS = [["AVRO", "Avro"], ["PROTOBUF", "Protobuf"], [
+  "JSON",
+  "JSON Schema",
+]] as const;
+
+function RegisterSchema({ name = "", onChanged }: Changes & { name?: string }) {
+  const [{ subject, type, schema }, bind] = useFields({
+    subject: name,
+    type: "AVRO",
+    schema: "",
+  });
+  return (
+    <Action
+      title="Register a schema"
+      button="Register"
+      call={schema.trim() === "" ? null : {
+        command: "schema register",
+        args: [subject, "-"],
+        flags: { type },
+        input: schema,
+      }}
+      done={(_, [row]) => `Registered with id ${(row as { id: number }).id}.`}
+      onChanged={onChanged}
+    >
+      <Field
+        label="Subject"
+        placeholder="orders-value"
+        required
+        {...bind("subject")}
+      />
+      <Choice label="Format" of={FORMATS} {...bind("type")} />
+      <TextArea label="Schema" rows={6} {...bind("schema")} />
+    </Action>
   );
 }

@@ -1,70 +1,12 @@
 // The forms that change topics. Each shows the command that it ran.
 
-import { useEffect, useState } from "preact/hooks";
-import type { Call } from "../../core/broker/features/console/call.ts";
 import { bytes } from "../format.ts";
-import type { Parent } from "../parts/basics.tsx";
 import { Card } from "../parts/card.tsx";
-import { Check, Choice, Field, Form, useFields } from "../parts/form.tsx";
+import { Check, Choice, Field, TextArea, useFields } from "../parts/form.tsx";
 import { column, figure, Table } from "../parts/table.tsx";
 import { useCall } from "../use_call.ts";
 import { useVisit } from "../visit.ts";
-
-interface Changes {
-  readonly onChanged?: () => void;
-}
-
-interface ActionProps extends Parent, Changes {
-  readonly title: string;
-  readonly button: string;
-  /** `null` while the form is incomplete. */
-  readonly call: Call | null;
-  readonly done: (topic: string) => string;
-}
-
-/** Runs a call once each time it is submitted. */
-function useAction(onChanged?: () => void) {
-  const [call, setCall] = useState<Call | null>(null);
-  const result = useCall(call, "once");
-  useEffect(() => {
-    if (result.exitCode === 0) onChanged?.();
-  }, [result.exitCode]);
-  const submit = (next: Call | null) => {
-    setCall(next);
-    result.again();
-  };
-  return {
-    result,
-    submit,
-    isRunning: call !== null && result.exitCode === null,
-  };
-}
-
-function Action(
-  { title, button, call, done, onChanged, children }: ActionProps,
-) {
-  const { result, submit, isRunning } = useAction(onChanged);
-  if (!useVisit().mayWrite) return null;
-  const form = (
-    <Form onSubmit={() => submit(call)}>
-      {children}
-      <button
-        type="submit"
-        class={button === "Delete" ? "danger" : ""}
-        disabled={call === null || isRunning}
-      >
-        {button}
-      </button>
-    </Form>
-  );
-  return (
-    <Card title={title} of={result} form={form}>
-      {result.exitCode === 0 && (
-        <p class="empty">{done(result.call?.args?.[0] ?? "")}</p>
-      )}
-    </Card>
-  );
-}
+import { Action, type Changes, useAction } from "../parts/action.tsx";
 
 export function CreateTopic({ onChanged }: Changes) {
   const [{ name, partitions, replicas, config }, bind] = useFields({
@@ -148,17 +90,25 @@ const ENCODINGS = [
 ] as const;
 
 export function ProduceRecord({ name, onChanged }: Changes & { name: string }) {
-  const [{ key, value, partition, tombstone, encode }, bind] = useFields({
-    key: "",
-    value: "",
-    partition: "",
-    tombstone: "",
-    encode: "",
-  });
+  const [{ key, value, partition, tombstone, encode, headers }, bind] =
+    useFields({
+      headers: "",
+      key: "",
+      value: "",
+      partition: "",
+      tombstone: "",
+      encode: "",
+    });
   const input = JSON.stringify({
     key: key || undefined,
     value: tombstone ? null : value,
     partition: partition ? Number(partition) : undefined,
+    headers: headers.trim() === ""
+      ? undefined
+      : headers.split("\n").filter((line) => line.trim() !== "").map((line) => {
+        const [key, ...rest] = line.split("=");
+        return { key, value: rest.length === 0 ? null : rest.join("=") };
+      }),
   });
   return (
     <Action
@@ -181,6 +131,12 @@ export function ProduceRecord({ name, onChanged }: Changes & { name: string }) {
         placeholder="any"
         pattern="[0-9]*"
         {...bind("partition")}
+      />
+      <TextArea
+        label="Headers"
+        rows={1}
+        placeholder="name=value, one per line"
+        {...bind("headers")}
       />
       <Choice label="Encode" of={ENCODINGS} {...bind("encode")} />
       <Check label="Tombstone" {...bind("tombstone")} />

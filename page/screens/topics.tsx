@@ -130,7 +130,7 @@ function Topic({ name }: { name: string }) {
   };
   const partitions = described.rows[0]?.partitions ?? [];
   const kept = partitions.map((each) =>
-    (each.latestOffset ?? 0) - (each.earliestOffset ?? 0)
+    (each.latestOffset ?? NaN) - (each.earliestOffset ?? NaN)
   );
   return (
     <>
@@ -144,7 +144,9 @@ function Topic({ name }: { name: string }) {
           of={{
             "Partitions": count(partitions.length),
             "Replicas of each": count(partitions[0]?.replicas.length),
-            "Offsets kept": count(sum(kept)),
+            "Offsets kept": kept.some(Number.isNaN)
+              ? "unknown"
+              : count(sum(kept)),
           }}
         />
         <Table

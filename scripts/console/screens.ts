@@ -168,6 +168,34 @@ async function access(tab: Tab, shop: Shop) {
   await tab.picture("access");
 }
 
+async function accessActions(tab: Tab) {
+  await tab.submit("Create user", { "User name": "carol" });
+  await tab.sees(
+    "Change a user",
+    /password of carol is shown only once: [\w-]{32}/,
+  );
+  await tab.sees("Users", "carolSCRAM");
+  await tab.submit("Add ACL", { Principal: "carol", "Resource name": "ord*" });
+  await tab.sees("Add or remove an ACL", "can never match");
+  await tab.submit("Add ACL", { "Resource name": "clicks" });
+  await tab.sees("Rules", "User:carolallowwritetopicclicks");
+  await tab.picture("access-changes");
+  await tab.field("Change").selectOption("remove");
+  await tab.submit("Remove ACL");
+  await tab.card("Rules").filter({ hasText: "User:bob", hasNotText: "carol" })
+    .waitFor();
+  await tab.field("Action").selectOption("delete");
+  await tab.submit("Delete user", { "Type the name again": "carol" });
+  await tab.sees("Change a user", "Deleted carol");
+}
+
+async function groupActions(tab: Tab, shop: Shop) {
+  await shop.kq("offset seek old orders:0 0 --execute");
+  await tab.follow("Groups", "old");
+  await tab.submit("Delete", { "Type the group's name": "old" });
+  await tab.sees("Delete the group", "Deleted old");
+}
+
 async function topicActions(tab: Tab, shop: Shop) {
   await tab.follow("Topics");
   await tab.submit("Create", {
@@ -186,8 +214,16 @@ async function topicActions(tab: Tab, shop: Shop) {
     "Saved",
     "kq topic alter drafts --config retention.ms=86400000",
   );
-  await tab.submit("Produce", { Key: "k", Value: "it's here" });
+  await tab.submit("Produce", {
+    Key: "k",
+    Value: "it's here",
+    Headers: "a=1\nb=x=y",
+  });
   await tab.sees("Produce a record", "1 record sent");
+  equal(
+    await shop.kq("consume drafts --until-end -f %h{%k:%v;}"),
+    "a:1;b:x=y;",
+  );
   await twin(tab, shop, "Produce a record");
   await tab.submit("Delete", { "Type the topic's name": "drafts" });
   await tab.sees("Delete the topic", "Deleted drafts");
@@ -215,6 +251,14 @@ async function schemas(tab: Tab, shop: Shop) {
   await tab.follow("invoices-value");
   await tab.page.getByText("AVRO").click();
   await tab.sees("Versions", '"name": "Invoice"');
+  await tab.follow("Schemas");
+  await tab.field("Format").selectOption("PROTOBUF");
+  await tab.submit("Register", {
+    Subject: "notes-value",
+    Schema: 'syntax = "proto3";\nmessage Note { string text = 1; }',
+  });
+  await tab.sees("Register a schema", "Registered with id 2");
+  await tab.sees("Subjects", /notes-value.*PROTOBUF/);
   await tab.picture("schemas");
   await tab.follow("Topics", "invoices");
   await tab.field("Encode").selectOption("value");
@@ -257,6 +301,8 @@ export const STEPS = [
   reset,
   brokers,
   access,
+  accessActions,
+  groupActions,
   topicActions,
   schemas,
   darkAndNarrow,

@@ -13,11 +13,20 @@ interface Allowed {
   readonly writesBy?: string;
   /** The switch without which it changes something. */
   readonly readsBy?: string;
-  /** True if it always changes something. It then takes exactly one topic as argument. */
-  readonly changesTopic?: boolean;
+  /** If it always changes something: its arguments. `-` stands for itself, so that no file can be named. */
+  readonly changes?: readonly string[];
 }
 
-export const ALLOWED_CALLS: ReadonlyMap<string, Allowed> = new Map([
+const ACL_CHANGE = {
+  switches: ["cluster", "prefix", "deny"],
+  values: ["topic", "group", "transactional-id"],
+  changes: ["WHO", "OPERATION"],
+};
+
+export const ALLOWED_CALLS: ReadonlyMap<string, Allowed> = new Map<
+  string,
+  Allowed
+>([
   ["cluster health", {}],
   ["broker list", {}],
   ["topic list", {
@@ -27,15 +36,15 @@ export const ALLOWED_CALLS: ReadonlyMap<string, Allowed> = new Map([
   ["topic describe", {}],
   ["topic create", {
     values: ["partitions", "replication-factor", "config"],
-    changesTopic: true,
+    changes: ["TOPIC"],
   }],
   ["topic alter", {
     values: ["partitions", "config", "delete-config"],
-    changesTopic: true,
+    changes: ["TOPIC"],
   }],
-  ["topic delete", { switches: ["yes"], changesTopic: true }],
-  ["topic undelete", { values: ["id", "as"], changesTopic: true }],
-  ["produce", { values: ["input", "encode"], changesTopic: true }],
+  ["topic delete", { switches: ["yes"], changes: ["TOPIC"] }],
+  ["topic undelete", { values: ["id", "as"], changes: ["TOPIC"] }],
+  ["produce", { values: ["input", "encode"], changes: ["TOPIC"] }],
   ["config get", { switches: ["all"] }],
   ["consume", {
     switches: ["until-end"],
@@ -56,9 +65,16 @@ export const ALLOWED_CALLS: ReadonlyMap<string, Allowed> = new Map([
     values: ["group"],
     readsBy: "dry-run",
   }],
+  ["group delete", { switches: ["yes"], changes: ["GROUP"] }],
   ["schema list", {}],
+  ["schema register", { values: ["type"], changes: ["SUBJECT", "-"] }],
   ["user list", {}],
+  ["user create", { changes: ["USER"] }],
+  ["user rotate", { changes: ["USER"] }],
+  ["user delete", { switches: ["yes"], changes: ["USER"] }],
   ["acl list", {}],
+  ["acl add", ACL_CHANGE],
+  ["acl remove", { ...ACL_CHANGE, switches: [...ACL_CHANGE.switches, "yes"] }],
   ["acl check", {
     switches: ["cluster"],
     values: ["topic", "group", "transactional-id", "host"],
@@ -76,17 +92,15 @@ export function callOf(body: Uint8Array): Call & { readonly writes: boolean } {
       `Only these commands run here: ${[...ALLOWED_CALLS.keys()].join(", ")}.`,
     );
   }
-  const {
-    switches = [],
-    values = [],
-    writesBy,
-    readsBy,
-    changesTopic = false,
-  } = allowed;
-  if (changesTopic && args.length !== 1) {
+  const { switches = [], values = [], writesBy, readsBy, changes } = allowed;
+  if (
+    changes &&
+    (args.length !== changes.length ||
+      changes.some((name, index) => name === "-" && args[index] !== name))
+  ) {
     throw new HttpStatusError(
       403,
-      `Here kq ${command} takes exactly one topic.`,
+      `Here kq ${command} takes exactly ${changes.join(" ")}.`,
     );
   }
   for (const [name, value] of Object.entries(flags)) {
@@ -108,7 +122,7 @@ export function callOf(body: Uint8Array): Call & { readonly writes: boolean } {
     args,
     flags,
     ...input !== "" && { input },
-    writes: changesTopic ||
+    writes: changes !== undefined ||
       (readsBy !== undefined && flags[readsBy] !== true) ||
       (writesBy !== undefined && flags[writesBy] === true),
   };

@@ -11,7 +11,7 @@ export interface Call {
   readonly command: string;
   readonly args?: readonly string[];
   readonly flags?: CallFlags;
-  /** One line of standard input. */
+  /** Standard input; a line break is added. */
   readonly input?: string;
 }
 
@@ -47,7 +47,7 @@ export function wordsOf({ args = [], flags = {} }: Call): string[] {
     if (value === true) return [flag];
     return value.startsWith("-") ? [`${flag}=${value}`] : [flag, value];
   });
-  return args.some((arg) => arg.startsWith("-"))
+  return args.some((arg) => arg.startsWith("-") && arg !== "-")
     ? [...named, "--", ...args]
     : [...args, ...named];
 }
