@@ -90,6 +90,7 @@ function offlineKinds(directory: string): { readonly [column: string]: Kind } {
     interrupted: new AbortController().signal,
     note: () => {},
     fail: () => {},
+    incomplete: () => {},
     confirm: () => Promise.resolve(false),
   };
   const fileAt = (path: string) => ({

@@ -3,6 +3,7 @@
 import { command } from "../../core/tools/cli/command.ts";
 import {
   connectionFlags,
+  dryRunFlags,
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
@@ -28,6 +29,9 @@ import {
   reportItems,
   withAdmin,
 } from "../../core/tools/admin/connect.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
+import { aclMistake } from "../../core/tools/admin/acls.ts";
+import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 
 export default command({
   details: "Adds ACLs that allow an operation, or deny it with --deny: one " +
@@ -51,6 +55,7 @@ export default command({
       default: "*",
       doc: "Apply only to clients from this address or CIDR range",
     },
+    ...dryRunFlags,
     ...outputFlags,
     ...connectionFlags,
   },
@@ -74,8 +79,17 @@ export default command({
         permissionType: permissions[flags.deny ? "Deny" : "Allow"],
       }));
     });
+    for (const entry of entries) {
+      const mistake = aclMistake(entry);
+      if (mistake !== null) {
+        throw new UsageError(`this ACL can never match: ${mistake}`);
+      }
+    }
     return withAdmin(context, flags, async (admin) => {
-      const errors = await admin.createAcls(entries);
+      const errors = flags["dry-run"]
+        ? entries.map(() => null)
+        : await admin.createAcls(entries);
+      if (flags["dry-run"]) noteDryRun(context, "add these ACLs");
       await printRows(context.out, flags.output, {
         ...RULE_SHAPE,
         rows: entries.map((entry, index) => ({

@@ -1,15 +1,13 @@
 // kq acl check
 
-import { command, type CommandContext } from "../../core/tools/cli/command.ts";
+import { command } from "../../core/tools/cli/command.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import {
   connectionFlags,
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { printRows, type Row } from "../../core/tools/cli/formats/rows.ts";
-import { type Admin, ConfigResourceType } from "../../core/client/admin.ts";
 import type { AclEntry } from "../../core/client/admin/acls_and_quotas.ts";
-import { superUsersOf } from "../../core/platform/config/broker/broker_checks.ts";
 import {
   FIRST_LEVEL_WITH,
   METADATA_VERSION,
@@ -19,7 +17,6 @@ import {
   rangeField,
 } from "../../core/platform/security/acl/address.ts";
 import {
-  type AccessSettings,
   decide,
   type Verdict,
 } from "../../core/platform/security/acl/decide.ts";
@@ -42,6 +39,9 @@ import {
   principalOf,
   resourceFlags,
   ruleText,
+  settingsOf,
+  SUPER_USERS,
+  WHERE_NO_RULE,
   WHO_ARGUMENT,
 } from "./_acl.ts";
 import {
@@ -49,9 +49,6 @@ import {
   featureLevel,
 } from "../../core/client/admin/features.ts";
 import { withAdmin } from "../../core/tools/admin/connect.ts";
-
-const SUPER_USERS = "super.users";
-const WHERE_NO_RULE = "allow.everyone.if.no.acl.found";
 
 export default command({
   details: "Checks whether a user is authorized for an operation, and shows " +
@@ -146,30 +143,6 @@ function byPattern(
       ...hasRanges && rangeField(host),
     })),
   }));
-}
-
-/** What the broker's configuration adds to the rules. */
-async function settingsOf(
-  context: CommandContext,
-  admin: Admin,
-): Promise<AccessSettings> {
-  const { nodes: [{ id }] } = await admin.describeCluster();
-  const [{ error, entries }] = await admin.describeConfigs([{
-    type: ConfigResourceType.broker,
-    name: String(id),
-  }], { keys: [SUPER_USERS, WHERE_NO_RULE] });
-  const value = (key: string) =>
-    entries.find(({ name }) => name === key)?.value ?? null;
-  if (error !== null || value(SUPER_USERS) === null) {
-    context.note(
-      `Broker ${id} does not report ${SUPER_USERS} and ${WHERE_NO_RULE}: the ` +
-        "result is based on ACLs only",
-    );
-  }
-  return {
-    superUsers: superUsersOf(value(SUPER_USERS) ?? ""),
-    allowsWhereNoRule: value(WHERE_NO_RULE) === "true",
-  };
 }
 
 function reasonOf(verdict: Verdict): string {

@@ -8,6 +8,7 @@ import {
 import { printRows, type Row } from "../../core/tools/cli/formats/rows.ts";
 import {
   filterOf,
+  MATCH,
   principalOf,
   resourceFlags,
   resourcesOf,
@@ -44,6 +45,3 @@ export default command({
       await printRows(context.out, flags.output, { ...RULE_SHAPE, rows });
     }),
 });
-
-/** Finds all that hold for a name. */
-const MATCH = 2;

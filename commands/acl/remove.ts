@@ -1,13 +1,15 @@
 // kq acl remove
 
-import { command } from "../../core/tools/cli/command.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import {
   connectionFlags,
+  dryRunFlags,
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import {
   filterOf,
+  MATCH,
   neededResources,
   operationOf,
   PREFIX_FLAG,
@@ -16,6 +18,8 @@ import {
   RULE_SHAPE,
   ruleRow,
   ruleText,
+  settingsOf,
+  WHERE_NO_RULE,
   WHO_ARGUMENT,
 } from "./_acl.ts";
 import {
@@ -24,12 +28,18 @@ import {
   requireConfirmation,
   withAdmin,
 } from "../../core/tools/admin/connect.ts";
+import type { AclEntry } from "../../core/client/admin/acls_and_quotas.ts";
+import { Admin } from "../../core/client/admin.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { ExitError } from "../../core/tools/cli/usage_error.ts";
+import { aclName } from "../../core/tools/admin/acls.ts";
+import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 
 export default command({
-  details: "Removes a user's ACLs on a resource, for the given operations or " +
-    "for all. Other\n" +
-    "users' ACLs are kept. Asks for confirmation on a terminal; otherwise " +
-    "needs --yes.",
+  details:
+    "Removes a user's allow ACLs on a resource, for the given operations or for all;\n" +
+    "with --deny, the deny ACLs instead. Exits with 4 if none matches. Asks for\n" +
+    "confirmation on a terminal; otherwise needs --yes.",
   args: [WHO_ARGUMENT, {
     name: "OPERATION",
     flag: "operation",
@@ -41,6 +51,14 @@ export default command({
     ...resourceFlags,
     prefix: PREFIX_FLAG,
     yes: { kind: "switch", short: "y", doc: "Do not ask for confirmation" },
+    deny: { kind: "switch", doc: "Remove deny ACLs instead of allow ACLs" },
+    "if-exists": { kind: "switch", doc: "Do not fail if no ACL matches" },
+    force: {
+      kind: "switch",
+      doc:
+        "Remove the last ACL of a resource even if that opens it to everyone",
+    },
+    ...dryRunFlags,
     ...outputFlags,
     ...connectionFlags,
   },
@@ -60,24 +78,41 @@ export default command({
           operation,
           isPrefix: flags.prefix,
           principal: principalOf(who),
+          permission: flags.deny ? "Deny" : "Allow",
         })
       )
     );
     return withAdmin(context, flags, async (admin) => {
-      const found = [];
+      const found: AclEntry[] = [];
       for (const filter of filters) {
-        found.push(...await admin.describeAcls(filter));
+        const entries = await admin.describeAcls(filter);
+        if (entries.length === 0 && !flags["if-exists"]) {
+          throw new ExitError(
+            ExitCode.NOT_FOUND,
+            `no ${flags.deny ? "deny" : "allow"} ACL of ${
+              principalOf(who)
+            } matches ${JSON.stringify(filter.resourceNameFilter)}` +
+              `${
+                names.length > 1 ? " for one of the operations" : ""
+              }, so nothing was removed (kq acl list shows all that apply)`,
+          );
+        }
+        found.push(...entries);
       }
       if (found.length === 0) context.note("No matching ACL");
-      else {
+      else if (!flags.force) await checkStaysClosed(context, admin, found);
+      const removed: { entry: AclEntry; error: Error | null }[] = [];
+      if (flags["dry-run"]) {
+        removed.push(...found.map((entry) => ({ entry, error: null })));
+        noteDryRun(context, "remove these ACLs");
+      } else if (found.length > 0) {
         const question = found.length === 1
           ? `Remove the ACL "${ruleText(found[0])}"?`
           : `Remove ${found.length} ACLs?`;
         await requireConfirmation(context, flags.yes, question);
-      }
-      const removed = [];
-      for (const filter of found.length === 0 ? [] : filters) {
-        removed.push(...await admin.deleteAcls(filter));
+        for (const filter of filters) {
+          removed.push(...await admin.deleteAcls(filter));
+        }
       }
       await printRows(context.out, flags.output, {
         ...RULE_SHAPE,
@@ -93,3 +128,28 @@ export default command({
     });
   },
 });
+
+/** @throws {ExitError} If a resource would lose its last ACL, and the brokers then allow everything. */
+async function checkStaysClosed(
+  context: CommandContext,
+  admin: Admin,
+  removed: readonly AclEntry[],
+): Promise<void> {
+  const names = new Set(removed.map(aclName));
+  for (const { resourceType, resourceName } of removed) {
+    const applying = await admin.describeAcls({
+      ...filterOf({}),
+      resourceTypeFilter: resourceType,
+      resourceNameFilter: resourceName,
+      patternTypeFilter: MATCH,
+    });
+    if (applying.some((entry) => !names.has(aclName(entry)))) continue;
+    if (!(await settingsOf(context, admin)).allowsWhereNoRule) return;
+    throw new ExitError(
+      ExitCode.REFUSED,
+      `${
+        JSON.stringify(resourceName)
+      } would have no ACL left, and ${WHERE_NO_RULE}=true then opens it to all users: add another ACL first, or use --force`,
+    );
+  }
+}

@@ -16,6 +16,7 @@ import { moveFlags } from "../../core/tools/reassignment/execute.ts";
 import { openBrokers } from "../../core/tools/reassignment/cordoned_brokers.ts";
 import { withPlanErrors } from "../../core/tools/reassignment/plan_errors.ts";
 import { readPlacement } from "../../core/tools/reassignment/placement.ts";
+import { warnIfHidden } from "../../core/tools/admin/visibility.ts";
 
 export default command({
   details: "Reassigns replicas from the most loaded brokers to a new broker " +
@@ -40,6 +41,7 @@ export default command({
     const ids = parseBrokerIds("ID", text);
     const rate = parseThrottle(flags.throttle);
     return await withAdmin(context, flags, async (admin) => {
+      await warnIfHidden(context, admin, "topics");
       const { brokers, partitions, moving } = await readPlacement(admin);
       const known = brokers.map(({ id }) => id);
       const unknown = ids.find((id) => !known.includes(id));

@@ -125,7 +125,7 @@ Deno.test("the console of a broker with TLS, logins and rights", async ({ step }
     for (const alice of [ALICE, { Authorization: `Bearer ${token}` }]) {
       match(
         await printed(alice, { command: "topic list", flags: { usage: true } }),
-        /^\{"name":"orders".*"sizeBytes":null.*\n0$/,
+        /^warning: .*describe all topics.*\n\{"name":"orders".*"sizeBytes":null.*\n0$/,
       );
       match(await printed(alice, reading("orders")), /"an order".*\n0$/);
       match(

@@ -29,6 +29,7 @@ import {
   type Placement,
   readPlacement,
 } from "../../core/tools/reassignment/placement.ts";
+import { requireVisible } from "../../core/tools/admin/visibility.ts";
 
 /** Topics may be made on it meanwhile where the cluster cannot be told to leave it out. */
 const ROUNDS_MAX = 5;
@@ -60,6 +61,7 @@ export default command({
     const ids = parseBrokerIds("ID", text);
     const rate = parseThrottle(flags.throttle);
     return await withAdmin(context, flags, async (admin) => {
+      await requireVisible(admin, "topics");
       let placement = await readPlacement(admin);
       checkKnown(placement, ids);
       let plan = planDrain(placement, ids);

@@ -15,6 +15,7 @@ import {
   brokerState,
   STATE_MBEANS,
 } from "../../core/tools/admin/broker_state.ts";
+import { warnIfHidden } from "../../core/tools/admin/visibility.ts";
 
 export default command({
   details: "Includes offline brokers that have replicas. Only kq brokers " +
@@ -28,7 +29,10 @@ export default command({
     const rows = await withAdmin(
       context,
       flags,
-      (admin) => brokerRows(admin, nowMs),
+      async (admin) => {
+        await warnIfHidden(context, admin, "topics");
+        return await brokerRows(admin, nowMs);
+      },
     );
     await printRows(context.out, flags.output, {
       columns: [

@@ -7,6 +7,7 @@
 import { command } from "../../core/tools/cli/command.ts";
 import {
   connectionFlags,
+  dryRunFlags,
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
@@ -40,7 +41,7 @@ export default command({
     many: true,
     optional: true,
   }],
-  flags: { ...outputFlags, ...connectionFlags },
+  flags: { ...dryRunFlags, ...outputFlags, ...connectionFlags },
   examples: [
     "kq broker reload --command-config admin.properties",
     "kq broker reload 2",
@@ -52,7 +53,7 @@ export default command({
       const results = await Promise.all((named ?? running).map(async (id) => ({
         id,
         name: `broker ${id}`,
-        ...running.includes(id) ? await reload(admin, id) : {
+        ...running.includes(id) ? await reload(admin, id, flags["dry-run"]) : {
           files: [],
           error: new KafkaError(
             "BROKER_NOT_AVAILABLE",
@@ -67,7 +68,7 @@ export default command({
         nameField: "broker",
         rows: results.map(({ id, files, error }) => ({
           broker: id,
-          reloaded: error === null && files.length > 0,
+          reloaded: error === null && files.length > 0 && !flags["dry-run"],
           files,
           ...errorField(error),
         })),
@@ -77,7 +78,7 @@ export default command({
   },
 });
 
-async function reload(admin: Admin, id: number) {
+async function reload(admin: Admin, id: number, isDryRun: boolean) {
   const resource = configEntity("broker", String(id));
   const [described] = await admin.describeConfigs([resource]);
   if (described.error !== null) return { files: [], error: described.error };
@@ -86,7 +87,7 @@ async function reload(admin: Admin, id: number) {
     operation: ConfigChange["operation"],
     some: typeof stores,
   ) => {
-    if (some.length === 0) return null;
+    if (some.length === 0 || isDryRun) return null;
     const changes = some.map(({ name, value }) => ({ name, value, operation }));
     return (await admin.incrementalAlterConfigs([{ resource, changes }]))[0]
       .error;

@@ -4,7 +4,7 @@
 import { encodeHex, encodeUtf8 } from "../../core/platform/base/bytes.ts";
 import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
-import { outputFlags } from "../../core/tools/cli/args/flags.ts";
+import { dryRunFlags, outputFlags } from "../../core/tools/cli/args/flags.ts";
 import { printDocument } from "../../core/tools/cli/formats/rows.ts";
 import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import { type Disk, HostError } from "../../core/platform/host/host.ts";
@@ -19,6 +19,7 @@ import {
   FIRST_USERS,
   serverLines,
 } from "./_tls_lines.ts";
+import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 
 const DAY_MS = 86_400_000;
 /** Clocks are not all right. */
@@ -66,6 +67,7 @@ export default command({
       value: "N",
       doc: "Validity of the certificates; the CA is valid for ten years",
     },
+    ...dryRunFlags,
     ...outputFlags,
   },
   examples: [
@@ -96,6 +98,14 @@ export default command({
       : [];
     for (const each of hosts) checkHost(each);
     for (const each of clients) checkClient(each);
+    if (flags["dry-run"]) {
+      return noteDryRun(
+        context,
+        `write ${isNew ? "a CA, and " : ""}certificates for ${
+          [...hosts, ...clients].join(", ")
+        } to ${directory}`,
+      );
+    }
     const validFromMs = host.clock.wallMs() - EARLIER_MS;
     const until = (days: number) => host.clock.wallMs() + days * DAY_MS;
 

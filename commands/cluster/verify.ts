@@ -17,6 +17,7 @@ import {
 import { partitionsOf } from "../../core/tools/admin/topic_partitions.ts";
 import { verifyReplicas } from "../../core/tools/admin/verify_replicas.ts";
 import { parseThrottle } from "../../core/tools/reassignment/throttle.ts";
+import { incompleteIfHidden } from "../../core/tools/admin/visibility.ts";
 
 export default command({
   details:
@@ -50,6 +51,7 @@ export default command({
       repairs: flags.repair,
     };
     return withAdmin(context, flags, async (admin) => {
+      if (args.length === 0) await incompleteIfHidden(context, admin, "topics");
       const specs = args.length > 0
         ? args.map((text) => parseTopicSpec(text))
         : (await admin.listTopics({ includeInternal: true })).map((

@@ -7,7 +7,10 @@ import type { CommandContext } from "../../core/tools/cli/command.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import { createConsumer } from "../../core/client/consumer.ts";
 import type { IsolationLevel } from "../../core/client/list_offsets.ts";
-import type { TopicPartition } from "../../core/client/metadata.ts";
+import {
+  partitionKey,
+  type TopicPartition,
+} from "../../core/client/metadata.ts";
 import { resolveOffsets } from "../../core/tools/admin/offsets.ts";
 import type { WaitLimits } from "../../core/tools/admin/wait_reporter.ts";
 import { RangeReader } from "../../core/client/range_reader.ts";
@@ -70,7 +73,7 @@ export async function startsOfLast(
     for (;;) {
       const open = new Map(
         searches.filter(({ start }) => start === null)
-          .map((search) => [keyOf(search.extent), search]),
+          .map((search) => [partitionKey(search.extent), search]),
       );
       if (open.size === 0 || interrupted.aborted) break;
       const ranges = [...open.values()].map(({ extent, from, to }) => ({
@@ -80,7 +83,7 @@ export async function startsOfLast(
       }));
       const reader = new RangeReader(consumer, ranges, options);
       for await (const chunk of reader) {
-        take(open.get(keyOf(chunk))!, chunk.records);
+        take(open.get(partitionKey(chunk))!, chunk.records);
       }
       if (interrupted.aborted) break;
       // Records that retention deletes meanwhile are no longer among the last ones.
@@ -137,8 +140,4 @@ function goOn(search: Search): void {
     extent.earliest,
     from - Math.max(search.needed, 2 * (to - from)),
   );
-}
-
-function keyOf({ topic, partition }: TopicPartition): string {
-  return `${topic}:${partition}`;
 }

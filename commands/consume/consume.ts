@@ -1,11 +1,11 @@
 // kq consume
 
-import { command } from "../../core/tools/cli/command.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import { clientConfig } from "../../core/tools/cli/connection.ts";
-import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { registryFlags } from "../../core/tools/cli/args/registry_flags.ts";
 import {
   connectionFlags,
+  type FlagValues,
   OUTPUT_FORMATS,
 } from "../../core/tools/cli/args/flags.ts";
 import { parseOffset } from "../../core/tools/cli/expressions/offset_expression.ts";
@@ -15,13 +15,14 @@ import { Admin } from "../../core/client/admin.ts";
 import { createConsumer } from "../../core/client/consumer.ts";
 import type { IsolationLevel } from "../../core/client/list_offsets.ts";
 import type { TopicPartition } from "../../core/client/metadata.ts";
-import { chosenTopics, topicPattern } from "../../core/tools/admin/connect.ts";
+import { topicNames, topicPattern } from "../../core/tools/admin/connect.ts";
 import { withBackupSource } from "../shared/backup_source.ts";
 import { startsOfLast } from "./_last_records.ts";
 import { LOOK_INTERVAL_MS } from "./_new_partitions.ts";
 import {
   noteEarlyEnds,
   noteHeldBack,
+  noteStartsOutside,
   planReading,
   uncommittedEnds,
 } from "../../core/tools/admin/read_plan.ts";
@@ -35,6 +36,8 @@ import { recordPrinter } from "./_record_printer.ts";
 import type { SearchFlags } from "./_record_search.ts";
 import { partitionsOf } from "../../core/tools/admin/topic_partitions.ts";
 import { lookingUp, waitLimits } from "../../core/tools/admin/wait_reporter.ts";
+import { chosenTopics } from "../../core/tools/admin/name_patterns.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 
 const FLAGS = {
   "from-offset": {
@@ -273,7 +276,7 @@ export default withBackupSource(command({
         isByHand,
         allowsPartial: flags["allow-partial"],
         pattern: flags.regex ? anyOf(args) : null,
-        choose: (admin) => chosen(admin, args, flags),
+        choose: (admin) => chosen(context, admin, args, flags),
       }).finally(() => decoder?.noteSkipped());
     }
     const consumer = createConsumer(context.host, config);
@@ -281,7 +284,7 @@ export default withBackupSource(command({
       lookingUp(context, consumer.cluster, use);
     try {
       const admin = new Admin(consumer.cluster);
-      const all = await saying(() => chosen(admin, args, flags));
+      const all = await saying(() => chosen(context, admin, args, flags));
       const partitions = isByHand
         ? all
         : await onlinePartitions(context, admin, all);
@@ -313,6 +316,7 @@ export default withBackupSource(command({
         })
       );
       if (ends !== null) noteHeldBack(context, readings, ends);
+      noteStartsOutside(context, readings);
       noteEarlyEnds(
         context,
         expressions.to,
@@ -384,7 +388,12 @@ async function partitionsNow(
   args: readonly string[],
   isRegex: boolean,
 ): Promise<TopicPartition[]> {
-  const topics = await chosenTopics(admin, args, isRegex);
+  const pattern = isRegex ? topicPattern(anyOf(args).source) : null;
+  const topics = pattern === null
+    ? topicNames(args)
+    : (await admin.listTopics({ includeInternal: true })).map(({ name }) =>
+      name
+    ).filter((name) => pattern.test(name));
   const described = topics.length === 0
     ? []
     : await admin.describeTopics(topics);
@@ -394,17 +403,25 @@ async function partitionsNow(
 }
 
 async function chosen(
+  context: CommandContext,
   admin: Admin,
   args: readonly string[],
-  flags: { readonly regex: boolean; readonly partition: readonly number[] },
+  flags: FlagValues<typeof FLAGS>,
 ) {
+  // A read without an end takes in topics that are created later.
+  const unmatched = flags["until-end"] || flags["to-offset"] !== undefined
+    ? "error"
+    : "warning";
   const specs = flags.regex
-    ? (await chosenTopics(admin, args, true)).map((topic) => ({
+    ? (await chosenTopics(context, admin, args, flags, unmatched)).map((
+      topic,
+    ) => ({
       topic,
       partitions: null,
     }))
     : args.map((text) => parseTopicSpec(text));
-  if (flags.regex && specs.length === 0) {
+
+  if (specs.length === 0) {
     throw new ExitError(ExitCode.NOT_FOUND, "no topic matches");
   }
   if (flags.partition.length === 0) return await partitionsOf(admin, specs);

@@ -3,7 +3,11 @@
 
 import type { CommandContext } from "../../core/tools/cli/command.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
-import { type FlagRows, outputFlags } from "../../core/tools/cli/args/flags.ts";
+import {
+  dryRunFlags,
+  type FlagRows,
+  outputFlags,
+} from "../../core/tools/cli/args/flags.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import { serverText } from "../../core/client/zookeeper/connect_string.ts";
@@ -29,6 +33,7 @@ import { withZooKeeper } from "../shared/zk.ts";
 
 /** The flags of the commands that change who is in an ensemble. */
 export const changeFlags = {
+  ...dryRunFlags,
   static: {
     kind: "switch",
     doc: "Plan without reconfigEnabled, using new files and restarts",

@@ -47,7 +47,7 @@ export default command({
     }
     const status = await ensembleOf(context, args[0], flags);
     const plan = planned(() => planGrowth(status, joining, flags.static));
-    if (!flags.execute) {
+    if (!flags.execute || flags["dry-run"]) {
       return await printSteps(context, flags.output, plan.steps);
     }
     if (flags.static) {

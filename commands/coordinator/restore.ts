@@ -3,9 +3,14 @@
 import { command } from "../../core/tools/cli/command.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { ExitError } from "../../core/tools/cli/usage_error.ts";
-import { restore } from "../../core/ensemble/storage/backup_files.ts";
+import {
+  readBackup,
+  restore,
+} from "../../core/ensemble/storage/backup_files.ts";
 import { noteMyid } from "../../core/ensemble/membership.ts";
 import { HostError } from "../../core/platform/host/host.ts";
+import { dryRunFlags } from "../../core/tools/cli/args/flags.ts";
+import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 
 export default command({
   details: "Restores a backup into the data directory of a stopped server. " +
@@ -34,6 +39,7 @@ export default command({
       kind: "switch",
       doc: "Move existing data in DIR aside instead of failing",
     },
+    ...dryRunFlags,
   },
   examples: [
     "kq coordinator restore /backup/zk-monday /var/lib/zookeeper --id 1",
@@ -43,6 +49,13 @@ export default command({
     const { disk, clock } = host;
     const aside = `version-2.before-${clock.wallMs()}`;
     try {
+      if (flags["dry-run"]) {
+        const { zxid, znodes } = readBackup(disk, backup);
+        return noteDryRun(
+          { note },
+          `restore ${directory} to zxid ${zxid}, ${znodes} znodes`,
+        );
+      }
       const facts = await restore(disk, backup, {
         directory,
         logDirectory: flags.logs,

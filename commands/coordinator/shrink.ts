@@ -42,7 +42,7 @@ export default command({
     const plan = planned(() =>
       planShrinking(status, flags.remove, flags.static)
     );
-    if (!flags.execute) {
+    if (!flags.execute || flags["dry-run"]) {
       return await printSteps(context, flags.output, plan.steps);
     }
     if (flags.static) {

@@ -22,6 +22,7 @@ import {
   bestLog,
   describeLoss,
 } from "../../core/replication/metadata/replica_logs.ts";
+import { incompleteIfHidden } from "../../core/tools/admin/visibility.ts";
 
 export default command({
   details: "Elects an out-of-sync replica as leader if no in-sync replica is " +
@@ -44,6 +45,7 @@ export default command({
   run: (context, { flags, args }) =>
     withAdmin(context, flags, async (admin) => {
       const chosen = await chosenPartitions(context, admin, args, flags);
+      if (chosen === null) await incompleteIfHidden(context, admin, "topics");
       const wanted = chosen === null ? null : new Set(chosen.map(partitionKey));
       const names = chosen === null
         ? (await admin.listTopics({ includeInternal: true }))

@@ -3,6 +3,7 @@
 import { withAdmin } from "../../core/tools/admin/connect.ts";
 import {
   connectionFlags,
+  dryRunFlags,
   type OutputFormat,
 } from "../../core/tools/cli/args/flags.ts";
 import {
@@ -24,6 +25,7 @@ import {
   FAULT_CLIENT_ID,
 } from "../../core/broker/features/faults/types.ts";
 import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
+import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 
 /** Runs `use` with a client that no fault rule affects. */
 export function withFaultAdmin<T>(
@@ -64,6 +66,7 @@ export function brokerCommand(action: BrokerAction): AnyCommand {
     args: [{ name: "ID", doc: "A broker id" }],
     flags: {
       ...(isTimed ? duration : {}) as typeof duration,
+      ...dryRunFlags,
       ...connectionFlags,
     },
     examples: [`kq fault ${action} 1${isTimed ? " --for 5s" : ""}`],
@@ -72,6 +75,9 @@ export function brokerCommand(action: BrokerAction): AnyCommand {
         throw new UsageError(`expected a broker id, got "${id}"`);
       }
       const brokerId = Number(id);
+      if (flags["dry-run"]) {
+        return noteDryRun(context, `${action} broker ${brokerId}`);
+      }
       const config = await clientConfig(context, flags);
       const admins = config.get("bootstrap.servers")!.split(",").map((server) =>
         createAdmin(context.host, {

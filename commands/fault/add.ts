@@ -3,12 +3,14 @@
 import { encodeHex } from "../../core/platform/base/bytes.ts";
 import {
   connectionFlags,
+  dryRunFlags,
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { command } from "../../core/tools/cli/command.ts";
 import { broadcastFault } from "../../core/broker/features/faults/client.ts";
 import type { FaultRule } from "../../core/broker/features/faults/types.ts";
 import { printFaults, withFaultAdmin } from "./_faults.ts";
+import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 
 export default command({
   details:
@@ -53,6 +55,7 @@ export default command({
       value: "N",
       doc: "Seed for --probability (default 0)",
     },
+    ...dryRunFlags,
     ...outputFlags,
     ...connectionFlags,
   },
@@ -68,6 +71,9 @@ export default command({
       ...{ error, drop, when, api, topic, broker, skip, count, probability },
       ...{ seed, delayMs: flags.delay, clientId: flags["client-id"] },
     };
+    if (flags["dry-run"]) {
+      return noteDryRun(context, `add the rule ${JSON.stringify(rule)}`);
+    }
     const id = encodeHex(context.host.randomBytes(4));
     const faults = await withFaultAdmin(
       context,

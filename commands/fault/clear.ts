@@ -1,11 +1,15 @@
 // kq fault clear
 
-import { connectionFlags } from "../../core/tools/cli/args/flags.ts";
+import {
+  connectionFlags,
+  dryRunFlags,
+} from "../../core/tools/cli/args/flags.ts";
 import { command } from "../../core/tools/cli/command.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import { broadcastFault } from "../../core/broker/features/faults/client.ts";
 import { withFaultAdmin } from "./_faults.ts";
+import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 
 export default command({
   args: [{
@@ -13,13 +17,16 @@ export default command({
     doc: "The rule to remove (default: all)",
     optional: true,
   }],
-  flags: connectionFlags,
+  flags: { ...dryRunFlags, ...connectionFlags },
   examples: ["kq fault clear"],
   run: (context, { flags, args: [id] }) =>
     withFaultAdmin(context, flags, async (admin) => {
       const faults = await broadcastFault(admin, { kind: "list" });
       if (id !== undefined && !faults.some((fault) => fault.id === id)) {
         throw new ExitError(ExitCode.NOT_FOUND, `no fault rule "${id}"`);
+      }
+      if (flags["dry-run"]) {
+        return noteDryRun(context, `remove ${id ?? `${faults.length} rules`}`);
       }
       await broadcastFault(admin, { kind: "clear", id });
     }),

@@ -1,11 +1,15 @@
 // kq fault move-leader
 
-import { connectionFlags } from "../../core/tools/cli/args/flags.ts";
+import {
+  connectionFlags,
+  dryRunFlags,
+} from "../../core/tools/cli/args/flags.ts";
 import { command } from "../../core/tools/cli/command.ts";
 import { parseTopicSpec } from "../../core/tools/cli/expressions/topic_spec.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import { moveLeader } from "../../core/broker/features/faults/client.ts";
 import { withFaultAdmin } from "./_faults.ts";
+import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 
 export default command({
   details: "The new leader also becomes the preferred replica.",
@@ -17,6 +21,7 @@ export default command({
       value: "ID",
       doc: "The new leader (default: another in-sync replica)",
     },
+    ...dryRunFlags,
     ...connectionFlags,
   },
   examples: ["kq fault move-leader orders:0 --to 2"],
@@ -26,6 +31,9 @@ export default command({
       throw new UsageError(`expected a partition, as in ${topic}:0`);
     }
     return withFaultAdmin(context, flags, async (admin) => {
+      if (flags["dry-run"]) {
+        return noteDryRun(context, `move the leadership of ${spec}`);
+      }
       for (const partition of partitions) {
         const id = await moveLeader(admin, { topic, partition, to: flags.to });
         await context.out.line(`broker ${id} leads ${topic}:${partition}`);

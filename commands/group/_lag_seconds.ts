@@ -65,6 +65,11 @@ export async function unreadAges(
         ages.set(key, Math.max(host.clock.wallMs() - timestampMs, 0));
       }
     }
+    // A range that was read to its end without a record has only transaction markers.
+    const missing = new Set(reader.missing.map(partitionKey));
+    for (const key of ranges.map(partitionKey)) {
+      if (!seen.has(key) && !missing.has(key)) ages.set(key, 0);
+    }
   } catch (error) {
     // Who may only describe a topic still gets the lag in records.
     const isRejected = error instanceof KafkaError &&

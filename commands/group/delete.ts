@@ -46,7 +46,7 @@ export default command({
   ],
   run: (context, { flags, args }) =>
     withAdmin(context, flags, async (admin) => {
-      const names = await chosenGroups(admin, args, flags);
+      const names = await chosenGroups(context, admin, args, flags);
       const described = names.length === 0
         ? []
         : await admin.describeGroups(names);

@@ -6,20 +6,27 @@ import {
   connectionFlags,
   outputFlags,
   type OutputFormat,
+  partialFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { printRows, type Row } from "../../core/tools/cli/formats/rows.ts";
 import { createAdmin } from "../../core/client/admin.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
-import { errorText, reportItems } from "../../core/tools/admin/connect.ts";
+import {
+  errorField,
+  errorText,
+  reportItems,
+} from "../../core/tools/admin/connect.ts";
 import {
   chosenGroups,
+  deletedUnread,
   type FailedGroup,
   groupFlags,
   type GroupLag,
   groupLags,
   isActive,
   memberLabel,
-  sumOf,
+  totalLag,
+  unknownLag,
 } from "../../core/tools/admin/groups.ts";
 import { type GroupRate, groupRates, unreadAges } from "./_lag_seconds.ts";
 import {
@@ -27,6 +34,7 @@ import {
   shareCountsOf,
 } from "../../core/tools/admin/share_counts.ts";
 import { sayingWaits } from "../../core/tools/admin/wait_reporter.ts";
+import { warnIfHidden } from "../../core/tools/admin/visibility.ts";
 
 /** How long the rates are measured, where there is something to measure. */
 const SAMPLE_MS = 1000;
@@ -56,6 +64,7 @@ export default command({
       kind: "duration",
       doc: "How long to sample rates for the time to drain; 0s disables it",
     },
+    ...partialFlags,
     ...outputFlags,
     ...connectionFlags,
   },
@@ -69,13 +78,14 @@ export default command({
     const admin = createAdmin(context.host, config);
     try {
       return await sayingWaits(context, admin.cluster, async () => {
-        const names = await chosenGroups(admin, args, flags);
+        const names = await chosenGroups(context, admin, args, flags);
         const lags = await groupLags(admin, names, "skip");
         const found = lags.filter((lag) => lag.error === null);
         const sampleMs = flags.sample ?? SAMPLE_MS;
         const moving = found.filter(({ group, partitions }) =>
-          flags.sample !== undefined || (isActive(group) &&
-            (sumOf(partitions.map(({ lag }) => lag)) ?? 0) > 0)
+          unknownLag(partitions) === null &&
+          (flags.sample !== undefined ||
+            (isActive(group) && (totalLag(partitions) ?? 0) > 0))
         );
         const [ages, rates] = await Promise.all([
           Promise.all(
@@ -92,6 +102,17 @@ export default command({
         );
         const failed = lags.filter((lag) => lag.error !== null);
         await print(context, flags, { groups, failed });
+        await warnIfHidden(context, admin, "topics");
+        for (const { group: { group }, partitions } of found) {
+          const unknown = unknownLag(partitions);
+          if (unknown !== null) context.incomplete(`${group}: ${unknown}`);
+          const count = deletedUnread(partitions);
+          if (count > 0) {
+            context.note(
+              `warning: ${count} offsets were deleted before group ${group} read them`,
+            );
+          }
+        }
         return reportItems(context, [
           ...found.map(({ group }) => ({ name: group.group, error: null })),
           ...failed,
@@ -120,6 +141,7 @@ function documentOf(
       : place.lag === null
       ? null
       : rounded((ages.get(partitionKey(place)) ?? NaN) / 1000);
+  const isComplete = unknownLag(partitions) === null;
   const seconds = partitions.map(ageOf).filter((age) => age !== null);
   return {
     group: group.group,
@@ -130,8 +152,13 @@ function documentOf(
     epoch: group.epoch,
     coordinator: group.coordinator,
     memberCount: group.members.length,
-    lag: sumOf(partitions.map(({ lag }) => lag)),
-    lagSeconds: seconds.length === 0 ? null : Math.max(...seconds),
+    lag: totalLag(partitions),
+    isComplete,
+    deletedUnreadCount: deletedUnread(partitions),
+    lagSeconds: seconds.length === 0 || !isComplete ||
+        partitions.some((each) => each.lag && ageOf(each) === null)
+      ? null
+      : Math.max(...seconds),
     consumedPerSecond: rounded(rate?.consumedPerSecond),
     producedPerSecond: rounded(rate?.producedPerSecond),
     drainSeconds: rounded(rate?.drainSeconds),
@@ -158,6 +185,7 @@ function documentOf(
       lagSeconds: ageOf(row),
       ...shareCountsOf([row]),
       metadata: row.metadata,
+      ...errorField(row.error ?? null),
       memberId: row.member?.memberId ?? null,
       member: row.member === null ? null : memberLabel(row.member),
     })),

@@ -5,6 +5,7 @@ import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import {
   connectionFlags,
   outputFlags,
+  partialFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { printRows, type Row } from "../../core/tools/cli/formats/rows.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
@@ -12,10 +13,32 @@ import type { Admin } from "../../core/client/admin.ts";
 import {
   errorField,
   errorText,
-  topicPattern,
   withAdmin,
 } from "../../core/tools/admin/connect.ts";
-import { groupLags, sumOf } from "../../core/tools/admin/groups.ts";
+import {
+  groupLags,
+  totalLag,
+  unknownLag,
+} from "../../core/tools/admin/groups.ts";
+import {
+  checkListing,
+  warnIfHidden,
+} from "../../core/tools/admin/visibility.ts";
+import { didYouMean } from "../../core/platform/config/did_you_mean.ts";
+import { selectNames } from "../../core/tools/admin/name_patterns.ts";
+
+const STATES = [
+  "empty",
+  "stable",
+  "dead",
+  "unknown",
+  "preparingrebalance",
+  "completingrebalance",
+  "awaitingsync",
+  "assigning",
+  "reconciling",
+  "notready",
+];
 
 export default command({
   args: [{
@@ -48,6 +71,7 @@ export default command({
       kind: "text",
       doc: "Only groups that read this topic, with their lag in it",
     },
+    ...partialFlags,
     ...outputFlags,
     ...connectionFlags,
   },
@@ -57,24 +81,31 @@ export default command({
     "kq group list --state Empty -o name",
   ],
   run: async (context, { flags, args }) => {
-    if (flags.regex && args.length === 0) {
-      throw new UsageError("--regex needs a pattern");
-    }
-    const patterns = args.map((text) =>
-      topicPattern(
-        flags.regex ? text : text.replaceAll(/[.*+?^${}()|[\]\\]/g, "\\$&"),
-      )
-    );
     const states = flags.state.flatMap((text) => text.split(","));
+    for (const state of states) {
+      if (STATES.includes(state.trim().toLowerCase())) continue;
+      throw new UsageError(
+        `--state: no group can be in the state ${JSON.stringify(state)}${
+          didYouMean(state, STATES)
+        }`,
+      );
+    }
     const hasLag = flags.lag || flags.topic !== undefined;
     const rows = await withAdmin(context, flags, async (admin) => {
       const all = await admin.listGroups({
         states: states.map((state) => state.trim()),
         types: flags.type,
       });
-      const groups = all.filter(({ group }) =>
-        patterns.length === 0 || patterns.some((pattern) => pattern.test(group))
-      ).map((listing) => ({ ...listing }));
+      await checkListing(context, admin, "groups");
+      const names = selectNames(context, all.map(({ group }) => group), {
+        args,
+        isRegex: flags.regex,
+        noun: "group",
+        unmatched: "warning",
+      });
+      const groups = all.filter(({ group }) => names.has(group)).map((
+        listing,
+      ) => ({ ...listing }));
       return hasLag
         ? await withLags(context, admin, groups, flags.topic)
         : groups;
@@ -104,6 +135,7 @@ async function withLags(
   groups: readonly (Row & { readonly group: string })[],
   topic: string | undefined,
 ): Promise<Row[]> {
+  await warnIfHidden(context, admin, "topics");
   const lags = await groupLags(admin, groups.map(({ group }) => group), "skip");
   return lags.flatMap((found, index): Row[] => {
     if (found.error !== null) {
@@ -120,10 +152,15 @@ async function withLags(
       topic === undefined || each.topic === topic
     );
     if (topic !== undefined && read.length === 0) return [];
+    const unknown = unknownLag(read);
+    if (unknown !== null) {
+      context.incomplete(`${groups[index].group}: ${unknown}`);
+    }
     return [{
       ...groups[index],
       memberCount: found.group.members.length,
-      lag: sumOf(read.map(({ lag }) => lag)),
+      lag: totalLag(read),
+      isComplete: unknown === null,
       topics: [...new Set(found.partitions.map((each) => each.topic))],
     }];
   });

@@ -8,6 +8,7 @@ import type { TopicPartition } from "../../core/client/metadata.ts";
 import {
   callKq,
   exceptionText,
+  exitCodeOfPrinted,
   on,
   passOn,
   type serverFlags,
@@ -15,6 +16,7 @@ import {
   text,
   texts,
 } from "./_script.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 
 type GroupKind = "consumer" | "share";
 
@@ -61,19 +63,21 @@ export async function coordinatorText(
 }
 
 export async function deleteGroups(
-  { out }: CommandContext,
+  context: CommandContext,
   admin: Admin,
   kind: GroupKind,
   names: string[],
-): Promise<void> {
+): Promise<number> {
+  const { out } = context;
   const results = await admin.deleteGroups(names);
   const deleted = names.filter((_, index) => results[index].error === null).map(
     (name) => `'${name}'`,
   ).join(", ");
   if (results.every(({ error }) => error === null)) {
-    return await out.line(
+    await out.line(
       `Deletion of requested ${kind} groups (${deleted}) was successful.`,
     );
+    return ExitCode.DONE;
   }
   await out.line(`\nError: Deletion of some ${kind} groups failed:`);
   for (const [index, { error }] of results.entries()) {
@@ -90,6 +94,7 @@ export async function deleteGroups(
       `\nThese ${kind} groups were deleted successfully: ${deleted}`,
     );
   }
+  return exitCodeOfPrinted(context, results);
 }
 
 export async function resetOffsets(

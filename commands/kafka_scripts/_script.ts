@@ -11,6 +11,7 @@ import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import { isClientKey } from "../../core/platform/config/client/client_keys.ts";
 import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 
 /** Kafka's tools wait this long for a broker, and start-up scripts rely on it. */
 const TIMEOUT_MS = 60_000;
@@ -171,4 +172,21 @@ export function expectAll(
 ): void {
   const failed = results.find(({ error }) => error !== null);
   if (failed !== undefined) throw failed.error;
+}
+
+/**
+ * The exit code for errors that Kafka's tool only prints. A group that does not exist keeps
+ * Kafka's 0, because clean-up scripts rely on it.
+ */
+export function exitCodeOfPrinted(
+  context: CommandContext,
+  results: readonly { readonly error?: Error | null }[],
+): number {
+  const failed = results.find(({ error }) =>
+    error &&
+    !(error instanceof KafkaError && error.errorName === "GROUP_ID_NOT_FOUND")
+  );
+  if (failed === undefined) return ExitCode.DONE;
+  context.fail(exceptionText(failed.error!));
+  return ExitCode.FAILED;
 }

@@ -25,6 +25,7 @@ import {
   texts,
   whole,
 } from "./_script.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 
 const POLL_MS = 500;
 
@@ -110,6 +111,11 @@ export default command({
       await loop.commit().finally(() => consumer.close());
       context.note(`Processed a total of ${loop.count} messages`);
     }
+    if (context.interrupted.aborted) {
+      return context.interrupted.reason === "SIGINT"
+        ? ExitCode.INTERRUPTED
+        : 143;
+    }
   },
 });
 
@@ -187,6 +193,12 @@ class PrintLoop {
     while (this.count < countMax && !interrupted.aborted) {
       const waitMs = deadlineMs - clock.monotonicMs();
       if (waitMs <= 0) {
+        const blocked = this.#consumer.obstacles().find(({ kind }) =>
+          kind === "cluster"
+        );
+        if (blocked !== undefined) {
+          this.#context.incomplete(blocked.reason.message);
+        }
         return fail(
           `org.apache.kafka.common.errors.TimeoutException: no record for ${idleMs} ms`,
         );

@@ -18,12 +18,17 @@ import {
   actionOf,
   connected,
   exceptionText,
+  exitCodeOfPrinted,
   expectAll,
   on,
   serverFlags,
   table,
   whole,
 } from "./_script.ts";
+import {
+  checkListing,
+  warnIfHidden,
+} from "../../core/tools/admin/visibility.ts";
 
 const FLAGS = {
   "list": on("List consumer groups"),
@@ -76,6 +81,9 @@ export default command({
       return resetOffsets(context, "consumer", flags);
     }
     return connected(context, flags, async (admin) => {
+      if (action === "list" || flags["all-groups"]) {
+        await checkListing(context, admin, "groups");
+      }
       if (action === "list") return await list(context, admin, flags, args);
       const names = flags["all-groups"]
         ? (await consumerGroups(admin)).map(({ group }) => group)
@@ -89,7 +97,10 @@ export default command({
         );
       }
       const act = action === "describe" ? describe : deleteOffsets;
-      await act(context, admin, flags, [...names].sort());
+      return exitCodeOfPrinted(
+        context,
+        await act(context, admin, flags, [...names].sort()),
+      );
     });
   },
 });
@@ -134,14 +145,19 @@ async function list(
   ]));
 }
 
-/** Like Kafka's tool, prints the errors of groups on standard output and exits with 0. */
+type Results = readonly { readonly error?: Error | null }[];
+
+/** Like Kafka's tool, prints the errors of groups on standard output. */
 async function describe(
-  { out, note }: CommandContext,
+  context: CommandContext,
   admin: Admin,
   flags: Flags,
   names: string[],
-): Promise<void> {
-  for (const result of await groupLags(admin, names, "skip")) {
+): Promise<Results> {
+  const { out, note } = context;
+  const results = await groupLags(admin, names, "skip");
+  await warnIfHidden(context, admin, "topics");
+  for (const result of results) {
     if (result.error !== null) {
       const reason = exceptionText(result.error).replace(
         / does not exist$/,
@@ -181,6 +197,10 @@ async function describe(
       }`);
     } else await out.text(offsetsTable(result));
   }
+  const showsLag = !flags.members && !flags.state;
+  return results.flatMap((each): Results =>
+    each.error === null && showsLag ? each.partitions : [each]
+  );
 }
 
 function offsetsTable(
@@ -257,7 +277,7 @@ async function deleteOffsets(
   admin: Admin,
   flags: Flags,
   [group]: string[],
-): Promise<void> {
+): Promise<Results> {
   if (flags.topic.length === 0 || flags.group.length !== 1) {
     throw new UsageError("--delete-offsets needs one --group, and --topic");
   }
@@ -287,4 +307,5 @@ async function deleteOffsets(
       ]),
     ])
   }`);
+  return results;
 }

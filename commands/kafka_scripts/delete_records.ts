@@ -11,6 +11,7 @@ import { partitionKey } from "../../core/client/metadata.ts";
 import {
   connected,
   exceptionText,
+  exitCodeOfPrinted,
   required,
   serverFlags,
   text,
@@ -62,5 +63,6 @@ export default command({
         : `error: ${exceptionText(each.error)}`;
       await context.out.line(`partition: ${partitionKey(each)}\t${outcome}`);
     }
+    return exitCodeOfPrinted(context, results);
   },
 });

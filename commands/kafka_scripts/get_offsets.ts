@@ -7,6 +7,7 @@ import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { TopicPartition } from "../../core/client/metadata.ts";
 import { inOrder } from "../../core/client/group/consumer_protocol.ts";
 import { connected, exceptionText, on, serverFlags, text } from "./_script.ts";
+import { warnIfHidden } from "../../core/tools/admin/visibility.ts";
 
 /** The special timestamps of ListOffsets: -1, -2 and so on. */
 const TIMES = [
@@ -53,6 +54,7 @@ export default command({
       const topics = await admin.listTopics({
         includeInternal: !flags["exclude-internal-topics"],
       });
+      await warnIfHidden(context, admin, "topics");
       const queries = inOrder(
         topics.flatMap(({ name, partitionCount }) =>
           Array.from(

@@ -17,12 +17,14 @@ import {
   actionOf,
   connected,
   exceptionText,
+  exitCodeOfPrinted,
   expectAll,
   on,
   serverFlags,
   table,
   whole,
 } from "./_script.ts";
+import { checkListing } from "../../core/tools/admin/visibility.ts";
 
 const FLAGS = {
   "list": on("List share groups"),
@@ -75,6 +77,9 @@ export default command({
       if (action === "delete-offsets") {
         return await deleteOffsets(context, admin, flags);
       }
+      if (action === "list" || flags["all-groups"]) {
+        await checkListing(context, admin, "groups");
+      }
       const groups = (await admin.listGroups()).filter(({ type }) =>
         type === SHARE
       );
@@ -102,7 +107,7 @@ export default command({
       if (other !== undefined) {
         throw new UsageError(`Group '${other}' is not a share group.`);
       }
-      await deleteGroups(context, admin, "share", names);
+      return await deleteGroups(context, admin, "share", names);
     });
   },
 });
@@ -236,10 +241,11 @@ function membersTable(
 }
 
 async function deleteOffsets(
-  { out }: CommandContext,
+  context: CommandContext,
   admin: Admin,
   { group, topic }: Flags,
-): Promise<void> {
+): Promise<number> {
+  const { out } = context;
   if (topic.length === 0 || group.length !== 1) {
     throw new UsageError("--delete-offsets needs one --group, and --topic");
   }
@@ -258,4 +264,5 @@ async function deleteOffsets(
       ]),
     ])
   }`);
+  return exitCodeOfPrinted(context, results);
 }

@@ -27,6 +27,7 @@ import {
   whole,
 } from "./_script.ts";
 import { connectedByEither, serverOrZookeeperFlags } from "./_zookeeper.ts";
+import { warnIfHidden } from "../../core/tools/admin/visibility.ts";
 
 const FLAGS = {
   "list": on("List topics"),
@@ -129,6 +130,9 @@ export default command({
     ];
     return connectedByEither(context, flags, async (admin) => {
       try {
+        if (!flags.create) {
+          await warnIfHidden(context, admin, "topics");
+        }
         return await action(context, admin, flags);
       } catch (error) {
         if (error instanceof UsageError) throw error;

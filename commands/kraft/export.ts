@@ -28,6 +28,8 @@ import {
 } from "../../core/log/metadata_log/feature_levels.ts";
 import { MetadataLogError } from "../../core/log/metadata_log/read_log.ts";
 import { parseSnapshotName } from "../../core/log/metadata_log/snapshot_file.ts";
+import { dryRunFlags } from "../../core/tools/cli/args/flags.ts";
+import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 
 const TIMEOUT_MS = 120_000;
 const HINT_MS = 10_000;
@@ -41,6 +43,7 @@ export default command({
   args: [{ name: "FILE", doc: "The node's server.properties", optional: true }],
   flags: {
     ...brokerConfigFlags,
+    ...dryRunFlags,
     "release-version": {
       kind: "choice",
       of: KAFKA_RELEASES,
@@ -70,6 +73,14 @@ export default command({
     if (node === null) {
       throw new UsageError(
         "expected the configuration of a KRaft node, with process.roles, node.id, a controller listener and the quorum, and without zookeeper.connect",
+      );
+    }
+    if (flags["dry-run"]) {
+      return noteDryRun(
+        context,
+        `export node ${node.settings.nodeId}, with its data in ${
+          node.directories.join(", ")
+        }`,
       );
     }
     const timeoutMs = flags.timeout ?? TIMEOUT_MS;

@@ -4,6 +4,7 @@ import { command } from "../../core/tools/cli/command.ts";
 import {
   connectionFlags,
   outputFlags,
+  partialFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { printRows, type Row } from "../../core/tools/cli/formats/rows.ts";
 import { parseTopicSpec } from "../../core/tools/cli/expressions/topic_spec.ts";
@@ -14,6 +15,7 @@ import {
   withAdmin,
 } from "../../core/tools/admin/connect.ts";
 import { parseBrokerIds } from "../../core/tools/admin/broker_ids.ts";
+import { partitionsOf } from "../../core/tools/admin/topic_partitions.ts";
 
 export default command({
   args: [{
@@ -29,6 +31,7 @@ export default command({
       value: "ID,…",
       doc: "Only these brokers",
     },
+    ...partialFlags,
     ...outputFlags,
     ...connectionFlags,
   },
@@ -36,16 +39,28 @@ export default command({
   run: async (context, { flags, args }) => {
     const specs = args.map((text) => parseTopicSpec(text));
     const list = flags["broker-list"];
-    const brokers = await withAdmin(
-      context,
-      flags,
-      (admin) =>
-        admin.describeLogDirs({
-          brokers: list === undefined
-            ? undefined
-            : parseBrokerIds("--broker-list", list),
-        }),
-    );
+    const brokers = await withAdmin(context, flags, async (admin) => {
+      await partitionsOf(admin, specs);
+      if (list !== undefined) {
+        return await admin.describeLogDirs({
+          brokers: parseBrokerIds("--broker-list", list),
+        });
+      }
+      const found = await admin.describeLogDirs();
+      const names = specs.length > 0
+        ? specs.map(({ topic }) => topic)
+        : (await admin.listTopics({ includeInternal: true })).map(({ name }) =>
+          name
+        );
+      const offline = new Set(
+        (await admin.describeTopics(names)).flatMap(({ partitions }) =>
+          partitions
+        ).flatMap(({ replicas }) => replicas)
+          .filter((id) => !found.some(({ brokerId }) => brokerId === id)),
+      );
+      for (const id of offline) context.incomplete(`broker ${id} is offline`);
+      return found;
+    });
     const isShown = (topic: string, partition: number) =>
       specs.length === 0 ||
       specs.some((spec) =>

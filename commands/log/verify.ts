@@ -2,7 +2,7 @@
 
 import { command } from "../../core/tools/cli/command.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
-import { outputFlags } from "../../core/tools/cli/args/flags.ts";
+import { dryRunFlags, outputFlags } from "../../core/tools/cli/args/flags.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import {
@@ -57,6 +57,7 @@ export default command({
       kind: "switch",
       doc: "Rebuild the files that can be derived from the log",
     },
+    ...dryRunFlags,
     "truncate-tail": {
       kind: "switch",
       doc: "With --repair: truncate torn tails, as crash recovery would",
@@ -78,7 +79,7 @@ export default command({
     const found: VerifiedDirectory[] = [];
     for (const place of placesOf(host.disk, args)) {
       const withRecords = !flags.quick;
-      if (!flags.repair) {
+      if (!flags.repair || flags["dry-run"]) {
         const verified = verifyDirectory(host.disk, place.directory, {
           withRecords,
           names: place.names,

@@ -15,6 +15,8 @@ import {
   type GroupPosition,
   groupPositions,
 } from "../../core/tools/admin/group_positions.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
+import { warnIfHidden } from "../../core/tools/admin/visibility.ts";
 
 type GroupCommitted =
   & Omit<GroupPosition, "offset" | "wideOffset">
@@ -25,13 +27,17 @@ type GroupCommitted =
  * an error of its item.
  */
 export async function committedOf(
+  context: CommandContext,
   admin: Admin,
   groups: readonly string[],
+  topics: readonly string[],
 ): Promise<{
   readonly offsets: GroupCommitted[];
+  /** The `topics` in which no group has an offset. */
+  readonly unmatched: readonly string[];
   readonly items: readonly { readonly name: string; error: Error | null }[];
 }> {
-  if (groups.length === 0) return { offsets: [], items: [] };
+  if (groups.length === 0) return { offsets: [], unmatched: [], items: [] };
   const found = await groupPositions(admin, groups);
   const empty = found.filter(({ value }) => value?.length === 0);
   const reasons = new Map<string, KafkaError>();
@@ -45,11 +51,16 @@ export async function committedOf(
       if (isMissing) reasons.set(group, missingGroup());
     }
   }
+  const offsets = found.flatMap(({ group, value }) =>
+    inOrder(value ?? []).filter(({ offset }) => offset >= 0)
+      .map((found) => ({ ...found, offset: exactOffset(found), group }))
+  );
+  if (topics.length === 0) await warnIfHidden(context, admin, "topics");
   return {
-    offsets: found.flatMap(({ group, value }) =>
-      inOrder(value ?? []).filter(({ offset }) => offset >= 0)
-        .map((found) => ({ ...found, offset: exactOffset(found), group }))
-    ),
+    offsets,
+    unmatched: found.some(({ error }) => error !== null) || reasons.size > 0
+      ? []
+      : topics.filter((text) => !offsets.some(topicFilter([text]))),
     items: found.map(({ group, error }) => ({
       name: group,
       error: error ?? reasons.get(group) ?? null,
@@ -90,5 +101,16 @@ export function failedRows(
   return items.filter(({ error }) => error !== null).map(({ name, error }) => ({
     group: name,
     ...errorField(error),
+  }));
+}
+
+/** The `unmatched` of `committedOf` as failed items. */
+export function unmatchedItems(unmatched: readonly string[]) {
+  return unmatched.map((name) => ({
+    name,
+    error: new KafkaError(
+      "RESOURCE_NOT_FOUND",
+      "no offset is committed, or the topic is hidden from this user",
+    ),
   }));
 }

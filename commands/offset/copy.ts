@@ -6,8 +6,8 @@ import {
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
-import { withAdmin } from "../../core/tools/admin/connect.ts";
-import { committedOf, topicFilter } from "./_committed.ts";
+import { reportItems, withAdmin } from "../../core/tools/admin/connect.ts";
+import { committedOf, topicFilter, unmatchedItems } from "./_committed.ts";
 import { changeFlags, changeOffsets } from "../shared/offset_changes.ts";
 import { planGiven } from "../shared/offset_file.ts";
 
@@ -36,8 +36,16 @@ export default command({
     }
     const isAsked = topicFilter(flags.topic);
     return await withAdmin(context, flags, async (admin) => {
-      const { offsets, items: [{ error }] } = await committedOf(admin, [from]);
+      const { offsets, unmatched, items: [{ error }] } = await committedOf(
+        context,
+        admin,
+        [from],
+        flags.topic,
+      );
       if (error !== null) throw error;
+      if (unmatched.length > 0) {
+        return reportItems(context, unmatchedItems(unmatched));
+      }
       const wanted = offsets.filter(isAsked).map((offset) => ({
         ...offset,
         group: to,

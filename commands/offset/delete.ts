@@ -6,7 +6,6 @@ import {
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
-import { parseTopicSpec } from "../../core/tools/cli/expressions/topic_spec.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
@@ -17,7 +16,12 @@ import {
   requireConfirmation,
   withAdmin,
 } from "../../core/tools/admin/connect.ts";
-import { committedOf, failedRows, topicFilter } from "./_committed.ts";
+import {
+  committedOf,
+  failedRows,
+  topicFilter,
+  unmatchedItems,
+} from "./_committed.ts";
 import { chosenGroups, groupFlags } from "../../core/tools/admin/groups.ts";
 import type { GroupOffset } from "../shared/offset_csv.ts";
 
@@ -63,10 +67,23 @@ export default command({
     }
     const isAsked = topicFilter(flags.topic);
     return withAdmin(context, flags, async (admin) => {
-      const names = await chosenGroups(admin, args, flags, "committing");
-      const { offsets, items } = await committedOf(admin, names);
+      const names = await chosenGroups(
+        context,
+        admin,
+        args,
+        flags,
+        "committing",
+      );
+      const { offsets, items, unmatched } = await committedOf(
+        context,
+        admin,
+        names,
+        flags.topic,
+      );
       const chosen = offsets.filter(isAsked);
-      const missing = missingTopics(flags.topic, chosen);
+      if (unmatched.length > 0) {
+        return reportItems(context, unmatchedItems(unmatched));
+      }
       const partial = offsets.find((offset) =>
         "lag" in offset && !isAsked(offset) &&
         chosen.some(({ group, topic }) =>
@@ -111,7 +128,7 @@ export default command({
       });
       return reportItems(context, [
         ...items.filter(({ error }) => error !== null),
-        ...(items.every(({ error }) => error === null) ? missing : []),
+
         ...results.map(({ group, topic, partition, error }) => ({
           name: `${group} ${topic}:${partition}`,
           error: readable(error),
@@ -120,25 +137,6 @@ export default command({
     });
   },
 });
-
-/** What was asked for by name, and no group has an offset of. */
-function missingTopics(
-  texts: readonly string[],
-  chosen: readonly GroupOffset[],
-) {
-  return texts
-    .filter((text) => {
-      const { topic, partitions } = parseTopicSpec(text);
-      return !chosen.some((offset) =>
-        offset.topic === topic &&
-        (partitions === null || partitions.includes(offset.partition))
-      );
-    })
-    .map((name) => ({
-      name,
-      error: new KafkaError("RESOURCE_NOT_FOUND", "no offset is committed"),
-    }));
-}
 
 async function deleteAll(
   admin: Admin,

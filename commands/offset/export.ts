@@ -3,7 +3,7 @@
 import { command } from "../../core/tools/cli/command.ts";
 import { connectionFlags } from "../../core/tools/cli/args/flags.ts";
 import { reportItems, withAdmin } from "../../core/tools/admin/connect.ts";
-import { committedOf, topicFilter } from "./_committed.ts";
+import { committedOf, topicFilter, unmatchedItems } from "./_committed.ts";
 import { chosenGroups, groupFlags } from "../../core/tools/admin/groups.ts";
 import { offsetCsv } from "../shared/offset_csv.ts";
 
@@ -37,12 +37,26 @@ export default command({
   run: (context, { flags, args }) =>
     withAdmin(context, flags, async (admin) => {
       const isAsked = topicFilter(flags.topic);
-      const names = await chosenGroups(admin, args, flags, "committing");
-      const { offsets, items } = await committedOf(admin, names);
+      const names = await chosenGroups(
+        context,
+        admin,
+        args,
+        flags,
+        "committing",
+      );
+      const { offsets, items, unmatched } = await committedOf(
+        context,
+        admin,
+        names,
+        flags.topic,
+      );
       await offsetCsv(context.out, offsets.filter(isAsked), {
         namesGroup: flags["with-group"] || names.length > 1 ||
           flags.regex || flags["all-groups"],
       });
-      return reportItems(context, items);
+      return reportItems(
+        context,
+        unmatched.length > 0 ? unmatchedItems(unmatched) : items,
+      );
     }),
 });

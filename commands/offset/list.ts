@@ -35,8 +35,13 @@ export default command({
   run: (context, { flags, args }) =>
     withAdmin(context, flags, async (admin) => {
       const isAsked = topicFilter(flags.topic);
-      const names = await chosenGroups(admin, args, flags);
-      const { offsets, items } = await committedOf(admin, names);
+      const names = await chosenGroups(context, admin, args, flags);
+      const { offsets, items, unmatched } = await committedOf(
+        context,
+        admin,
+        names,
+        flags.topic,
+      );
       await printRows(context.out, flags.output, {
         columns: [
           { field: "group" },
@@ -59,6 +64,9 @@ export default command({
           ...failedRows(items, flags.output),
         ],
       });
+      for (const text of unmatched) {
+        context.note(`warning: no committed offset matches ${text}`);
+      }
       return reportItems(context, items);
     }),
 });

@@ -24,6 +24,7 @@ import {
   targetOf,
 } from "../shared/offset_scenarios.ts";
 import { partitionsOf } from "../../core/tools/admin/topic_partitions.ts";
+import { warnIfHidden } from "../../core/tools/admin/visibility.ts";
 
 export default command({
   details: "Resets the offsets of groups that have no members. Shows the old " +
@@ -99,16 +100,18 @@ export default command({
     if (target.kind === "expression") noteMoment(context, target.expression);
     return await withAdmin(context, flags, async (admin) => {
       const names = await chosenGroups(
+        context,
         admin,
         args,
         flags,
         flags.share ? "share" : "committing",
       );
+      if (flags["all-topics"]) await warnIfHidden(context, admin, "topics");
       const scopes = await scopesOf(admin, names, flags.topic);
       const changes = scopes.length === 0
         ? []
         : await planOffsets(admin, scopes, target);
-      // A pattern may well match nothing; a name that does is misspelt.
+      // A group that a pattern found may have no offsets; a named one is probably misspelled.
       const isNamed = !flags.regex && !flags["all-groups"];
       const idle = names.filter((name) =>
         !changes.some(({ group }) => group === name)

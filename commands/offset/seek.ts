@@ -1,6 +1,6 @@
 // kq offset seek
 
-import { command } from "../../core/tools/cli/command.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import {
   connectionFlags,
   outputFlags,
@@ -14,7 +14,7 @@ import {
   changeOffsets,
   noteMoment,
 } from "../shared/offset_changes.ts";
-import { planOffsets } from "../shared/offset_plan.ts";
+import { type OffsetChange, planOffsets } from "../shared/offset_plan.ts";
 import { partitionsOf } from "../../core/tools/admin/topic_partitions.ts";
 
 export default command({
@@ -31,7 +31,7 @@ export default command({
     {
       name: "OFFSET",
       doc:
-        "The next offset to read: N, +N, earliest, latest, @TIME; -N after --",
+        "The next offset to read: N, +N (after the start), -N (before the end), earliest, latest, @TIME",
     },
   ],
   flags: { ...changeFlags, ...outputFlags, ...connectionFlags },
@@ -52,7 +52,34 @@ export default command({
         kind: "expression",
         expression,
       });
+      checkDirection(context, text, changes);
       return await changeOffsets(context, admin, changes, flags);
     });
   },
 });
+
+/** In kcl, `+N` and `-N` count from the committed offset. */
+function checkDirection(
+  context: CommandContext,
+  text: string,
+  changes: readonly OffsetChange[],
+): void {
+  const sign = /^[+-]/.exec(text)?.[0];
+  const opposite = changes.find(({ old, new: offset }) =>
+    old !== null && offset !== null &&
+    (sign === "+" ? offset < old : sign === "-" && offset > old)
+  );
+  if (opposite === undefined) return;
+  const { group, topic, partition, old } = opposite;
+  const meaning =
+    `${text} counts from the ${
+      sign === "+" ? "start" : "end"
+    } of ${topic}:${partition}, and moves ` +
+    `the group from ${old} to ${opposite.new}; to move by ${text}, use kq offset reset ${group} --shift-by ${
+      Number(text)
+    }`;
+  if (sign === "+") {
+    throw new UsageError(`${meaning}, and to rewind, --to-offset ${text}`);
+  }
+  context.note(`warning: ${meaning}`);
+}

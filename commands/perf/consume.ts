@@ -80,9 +80,12 @@ export default command({
       if (!isDetailed) await context.out.line(consumerTotalLine(start, end));
       if (context.interrupted.aborted) return ExitCode.INTERRUPTED;
       if (end.recordCount < flags.messages) {
+        const [obstacle] = consumer.obstacles();
         throw new ExitError(
           ExitCode.TIMED_OUT,
-          `received ${end.recordCount} of ${flags.messages} records`,
+          `received ${end.recordCount} of ${flags.messages} records${
+            obstacle ? `: ${obstacle.reason.message}` : ""
+          }`,
         );
       }
     } finally {

@@ -2,7 +2,10 @@
 
 import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
-import { connectionFlags } from "../../core/tools/cli/args/flags.ts";
+import {
+  connectionFlags,
+  dryRunFlags,
+} from "../../core/tools/cli/args/flags.ts";
 import { ProducerStats } from "../../core/tools/cli/perf_stats.ts";
 import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import { createProducer, type Producer } from "../../core/client/producer.ts";
@@ -12,6 +15,7 @@ import {
   lookingUp,
   sayingWaits,
 } from "../../core/tools/admin/wait_reporter.ts";
+import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 
 export default command({
   details: "Prints results in the format of kafka-producer-perf-test.",
@@ -50,6 +54,7 @@ export default command({
       value: "KEY=VALUE",
       doc: "Producer settings; same as -X",
     },
+    ...dryRunFlags,
     ...connectionFlags,
   },
   examples: [
@@ -61,6 +66,14 @@ export default command({
     const topic = perfTopic(args, flags.topic);
     const words = [...args, ...flags["producer-props"]];
     const config = await perfConfig(context, flags, words);
+    if (flags["dry-run"]) {
+      return noteDryRun(
+        context,
+        `send ${flags["num-records"]} records of ${
+          flags["record-size"]
+        } bytes to ${topic}`,
+      );
+    }
     const producer = createProducer(context.host, config);
     const { clock } = context.host;
     try {

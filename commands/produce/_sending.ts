@@ -15,10 +15,13 @@ import { errorText } from "../../core/tools/admin/connect.ts";
 import type { Committing } from "./_transactions.ts";
 import type { RecordSource } from "./_record_source.ts";
 import { SentRecords } from "./_sent_records.ts";
+import { partitionForKey } from "../../core/platform/base/murmur2.ts";
 
 interface SendingOptions {
   readonly topic: string;
   readonly partition: number | undefined;
+  /** If set, the partitions in the input are ignored. */
+  readonly partitioner: "key" | "round-robin" | undefined;
   readonly key: Uint8Array | undefined;
   readonly headers: readonly { key: string; value: Uint8Array }[];
   readonly emptyIsNull: boolean;
@@ -38,6 +41,9 @@ export class Sending {
   readonly #options: SendingOptions;
   /** What is acknowledged and, of transactions, committed. */
   readonly #sent = new SentRecords();
+  #partitionCount = 1;
+  #turn = 0;
+  #hasWarnedOfKey = false;
   #failedCount = 0;
   #firstError: Error | null = null;
 
@@ -55,7 +61,11 @@ export class Sending {
    * Reads and sends until the input ends, a record fails or the user interrupts; then
    * ends the transaction that is open.
    */
-  async sendAll(sources: AsyncIterable<RecordSource>): Promise<void> {
+  async sendAll(
+    sources: AsyncIterable<RecordSource>,
+    partitionCount: number,
+  ): Promise<void> {
+    this.#partitionCount = partitionCount;
     await this.#readAll(sources);
     if (this.#options.committing === null) return;
     const isWhole = this.#firstError === null &&
@@ -108,7 +118,7 @@ export class Sending {
       : record.value;
     return this.#producer.sendNoWait({
       topic,
-      partition: partition ?? record.partition,
+      partition: partition ?? this.#partitionOf(record, key ?? record.key),
       timestampMs: record.timestampMs,
       wideTimestampMs: record.wideTimestampMs,
       key: key ?? record.key,
@@ -122,6 +132,30 @@ export class Sending {
         this.#fail(file === null ? place : `${file}: ${place}`, error);
       } else sent.add(metadata!.partition, metadata!.offset);
     });
+  }
+
+  /** `undefined` leaves the choice to the producer. */
+  #partitionOf(
+    { partition, place }: InputRecord,
+    key: Uint8Array | null,
+  ): number | undefined {
+    const { partitioner, topic } = this.#options;
+    if (partitioner === "round-robin" && key === null) {
+      return this.#turn++ % this.#partitionCount;
+    }
+    if (partitioner !== undefined) return undefined;
+    if (partition === undefined || key === null || this.#hasWarnedOfKey) {
+      return partition;
+    }
+    const own = partitionForKey(key, this.#partitionCount);
+    if (own !== partition) {
+      this.#hasWarnedOfKey = true;
+      this.#context.note(
+        `warning: ${place} keeps partition ${partition}, but the default partitioner sends its key to ${topic}:${own}; ` +
+          "--partitioner key keeps each key in one partition",
+      );
+    }
+    return partition;
   }
 
   async #commit(): Promise<void> {
@@ -145,10 +179,21 @@ export class Sending {
       ? NAMED_FAILURES_MAX
       : 1;
     if (this.#failedCount > namedCount) return;
-    const text = errorText(error);
+    const text = errorText(error) + this.#offlineText();
     this.#context.fail(
       place === null || isOfServer ? text : `${place}: ${text}`,
     );
+  }
+
+  /** A record for an offline partition fails with a plain timeout. */
+  #offlineText(): string {
+    const { topic } = this.#options;
+    const partitions =
+      this.#producer.cluster.metadata.topics.get(topic)?.partitions ?? [];
+    const offline = partitions.filter(({ leader }) => leader < 0).map((
+      { partition },
+    ) => partition);
+    return offline.length === 0 ? "" : `; ${topic}:${offline} has no leader`;
   }
 
   /** Says how many records went where; @returns the exit code. */

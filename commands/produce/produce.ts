@@ -4,21 +4,27 @@ import { encodeUtf8 } from "../../core/platform/base/bytes.ts";
 import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import { clientConfig } from "../../core/tools/cli/connection.ts";
 import { registryFlags } from "../../core/tools/cli/args/registry_flags.ts";
-import { connectionFlags } from "../../core/tools/cli/args/flags.ts";
+import {
+  connectionFlags,
+  dryRunFlags,
+} from "../../core/tools/cli/args/flags.ts";
 import { checkTopicName } from "../../core/tools/cli/expressions/topic_spec.ts";
-import { UsageError } from "../../core/tools/cli/usage_error.ts";
+import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import { producerConfig } from "../../core/platform/config/client/client_config.ts";
 import { readConfig } from "../../core/platform/config/table.ts";
 import { createProducer, type Producer } from "../../core/client/producer.ts";
-import { parsePairs } from "../../core/tools/admin/connect.ts";
+import { parsePairs, withAdminOf } from "../../core/tools/admin/connect.ts";
 import { Committing } from "./_transactions.ts";
-import { recordSources } from "./_record_source.ts";
+import { type RecordSource, recordSources } from "./_record_source.ts";
 import { Sending } from "./_sending.ts";
 import {
   LAST_WAIT_MS,
   sayingWaits,
   untilInterrupted,
 } from "../../core/tools/admin/wait_reporter.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
+import { partitionsOf } from "../../core/tools/admin/topic_partitions.ts";
 
 const FLAGS = {
   key: {
@@ -50,7 +56,14 @@ const FLAGS = {
     kind: "whole",
     short: "p",
     min: 0,
-    doc: "Partition for all records (default: by key, or spread evenly)",
+    doc:
+      "Partition for all records (default: by key; without a key, one partition per batch)",
+  },
+  partitioner: {
+    kind: "choice",
+    of: ["key", "round-robin"],
+    doc:
+      "Ignore the input's partitions: choose by key, and with round-robin send records without a key to each partition in turn",
   },
   acks: {
     kind: "choice",
@@ -120,6 +133,7 @@ const FLAGS = {
     value: "NAME",
     doc: "The Protobuf message to encode values as (default: the first)",
   },
+  ...dryRunFlags,
   ...registryFlags,
   ...connectionFlags,
   timeout: {
@@ -148,12 +162,25 @@ export default command({
   examples: [
     "printf 'a\\nb\\n' | kq produce orders",
     "printf 'k1:v1\\n' | kq produce orders -k : -H source=shell -z zstd",
-    "kq consume a --until-end -o ndjson | kq produce b -i ndjson",
+    "kq consume a --until-end -o ndjson | kq produce b -i ndjson --partitioner key",
     "kq produce orders --transactional-id import --commit-every 1000 orders.txt",
   ],
   finishesItself: true,
   run: async (context, { flags, args: [topic, ...files] }) => {
     checkTopicName(topic);
+    if (flags.partitioner !== undefined && flags.partition !== undefined) {
+      throw new UsageError(
+        "--partitioner and --partition are mutually exclusive",
+      );
+    }
+    if (
+      flags["dry-run"] && flags.schema !== undefined &&
+      flags["schema-id"] === undefined
+    ) {
+      throw new UsageError(
+        "--schema registers the schema, so --dry-run needs --schema-id; kq schema check tests the file",
+      );
+    }
     const config = await clientConfig(context, flags);
     let sources = recordSources(context, files, {
       input: flags.input,
@@ -184,10 +211,12 @@ export default command({
     if (flags["commit-every"] !== undefined && !isTransactional) {
       throw new UsageError("--commit-every needs --transactional-id");
     }
+    if (flags["dry-run"]) return await preview(context, config, topic, sources);
     const producer = createProducer(context.host, config);
     const sending = new Sending(context, producer, {
       topic,
       partition: flags.partition,
+      partitioner: flags.partitioner,
       key: flags.key === undefined ? undefined : encodeUtf8(flags.key),
       headers,
       emptyIsNull: flags.tombstone,
@@ -198,11 +227,14 @@ export default command({
     });
     await sayingWaits(context, producer.cluster, async () => {
       try {
-        await untilInterrupted(context, producer.partitionsFor(topic));
+        const partitions = await untilInterrupted(
+          context,
+          producer.partitionsFor(topic),
+        );
         if (isTransactional) {
           await untilInterrupted(context, producer.initTransactions());
         }
-        await sending.sendAll(sources);
+        await sending.sendAll(sources, partitions.length);
       } finally {
         await finish(context, producer, isTransactional);
       }
@@ -210,6 +242,30 @@ export default command({
     return sending.report();
   },
 });
+
+/** Parses the input and looks the topic up, without creating it. */
+async function preview(
+  context: CommandContext,
+  config: Map<string, string>,
+  topic: string,
+  sources: AsyncIterable<RecordSource>,
+): Promise<void> {
+  await untilInterrupted(
+    context,
+    withAdminOf(
+      context,
+      config,
+      (admin) => partitionsOf(admin, [{ topic, partitions: null }]),
+    ),
+  );
+  let count = 0;
+  for await (const { next } of sources) while (await next() !== null) count++;
+  if (context.interrupted.aborted) throw new ExitError(ExitCode.INTERRUPTED);
+  noteDryRun(
+    context,
+    `send ${count} record${count === 1 ? "" : "s"} to ${topic}`,
+  );
+}
 
 /** Waits for records on their way; once somebody interrupts, not for long. */
 async function finish(

@@ -54,6 +54,13 @@ export function entityOf(
         `specify either one ${entityType} or the default, not both`,
       );
     }
+    if (name === "<default>") {
+      throw new UsageError(
+        `<default> would be a literal name: use --${
+          entityType.replace("-id", "")
+        }-defaults`,
+      );
+    }
     if (isDefault) return [{ entityType, entityName: null }];
     return name === undefined ? [] : [{ entityType, entityName: name }];
   };
@@ -125,7 +132,10 @@ export const QUOTA_SHAPE: RowShape = {
 export function quotaRows({ entity, values }: QuotaDescription): Row[] {
   const name = (type: string) => {
     const part = entity.find(({ entityType }) => entityType === type);
-    return part === undefined ? null : part.entityName ?? "<default>";
+    if (part === undefined) return null;
+    return part.entityName === "<default>"
+      ? '"<default>"'
+      : part.entityName ?? "<default>";
   };
   return Object.entries(values).map(([quota, value]) => ({
     user: name("user"),

@@ -3,6 +3,7 @@
 import { command } from "../../core/tools/cli/command.ts";
 import {
   connectionFlags,
+  dryRunFlags,
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
@@ -14,6 +15,7 @@ import {
   quotaChange,
   quotaRows,
 } from "./_quota.ts";
+import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 
 export default command({
   details: "Sets per-broker client quotas: produce and consume in bytes per " +
@@ -27,7 +29,7 @@ export default command({
     doc: "produce, consume, requests, mutations, connections",
     many: true,
   }],
-  flags: { ...entityFlags, ...outputFlags, ...connectionFlags },
+  flags: { ...entityFlags, ...dryRunFlags, ...outputFlags, ...connectionFlags },
   examples: [
     "kq quota set --user alice produce=10MB/s consume=20MB/s",
     "kq quota set --client-defaults requests=50",
@@ -37,7 +39,8 @@ export default command({
     const entity = neededEntity(flags);
     const changes = new Map(args.map(quotaChange));
     return withAdmin(context, flags, async (admin) => {
-      await admin.alterQuotas(entity, changes);
+      if (flags["dry-run"]) noteDryRun(context, "set these quotas");
+      else await admin.alterQuotas(entity, changes);
       const values = Object.fromEntries(changes);
       await printRows(context.out, flags.output, {
         ...QUOTA_SHAPE,

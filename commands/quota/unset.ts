@@ -1,9 +1,13 @@
 // kq quota unset
 
 import { command } from "../../core/tools/cli/command.ts";
-import { connectionFlags } from "../../core/tools/cli/args/flags.ts";
+import {
+  connectionFlags,
+  dryRunFlags,
+} from "../../core/tools/cli/args/flags.ts";
 import { withAdmin } from "../../core/tools/admin/connect.ts";
 import { entityFlags, isSameEntity, neededEntity, quotaKey } from "./_quota.ts";
+import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 
 export default command({
   details: "Removes the given quotas of an entity, or all of them.",
@@ -13,7 +17,7 @@ export default command({
     optional: true,
     many: true,
   }],
-  flags: { ...entityFlags, ...connectionFlags },
+  flags: { ...entityFlags, ...dryRunFlags, ...connectionFlags },
   examples: [
     "kq quota unset --user alice produce",
     "kq quota unset --client-defaults",
@@ -22,10 +26,17 @@ export default command({
     const entity = neededEntity(flags);
     const named = args.map(quotaKey);
     return withAdmin(context, flags, async (admin) => {
-      const keys = named.length > 0 ? named : (await admin.describeQuotas())
-        .filter((each) => isSameEntity(each.entity, entity))
-        .flatMap(({ values }) => Object.keys(values));
+      const existing = (await admin.describeQuotas()).filter((each) =>
+        isSameEntity(each.entity, entity)
+      ).flatMap(({ values }) => Object.keys(values));
+      for (const key of named.filter((key) => !existing.includes(key))) {
+        context.note(`warning: no matching quota ${key}`);
+      }
+      const keys = named.length > 0 ? named : existing;
       if (keys.length === 0) return context.note("No matching quota");
+      if (flags["dry-run"]) {
+        return noteDryRun(context, `remove ${keys.join(", ")}`);
+      }
       await admin.alterQuotas(entity, new Map(keys.map((key) => [key, null])));
     });
   },

@@ -3,6 +3,7 @@
 import { command } from "../../core/tools/cli/command.ts";
 import {
   connectionFlags,
+  dryRunFlags,
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { readText, sourceName } from "../../core/tools/cli/read_text.ts";
@@ -22,6 +23,7 @@ import {
   type Reassignment,
 } from "../../core/tools/reassignment/reassignment_file.ts";
 import { directoriesOf } from "../../core/tools/reassignment/replica_directories.ts";
+import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 
 export default command({
   details: "Cancels reassignments: partitions return to their original " +
@@ -40,6 +42,7 @@ export default command({
       kind: "switch",
       doc: "Keep the replication throttles",
     },
+    ...dryRunFlags,
     ...outputFlags,
     ...connectionFlags,
   },
@@ -57,6 +60,14 @@ export default command({
       const moves = (await admin.listPartitionReassignments()).filter((move) =>
         wanted === null || wanted.has(partitionKey(move))
       );
+      if (flags["dry-run"]) {
+        return noteDryRun(
+          context,
+          `cancel the reassignment of ${
+            moves.map(partitionKey).join(", ") || "no partition"
+          }`,
+        );
+      }
       const results = moves.length === 0
         ? []
         : await admin.alterPartitionReassignments(

@@ -3,6 +3,7 @@
 import { command } from "../../core/tools/cli/command.ts";
 import {
   connectionFlags,
+  dryRunFlags,
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { readText, sourceName } from "../../core/tools/cli/read_text.ts";
@@ -33,6 +34,7 @@ export default command({
       kind: "switch",
       doc: "Allow fewer replicas than min.insync.replicas",
     },
+    ...dryRunFlags,
     ...outputFlags,
     ...connectionFlags,
   },
@@ -55,6 +57,7 @@ export default command({
           bytesPerSecond,
           concurrency: flags.concurrency,
           isDetached: flags.detach,
+          isDryRun: flags["dry-run"],
           isAdditional: flags.additional,
           isForced: flags.force,
           output: flags.output,

@@ -31,6 +31,7 @@ import {
   readPlacement,
 } from "../../core/tools/reassignment/placement.ts";
 import { formatReassignments } from "../../core/tools/reassignment/reassignment_file.ts";
+import { warnIfHidden } from "../../core/tools/admin/visibility.ts";
 
 export default command({
   details: "Plans the fewest replica moves that balance replicas and " +
@@ -99,6 +100,7 @@ export default command({
       const holders = flags.brokers === undefined
         ? null
         : parseBrokerIds("--brokers", flags.brokers);
+      await warnIfHidden(context, admin, "topics");
       const placement = await readPlacement(admin);
       const chosen = placement.partitions.filter(({ topic }) =>
         isChosen(topic)

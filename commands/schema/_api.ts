@@ -3,6 +3,8 @@
 import {
   connectionFlags,
   type FlagValues,
+  outputFlags,
+  type OutputFormat,
 } from "../../core/tools/cli/args/flags.ts";
 import { registryFlags } from "../../core/tools/cli/args/registry_flags.ts";
 import type { CommandContext } from "../../core/tools/cli/command.ts";
@@ -13,10 +15,19 @@ import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { JsonMap } from "../../core/processing/schemas/exact_json.ts";
 import { findRoute } from "../../core/processing/schemas/registry/api_routes.ts";
 import type { LogRegistry } from "../../core/processing/schemas/registry/log_registry.ts";
-import type { Registry } from "../../core/processing/schemas/registry/registry.ts";
+import {
+  type Registry,
+  SCHEMAS_TOPIC,
+} from "../../core/processing/schemas/registry/registry.ts";
 import { RegistryError } from "../../core/processing/schemas/registry/registry_rules.ts";
 import { HttpRegistry } from "../../core/processing/schemas/registry/http_registry.ts";
 import { kindOfFile, withRegistry } from "../shared/registry_access.ts";
+import {
+  printable,
+  printDocument,
+  type Row,
+} from "../../core/tools/cli/formats/rows.ts";
+import { withAdminOf } from "../../core/tools/admin/connect.ts";
 
 export const apiFlags = { ...registryFlags, ...connectionFlags } as const;
 
@@ -26,7 +37,7 @@ export const SUBJECT = {
 };
 const SCHEMA_FILE = {
   name: "FILE",
-  doc: "An .avsc, .proto or .json (JSON Schema) file",
+  doc: "An .avsc, .proto or .json (JSON Schema) file; - is standard input",
 };
 
 const referenceFlags = {
@@ -41,7 +52,16 @@ const referenceFlags = {
 /** The arguments and flags of the commands that send a schema file. */
 export const schemaFileSyntax = {
   args: [SUBJECT, SCHEMA_FILE],
-  flags: { ...referenceFlags, ...apiFlags },
+  flags: {
+    type: {
+      kind: "choice",
+      of: ["AVRO", "PROTOBUF", "JSON"],
+      doc: "The schema's format (default: by the file name)",
+    },
+    ...referenceFlags,
+    ...outputFlags,
+    ...apiFlags,
+  },
 } as const;
 
 export function subjectPath(subject: string): string {
@@ -83,12 +103,19 @@ export async function withApi<T>(
   flags: FlagValues<typeof apiFlags>,
   use: (call: CallApi) => Promise<T>,
 ): Promise<T> {
-  return await withRegistry(
-    context,
-    await clientConfig(context, flags),
-    flags,
-    (registry) => use(apiOf(registry)),
-  ).catch((error) => {
+  const config = await clientConfig(context, flags);
+  return await withRegistry(context, config, flags, async (registry) => {
+    // A registry whose topic is hidden would look empty, and find every schema compatible.
+    if (!(registry instanceof HttpRegistry)) {
+      const [{ error }] = await withAdminOf(
+        context,
+        config,
+        (admin) => admin.describeTopics([SCHEMAS_TOPIC]),
+      );
+      if (error?.errorName === "TOPIC_AUTHORIZATION_FAILED") throw error;
+    }
+    return await use(apiOf(registry));
+  }).catch((error) => {
     if (!(error instanceof RegistryError)) throw error;
     throw new ExitError(
       String(error.code).startsWith("404")
@@ -106,17 +133,17 @@ export async function postSchemaFile<T>(
   target: string,
   file: string,
 ): Promise<T> {
-  const body = await schemaOfFile(context, file, flags.reference);
+  const body = await schemaOfFile(context, file, flags);
   return await callApi<T>(context, flags, `POST ${target}`, body);
 }
 
 async function schemaOfFile(
   context: CommandContext,
   path: string,
-  references: readonly string[],
+  { type, reference: references }: FlagValues<typeof schemaFileSyntax.flags>,
 ): Promise<JsonMap> {
   return {
-    schemaType: kindOfFile(path),
+    schemaType: type ?? kindOfFile(path),
     schema: await readText(context, path),
     references: references.map((text) => {
       const [, name, subject, version] = /^([^=]+)=(.+):(\d+)$/.exec(text) ??
@@ -129,4 +156,37 @@ async function schemaOfFile(
       );
     }),
   };
+}
+
+/** Prints plain lines, or with `-o` a document. */
+export async function printResult(
+  { out }: CommandContext,
+  format: OutputFormat,
+  lines: readonly string[],
+  document: Row,
+): Promise<void> {
+  if (format !== "table") return await printDocument(out, format, document);
+  for (const line of lines) await out.line(line);
+}
+
+/** Tests a schema file against a subject's versions. */
+export async function checkSchemaFile(
+  context: CommandContext,
+  flags: FlagValues<typeof schemaFileSyntax.flags>,
+  subject: string,
+  path: string,
+): Promise<number> {
+  const { is_compatible: isCompatible, messages = [] } = await postSchemaFile<
+    { is_compatible: boolean; messages?: string[] }
+  >(
+    context,
+    flags,
+    `compatibility/${subjectPath(subject)}/versions?verbose=true`,
+    path,
+  );
+  await printResult(context, flags.output, [
+    isCompatible ? "compatible" : "incompatible",
+    ...messages.map(printable),
+  ], { isCompatible, messages });
+  return isCompatible ? ExitCode.DONE : ExitCode.REFUSED;
 }

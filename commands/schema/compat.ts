@@ -1,7 +1,9 @@
 // kq schema compat
 
 import { command } from "../../core/tools/cli/command.ts";
-import { apiFlags, callApi, SUBJECT } from "./_api.ts";
+import { apiFlags, callApi, printResult, SUBJECT } from "./_api.ts";
+import { dryRunFlags, outputFlags } from "../../core/tools/cli/args/flags.ts";
+import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 
 export default command({
   args: [{
@@ -16,6 +18,8 @@ export default command({
       doc:
         "NONE, BACKWARD, FORWARD, FULL, or one of the last three with _TRANSITIVE",
     },
+    ...dryRunFlags,
+    ...outputFlags,
     ...apiFlags,
   },
   examples: ["kq schema compat orders-value --set FULL"],
@@ -23,7 +27,9 @@ export default command({
     const path = subject === undefined
       ? "config"
       : `config/${encodeURIComponent(subject)}`;
-    if (flags.set !== undefined) {
+    if (flags.set !== undefined && flags["dry-run"]) {
+      noteDryRun(context, `set the compatibility level to ${flags.set}`);
+    } else if (flags.set !== undefined) {
       await callApi(context, flags, `PUT ${path}`, {
         compatibility: flags.set,
       });
@@ -31,6 +37,8 @@ export default command({
     const { compatibilityLevel } = await callApi<
       { compatibilityLevel: string }
     >(context, flags, `GET ${path}?defaultToGlobal=true`);
-    await context.out.line(compatibilityLevel);
+    await printResult(context, flags.output, [compatibilityLevel], {
+      compatibilityLevel,
+    });
   },
 });

@@ -2,6 +2,8 @@
 
 import { command } from "../../core/tools/cli/command.ts";
 import { apiFlags, callApi, SUBJECT, subjectPath } from "./_api.ts";
+import { dryRunFlags } from "../../core/tools/cli/args/flags.ts";
+import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 
 export default command({
   details:
@@ -16,6 +18,7 @@ export default command({
       kind: "switch",
       doc: "Remove what was soft-deleted; its records become undecodable",
     },
+    ...dryRunFlags,
     ...apiFlags,
   },
   examples: ["kq schema delete orders-value 1"],
@@ -23,6 +26,21 @@ export default command({
     const path = version === undefined
       ? ""
       : `/versions/${encodeURIComponent(version)}`;
+    if (flags["dry-run"]) {
+      const found = await callApi<number[] | { version: number }>(
+        context,
+        flags,
+        `GET ${subjectPath(subject)}${
+          path || "/versions"
+        }?deleted=${flags.permanent}`,
+      );
+      return noteDryRun(
+        context,
+        `delete version ${
+          Array.isArray(found) ? found.join(", ") : found.version
+        } of ${subject}`,
+      );
+    }
     const deleted = await callApi<number | number[]>(
       context,
       flags,

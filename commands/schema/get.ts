@@ -1,7 +1,14 @@
 // kq schema get
 
 import { command } from "../../core/tools/cli/command.ts";
-import { apiFlags, callApi, SUBJECT, subjectPath } from "./_api.ts";
+import {
+  apiFlags,
+  callApi,
+  printResult,
+  SUBJECT,
+  subjectPath,
+} from "./_api.ts";
+import { outputFlags } from "../../core/tools/cli/args/flags.ts";
 
 export default command({
   args: [SUBJECT, {
@@ -9,14 +16,23 @@ export default command({
     doc: "The version (default: the latest)",
     optional: true,
   }],
-  flags: apiFlags,
+  flags: { ...outputFlags, ...apiFlags },
   examples: ["kq schema get orders-value"],
   run: async (context, { flags, args: [subject, version = "latest"] }) => {
-    const { schema } = await callApi<{ schema: string }>(
+    const found = await callApi<
+      { schema: string; version: number; id: number; schemaType?: string }
+    >(
       context,
       flags,
       `GET ${subjectPath(subject)}/versions/${encodeURIComponent(version)}`,
     );
-    await context.out.line(schema.trimEnd());
+    const { schema, id, schemaType: type = "AVRO" } = found;
+    await printResult(context, flags.output, [schema.trimEnd()], {
+      subject,
+      version: found.version,
+      id,
+      type,
+      schema,
+    });
   },
 });

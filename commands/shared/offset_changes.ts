@@ -84,6 +84,17 @@ export async function changeOffsets(
   }
   const groups = [...new Set(changes.map(({ group }) => group))];
   const { rejections, shareGroups } = await inspectGroups(admin, groups, flags);
+  for (const change of changes) {
+    if (change.error !== null || change.wanted === change.new) continue;
+    const side = change.new! > change.wanted!
+      ? "before the first"
+      : "after the last";
+    context.note(
+      `${
+        label(change)
+      }: ${change.wanted} is ${side} record, clamped to ${change.new}`,
+    );
+  }
   const results = flags.execute
     ? await execute(admin, changes, {
       rejections,
@@ -95,16 +106,6 @@ export async function changeOffsets(
       error: change.error ?? rejections.get(change.group) ?? null,
     }));
   await print(context, results, flags);
-  for (const change of changes) {
-    if (change.error !== null || change.wanted === change.new) continue;
-    const side = change.new! > change.wanted!
-      ? "before the first"
-      : "after the last";
-    context.note(
-      `${label(change)}: ${change.wanted} is ${side} record, clamped to ` +
-        `${change.new}`,
-    );
-  }
   if (changes.length === 0) context.note("no offsets to change");
   else if (!flags.execute) {
     context.note("nothing was changed: add --execute to apply");

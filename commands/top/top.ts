@@ -28,6 +28,7 @@ import {
 } from "../../core/tools/top/tables.ts";
 import { keysOf, TopView } from "../../core/tools/top/view.ts";
 import { sayingWaits } from "../../core/tools/admin/wait_reporter.ts";
+import { warnIfHidden } from "../../core/tools/admin/visibility.ts";
 
 const INTERVAL_MS = 2000;
 const INTERVAL_MIN_MS = 100;
@@ -98,11 +99,15 @@ export default command({
     try {
       // Connecting and logging in would be taken for a part of the first interval.
       await look();
+      await warnIfHidden(context, admin, "topics");
       const first = await look();
       if (once || !(isText || output === "ndjson")) {
         await sleep(context.host.clock, interval);
         const activity = activityOf(first, await look());
         await print(context, output, activity, choice);
+        if (!isText && output !== "csv" && output !== "name") {
+          activity.problems.forEach(context.fail);
+        }
         return activity.problems.length > 0 ? ExitCode.FAILED : ExitCode.DONE;
       }
       const later = activities(admin, first, interval);

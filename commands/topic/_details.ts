@@ -9,7 +9,7 @@ import {
 } from "../../core/client/admin/types.ts";
 import { isUnsupported } from "../../core/client/client_error.ts";
 import { OffsetAt } from "../../core/client/list_offsets.ts";
-import { errorField } from "../../core/tools/admin/connect.ts";
+import { errorField, errorText } from "../../core/tools/admin/connect.ts";
 
 export interface WholeTopic {
   readonly name: string;
@@ -17,6 +17,8 @@ export interface WholeTopic {
   readonly isInternal: boolean;
   /** What the topic itself sets. */
   readonly configs: { readonly [key: string]: string | null };
+  /** Why `configs` is unknown. */
+  readonly configsError?: string;
   readonly partitions: readonly Row[];
   readonly error: Error | null;
 }
@@ -37,7 +39,8 @@ export async function describeWhole(
     name: topic.name,
     topicId: topic.topicId,
     isInternal: topic.isInternal,
-    configs: configs.get(topic.name) ?? {},
+    configs: {},
+    ...topic.error === null && configs.get(topic.name),
     partitions: shown[index].map((partition) => ({
       partition: partition.partition,
       leader: partition.leader,
@@ -60,13 +63,15 @@ async function topicConfigs(admin: Admin, names: readonly string[]) {
     if (!isUnsupported(error)) throw error;
     return [];
   });
-  return new Map(described.map(({ resource, entries }) => [
-    resource.name,
-    Object.fromEntries(
-      entries.filter(({ source }) => source === ConfigSource.dynamicTopic)
-        .map(({ name, value }) => [name, value]),
-    ),
-  ]));
+  return new Map(
+    described.map(({ resource, entries, error }) => [resource.name, {
+      configs: Object.fromEntries(
+        entries.filter(({ source }) => source === ConfigSource.dynamicTopic)
+          .map(({ name, value }) => [name, value]),
+      ),
+      ...error !== null && { configsError: errorText(error) },
+    }]),
+  );
 }
 
 async function endOffsets(
@@ -90,6 +95,7 @@ async function endOffsets(
     {
       earliestOffset: earliest[index].value?.offset ?? null,
       latestOffset: latest[index].value?.offset ?? null,
+      ...errorField(earliest[index].error ?? latest[index].error),
     },
   ]));
 }

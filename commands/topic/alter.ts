@@ -13,7 +13,6 @@ import {
   ConfigResourceType,
 } from "../../core/client/admin/types.ts";
 import {
-  chosenTopics,
   errorField,
   parseKeyValues,
   reportItems,
@@ -22,6 +21,7 @@ import {
 import { configItems } from "../shared/config_items.ts";
 import { changeFactor } from "../shared/replication_factor.ts";
 import { replicaCounts, warnOfReplicas } from "./_replica_counts.ts";
+import { chosenTopics } from "../../core/tools/admin/name_patterns.ts";
 
 export default command({
   args: [{
@@ -73,6 +73,13 @@ export default command({
     "kq topic alter orders --replication-factor 3",
   ],
   run: async (context, { flags, args }) => {
+    const number = flags.regex && args.length > 1 &&
+      args.find((text) => /^\d+$/.test(text));
+    if (number) {
+      throw new UsageError(
+        `-r means --regex here, so ${number} would be a pattern: use --replication-factor ${number}`,
+      );
+    }
     const changes: ConfigChange[] = [
       ...[
         ...parseKeyValues("--config", flags.config.flatMap(configItems)),
@@ -103,7 +110,7 @@ export default command({
       context,
       flags,
       async (admin) => {
-        const names = await chosenTopics(admin, args, flags.regex);
+        const names = await chosenTopics(context, admin, args, flags);
         const items = await alter(admin, names, {
           changes,
           partitionCount: flags.partitions,

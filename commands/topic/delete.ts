@@ -7,7 +7,6 @@ import {
 } from "../../core/tools/cli/args/flags.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import {
-  chosenTopics,
   errorField,
   reportItems,
   requireConfirmation,
@@ -15,6 +14,7 @@ import {
 } from "../../core/tools/admin/connect.ts";
 import type { Admin, ItemResult } from "../../core/client/admin.ts";
 import { purgeFromTrash } from "./_trash.ts";
+import { chosenTopics } from "../../core/tools/admin/name_patterns.ts";
 
 export default command({
   details: "Asks for confirmation on a terminal; otherwise needs --yes.\n" +
@@ -52,7 +52,7 @@ export default command({
   ],
   run: (context, { flags, args }) =>
     withAdmin(context, flags, async (admin) => {
-      const names = await chosenTopics(admin, args, flags.regex);
+      const names = await chosenTopics(context, admin, args, flags);
       if (names.length > 0 && !flags["dry-run"]) {
         const list = names.length > 5
           ? `${names.length} topics`

@@ -5,10 +5,10 @@ import {
   connectionFlags,
   outputFlags,
   type OutputFormat,
+  partialFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { printRows, type Row } from "../../core/tools/cli/formats/rows.ts";
 import {
-  chosenTopics,
   errorField,
   reportItems,
   withAdmin,
@@ -19,6 +19,7 @@ import {
   troublesOf,
 } from "../../core/tools/admin/replica_status.ts";
 import { describeWhole, type WholeTopic } from "./_details.ts";
+import { chosenTopics } from "../../core/tools/admin/name_patterns.ts";
 
 /** Which partitions a flag shows; those of several flags together. */
 const FILTERS = [
@@ -63,6 +64,7 @@ export default command({
       also: ["at-min-isr-partitions"],
       doc: "Only partitions whose ISR is exactly at min.insync.replicas",
     },
+    ...partialFlags,
     ...outputFlags,
     ...connectionFlags,
   },
@@ -75,8 +77,11 @@ export default command({
       .map(([, trouble]) => trouble);
     const topics = await withAdmin(context, flags, async (admin) => {
       const names = args.length === 0
-        ? await chosenTopics(admin, [".*"], true)
-        : await chosenTopics(admin, args, flags.regex);
+        ? await chosenTopics(context, admin, [".*"], {
+          regex: true,
+          "if-exists": true,
+        })
+        : await chosenTopics(context, admin, args, flags);
       if (names.length === 0) return [];
       if (wanted.length === 0) return await describeWhole(admin, names);
       const facts = await replicaFacts(admin, names);
@@ -89,6 +94,21 @@ export default command({
       );
     });
     await print(context, flags.output, topics, wanted.length > 0);
+    for (const { name, partitions } of topics) {
+      const unknown = partitions.filter(({ leader, error }) =>
+        error !== undefined && Number(leader) >= 0
+      );
+      if (unknown.length > 0) {
+        context.incomplete(
+          `${name}:${unknown[0].partition}: ${unknown[0].error}`,
+        );
+      }
+    }
+    for (const { name, configsError } of topics) {
+      if (configsError !== undefined) {
+        context.incomplete(`the configs of ${name}: ${configsError}`);
+      }
+    }
     return reportItems(context, topics);
   },
 });
@@ -146,12 +166,14 @@ async function printTopics(
       { field: "configs" },
     ],
     nameField: "name",
-    rows: found.map(({ name, topicId, configs, partitions }) => ({
+    rows: found.map(({ name, topicId, configs, configsError, partitions }) => ({
       name,
       partitionCount: partitions.length,
       replicationFactor: (partitions[0]?.replicas as number[])?.length ?? 0,
       topicId,
-      configs: Object.entries(configs).map(([key, value]) => `${key}=${value}`),
+      configs: configsError !== undefined
+        ? "unknown"
+        : Object.entries(configs).map(([key, value]) => `${key}=${value}`),
     })),
   });
   if (found.length > 0) await out.line("");

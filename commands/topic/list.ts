@@ -7,11 +7,9 @@ import {
 } from "../../core/tools/cli/args/flags.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
-import {
-  reportItems,
-  topicPattern,
-  withAdmin,
-} from "../../core/tools/admin/connect.ts";
+import { reportItems, withAdmin } from "../../core/tools/admin/connect.ts";
+import { selectNames } from "../../core/tools/admin/name_patterns.ts";
+import { warnIfHidden } from "../../core/tools/admin/visibility.ts";
 
 /** What each order goes by, the most first. */
 const ORDERS = {
@@ -77,16 +75,17 @@ export default command({
     "kq topic list -r 'orders-.*' -o name",
   ],
   run: async (context, { flags, args }) => {
-    if (flags.regex && args.length === 0) {
-      throw new UsageError("--regex needs a pattern");
-    }
-    const patterns = args.map((text) =>
-      topicPattern(
-        flags.regex ? text : text.replaceAll(/[.*+?^${}()|[\]\\]/g, "\\$&"),
-      )
-    );
-    const isWanted = ({ name }: { name: string }) =>
-      patterns.length === 0 || patterns.some((pattern) => pattern.test(name));
+    const wanted = <T extends { readonly name: string }>(
+      topics: readonly T[],
+    ) => {
+      const names = selectNames(context, topics.map(({ name }) => name), {
+        args,
+        isRegex: flags.regex,
+        noun: "topic",
+        unmatched: "warning",
+      });
+      return topics.filter(({ name }) => names.has(name));
+    };
     if (flags.deleted) {
       if (flags.usage || flags.sort !== "name") {
         throw new UsageError(
@@ -103,7 +102,7 @@ export default command({
       return await printRows(context.out, flags.output, {
         columns: DELETED_FIELDS.map((field) => ({ field })),
         nameField: "name",
-        rows: deleted.filter(isWanted).map((topic) => ({
+        rows: wanted(deleted).map((topic) => ({
           ...topic,
           deleted: time(topic.deletedMs),
           expires: time(topic.expiresMs),
@@ -122,9 +121,10 @@ export default command({
           hasUsage
             ? import("./_usage.ts").then(({ topicUsage }) => topicUsage(admin))
             : null,
+          warnIfHidden(context, admin, "topics"),
         ]),
     );
-    const topics = all.filter(isWanted).map((topic) => ({
+    const topics = wanted(all).map((topic) => ({
       ...topic,
       ...usageOf?.(topic.name),
     }));

@@ -21,6 +21,10 @@ import {
 import { parseObject } from "../../core/tools/admin/json_file.ts";
 import { resolveOffsets } from "../../core/tools/admin/offsets.ts";
 import { partitionsOf } from "../../core/tools/admin/topic_partitions.ts";
+import { Admin } from "../../core/client/admin.ts";
+import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
+import { boundsOf } from "../../core/tools/admin/groups.ts";
+import { partitionKey } from "../../core/client/metadata.ts";
 
 export default command({
   details: "Deletes the records before an offset; the topic is kept. Prints " +
@@ -91,6 +95,7 @@ export default command({
           beforeOffset: offsets[index],
         }));
       }
+      await checkOffsets(admin, targets);
       const question = `Delete the records of ${targets.length} partitions?`;
       if (
         !flags["dry-run"]
@@ -123,6 +128,22 @@ export default command({
       );
     }),
 });
+
+/** Brokers reject these too, but only after the other partitions have been purged. */
+async function checkOffsets(
+  admin: Admin,
+  targets: readonly RecordsToDelete[],
+): Promise<void> {
+  const bounds = await boundsOf(admin, targets);
+  for (const target of targets) {
+    const { end } = bounds.get(partitionKey(target))!;
+    if (end === null || target.beforeOffset <= end) continue;
+    throw new KafkaError(
+      "OFFSET_OUT_OF_RANGE",
+      `${target.topic}:${target.partition} ends at ${end}, before offset ${target.beforeOffset}; nothing was deleted`,
+    );
+  }
+}
 
 /** Clocks differ, and so do time zones, but no record is of another day to come. */
 const AHEAD_MAX_MS = 86_400_000;

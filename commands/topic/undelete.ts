@@ -3,11 +3,15 @@
 import { withAdmin } from "../../core/tools/admin/connect.ts";
 import {
   connectionFlags,
+  dryRunFlags,
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
-import { command } from "../../core/tools/cli/command.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
-import { UsageError } from "../../core/tools/cli/usage_error.ts";
+import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
+import { Admin } from "../../core/client/admin.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 
 export default command({
   details:
@@ -25,6 +29,7 @@ export default command({
       kind: "switch",
       doc: "Restore it even if partitions are missing from the trash",
     },
+    ...dryRunFlags,
     ...outputFlags,
     ...connectionFlags,
   },
@@ -36,6 +41,13 @@ export default command({
     if (flags.id !== undefined && !/^[\w-]{22}$/.test(flags.id)) {
       throw new UsageError(
         "--id: expected a topic id as kq topic list --deleted shows it",
+      );
+    }
+    if (flags["dry-run"]) {
+      return await withAdmin(
+        context,
+        flags,
+        (admin) => preview(context, admin, name, flags),
       );
     }
     const topic = await withAdmin(
@@ -64,3 +76,31 @@ export default command({
     }
   },
 });
+
+async function preview(
+  context: CommandContext,
+  admin: Admin,
+  name: string,
+  { id, as = name }: { readonly id?: string; readonly as?: string },
+): Promise<void> {
+  const found = (await admin.listDeletedTopics()).find((topic) =>
+    topic.name === name && (id === undefined || topic.topicId === id)
+  );
+  if (found === undefined) {
+    throw new ExitError(
+      ExitCode.NOT_FOUND,
+      `topic ${name} is not in the trash`,
+    );
+  }
+  const [{ error }] = await admin.describeTopics([as]);
+  if (error === null) {
+    throw new ExitError(ExitCode.REFUSED, `topic ${as} exists: use --as`);
+  }
+  const missing = found.missingPartitions.join(", ");
+  noteDryRun(
+    context,
+    `restore ${name} (id ${found.topicId}) as ${as}${
+      missing && `; partitions ${missing} are missing`
+    }`,
+  );
+}

@@ -200,7 +200,7 @@ function checkIdentity(flags: IdentityFlags): void {
 async function planAbort(
   admin: Admin,
   place: TopicPartition,
-  flags: IdentityFlags,
+  flags: IdentityFlags & { readonly force: boolean },
 ): Promise<{ plan: Plan; owner: TransactionDescription | null }> {
   const transaction = flags["producer-epoch"] === undefined
     ? await lookUp(admin, place, flags)
@@ -215,7 +215,11 @@ async function planAbort(
       coordinatorEpoch: producer.coordinatorEpoch,
       startOffset: startOffset < 0 ? null : startOffset,
     },
-    owner: await ownerOf(admin, transaction),
+    // With --force the owner is only shown, so the user need not be able to find it.
+    owner: await ownerOf(admin, transaction).catch((error) => {
+      if (flags.force && error instanceof ExitError) return null;
+      throw error;
+    }),
   };
 }
 

@@ -1,6 +1,6 @@
 // kq txn describe
 
-import { command } from "../../core/tools/cli/command.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import {
   connectionFlags,
   outputFlags,
@@ -13,10 +13,9 @@ import {
   reportItems,
   withAdmin,
 } from "../../core/tools/admin/connect.ts";
-import {
-  idPatterns,
-  OPEN_STATES,
-} from "../../core/tools/admin/transactions.ts";
+import { OPEN_STATES } from "../../core/tools/admin/transactions.ts";
+import { checkListing } from "../../core/tools/admin/visibility.ts";
+import { selectNames } from "../../core/tools/admin/name_patterns.ts";
 
 export default command({
   details: "Shows the state of transactional ids. The partitions listed are " +
@@ -55,7 +54,7 @@ export default command({
       );
     }
     return withAdmin(context, flags, async (admin) => {
-      const ids = await chosenIds(admin, names, flags.regex);
+      const ids = await chosenIds(context, admin, names, flags.regex);
       const results = ids.length === 0
         ? []
         : await admin.describeTransactions(ids);
@@ -95,14 +94,22 @@ export default command({
 });
 
 async function chosenIds(
+  context: CommandContext,
   admin: Admin,
   names: readonly string[],
   isRegex: boolean,
 ): Promise<string[]> {
   if (!isRegex) return [...new Set(names)];
-  const isAsked = idPatterns(names, true);
+  await checkListing(context, admin, "transactional ids");
   const listed = await admin.listTransactions();
-  return listed.map(({ transactionalId }) => transactionalId).filter(isAsked);
+  return [
+    ...selectNames(context, listed.map((each) => each.transactionalId), {
+      args: names,
+      isRegex,
+      noun: "transactional id",
+      unmatched: "error",
+    }),
+  ];
 }
 
 function rowOf(description: TransactionDescription, nowMs: number): Row {

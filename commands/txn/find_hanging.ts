@@ -5,6 +5,7 @@ import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import {
   connectionFlags,
   outputFlags,
+  partialFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { parseDuration } from "../../core/tools/cli/expressions/time_expression.ts";
@@ -25,6 +26,7 @@ import {
   openTransactions,
   producersOf,
 } from "../../core/tools/admin/transactions.ts";
+import { incompleteIfHidden } from "../../core/tools/admin/visibility.ts";
 
 const MINUTE_MS = 60_000;
 
@@ -60,6 +62,7 @@ export default command({
       doc: "The brokers' transaction.max.timeout.ms, such as 15m; a plain " +
         "number is minutes",
     },
+    ...partialFlags,
     ...outputFlags,
     ...connectionFlags,
   },
@@ -75,6 +78,9 @@ export default command({
     const maxMs = durationOf(flags["max-transaction-timeout"]);
     return withAdmin(context, flags, async (admin) => {
       const partitions = await searched(admin, { broker, topic, partition });
+      if (topic === undefined) {
+        await incompleteIfHidden(context, admin, "topics");
+      }
       const results = await producersOf(admin, partitions, broker);
       const nowMs = context.host.clock.wallMs();
       const candidates = openTransactions(results).filter(({ producer }) =>

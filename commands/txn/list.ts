@@ -4,16 +4,16 @@ import { command } from "../../core/tools/cli/command.ts";
 import {
   connectionFlags,
   outputFlags,
+  partialFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import { didYouMean } from "../../core/platform/config/did_you_mean.ts";
 import { withAdmin } from "../../core/tools/admin/connect.ts";
 import { transactionStatuses } from "../../core/coordinators/transactions/transaction_state.ts";
-import {
-  idPatterns,
-  OPEN_STATES,
-} from "../../core/tools/admin/transactions.ts";
+import { OPEN_STATES } from "../../core/tools/admin/transactions.ts";
+import { checkListing } from "../../core/tools/admin/visibility.ts";
+import { selectNames } from "../../core/tools/admin/name_patterns.ts";
 
 export default command({
   details: "Lists the transactional ids of all transaction coordinators.",
@@ -47,6 +47,7 @@ export default command({
       value: "TIME",
       doc: "Only transactions open for longer than this, such as 10m",
     },
+    ...partialFlags,
     ...outputFlags,
     ...connectionFlags,
   },
@@ -55,18 +56,29 @@ export default command({
     "kq txn list --state Ongoing --min-duration 10m -o name",
   ],
   run: async (context, { flags, args }) => {
-    const isAsked = idPatterns(args, flags.regex);
     const states = flags.state.flatMap((text) => text.split(",")).map(stateOf);
     const minDurationMs = flags["min-duration"] ?? null;
     const listed = await withAdmin(
       context,
       flags,
-      (admin) =>
-        admin.listTransactions({
+      async (admin) => {
+        await checkListing(context, admin, "transactional ids");
+        return await admin.listTransactions({
           states,
           producerIds: flags["producer-id"],
           minDurationMs,
-        }),
+        });
+      },
+    );
+    const ids = selectNames(
+      context,
+      listed.map((each) => each.transactionalId),
+      {
+        args,
+        isRegex: flags.regex,
+        noun: "transactional id",
+        unmatched: "warning",
+      },
     );
     // Brokers count from the start, whether there has been an end or not.
     const isOpenLongEnough = (state: string) =>
@@ -81,7 +93,7 @@ export default command({
       nameField: "transactionalId",
       rows: listed
         .filter(({ transactionalId, state }) =>
-          isAsked(transactionalId) && isOpenLongEnough(state)
+          ids.has(transactionalId) && isOpenLongEnough(state)
         )
         .map(({ transactionalId, state, producerId, coordinator }) => ({
           transactionalId,

@@ -200,7 +200,7 @@ interface NewPassword {
 }
 
 /** Prints how a user authenticates from now on. */
-export function printLogin(
+export async function printLogin(
   { out }: CommandContext,
   output: OutputFormat,
   { user, shown, credentials }: {
@@ -209,7 +209,7 @@ export function printLogin(
     readonly credentials: readonly ScramCredentialInfo[];
   },
 ): Promise<void> {
-  return printRows(out, output, {
+  await printRows(out, output, {
     columns: [{ field: "user" }, { field: "password" }, {
       field: "mechanisms",
     }],
@@ -220,6 +220,24 @@ export function printLogin(
       mechanisms: credentials.map(({ mechanism }) => mechanism),
     }],
   });
+  await out.flush();
+  if (shown.password === undefined || !out.isClosed) return;
+  throw new ExitError(
+    ExitCode.FAILED,
+    `the password of ${user} was set, but standard output is closed: run kq user rotate`,
+  );
+}
+
+/** @throws {ExitError} If a generated password could not be printed. */
+export function requirePasswordReader(
+  context: CommandContext,
+  shown: NewPassword["shown"],
+): void {
+  if (shown.password === undefined || context.process.stdoutHasReader()) return;
+  throw new ExitError(
+    ExitCode.FAILED,
+    "standard output is closed, so the new password would be lost",
+  );
 }
 
 /** The password that a file holds, or a new one that is random. */

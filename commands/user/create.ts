@@ -2,17 +2,19 @@
 
 import { command } from "../../core/tools/cli/command.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
-import { outputFlags } from "../../core/tools/cli/args/flags.ts";
-import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
+import { dryRunFlags, outputFlags } from "../../core/tools/cli/args/flags.ts";
+import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import {
   credentialsOf,
   newPassword,
   passwordFlags,
   printLogin,
   requireDone,
+  requirePasswordReader,
   userFlags,
   withUsers,
 } from "./_users.ts";
+import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 
 export default command({
   details: "Creates a SCRAM user and prints the password once; only a hash " +
@@ -27,6 +29,7 @@ export default command({
       kind: "switch",
       doc: "Do not fail if the user exists; keep its password",
     },
+    ...dryRunFlags,
     ...outputFlags,
     ...userFlags,
   },
@@ -36,7 +39,6 @@ export default command({
     "kq user create billing --password-file - < secret.txt",
   ],
   run: async (context, { flags, args: [name] }) => {
-    if (name === "") throw new UsageError("a user needs a name");
     const credentials = credentialsOf(flags);
     const { password, shown } = await newPassword(
       context,
@@ -52,6 +54,8 @@ export default command({
             "to change its password",
         );
       }
+      if (flags["dry-run"]) return noteDryRun(context, `create user ${name}`);
+      requirePasswordReader(context, shown);
       requireDone(await users.setPasswords([{ name, password, credentials }]));
       await printLogin(context, flags.output, {
         user: name,

@@ -1,7 +1,7 @@
 // kq user delete
 
 import { command } from "../../core/tools/cli/command.ts";
-import { outputFlags } from "../../core/tools/cli/args/flags.ts";
+import { dryRunFlags, outputFlags } from "../../core/tools/cli/args/flags.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 import {
@@ -24,6 +24,7 @@ export default command({
       doc: "Do not fail if a user does not exist",
     },
     ...forceFlag,
+    ...dryRunFlags,
     ...outputFlags,
     ...userFlags,
   },
@@ -42,10 +43,9 @@ export default command({
         );
       }
       const question = `Delete ${names.join(", ")}?`;
-      if (
-        found.length > 0
-      ) await requireConfirmation(context, flags.yes, question);
-      const results = found.length === 0 ? [] : await users.delete(found);
+      const deletes = found.length > 0 && !flags["dry-run"];
+      if (deletes) await requireConfirmation(context, flags.yes, question);
+      const results = deletes ? await users.delete(found) : [];
       const errors = new Map(results.map(({ name, error }) => [name, error]));
       const items = names.flatMap((name) => {
         if (known.has(name)) return [{ name, error: errors.get(name) ?? null }];
@@ -57,7 +57,7 @@ export default command({
         nameField: "user",
         rows: items.map(({ name, error }) => ({
           user: name,
-          deleted: error === null,
+          deleted: error === null && deletes,
           ...errorField(error),
         })),
       });

@@ -1,7 +1,7 @@
 // kq user rotate
 
 import { command } from "../../core/tools/cli/command.ts";
-import { outputFlags } from "../../core/tools/cli/args/flags.ts";
+import { dryRunFlags, outputFlags } from "../../core/tools/cli/args/flags.ts";
 import {
   credentialsOf,
   forceFlag,
@@ -10,10 +10,12 @@ import {
   printLogin,
   protectNodeUser,
   requireDone,
+  requirePasswordReader,
   requireUser,
   userFlags,
   withUsers,
 } from "./_users.ts";
+import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 
 export default command({
   details: "Sets a new password and prints it once. New connections need it " +
@@ -21,7 +23,13 @@ export default command({
     "connections stay until connections.max.reauth.ms requires " +
     "re-authentication.",
   args: [{ name: "USER", doc: "An existing user" }],
-  flags: { ...passwordFlags, ...forceFlag, ...outputFlags, ...userFlags },
+  flags: {
+    ...passwordFlags,
+    ...forceFlag,
+    ...dryRunFlags,
+    ...outputFlags,
+    ...userFlags,
+  },
   examples: [
     "kq user rotate alice",
     "kq user rotate alice --password-file - < secret.txt",
@@ -35,6 +43,10 @@ export default command({
       const former = requireUser(await users.list(), name);
       if (!flags.force) await protectNodeUser(users, [name]);
       const credentials = credentialsOf(flags, former.credentials);
+      if (flags["dry-run"]) {
+        return noteDryRun(context, `set a new password for ${name}`);
+      }
+      requirePasswordReader(context, shown);
       requireDone(await users.setPasswords([{ name, password, credentials }]));
       await printLogin(context, flags.output, {
         user: name,

@@ -1,15 +1,25 @@
 // kq wait group
 
 import { command, type CommandContext } from "../../core/tools/cli/command.ts";
-import { connectionFlags } from "../../core/tools/cli/args/flags.ts";
+import {
+  connectionFlags,
+  partialFlags,
+} from "../../core/tools/cli/args/flags.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin, GroupDescription } from "../../core/client/admin.ts";
 import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 import { withAdmin } from "../../core/tools/admin/connect.ts";
 import { SHARE } from "../../core/tools/admin/group_positions.ts";
-import { groupLags, isActive, sumOf } from "../../core/tools/admin/groups.ts";
+import {
+  deletedUnread,
+  groupLags,
+  isActive,
+  totalLag,
+  unknownLag,
+} from "../../core/tools/admin/groups.ts";
 import { shareCountsOf } from "../../core/tools/admin/share_counts.ts";
 import { waitFlags, waitUntil } from "./_waiting.ts";
+import { warnIfHidden } from "../../core/tools/admin/visibility.ts";
 
 export default command({
   details: "A group that does not exist counts as empty, but not as stable " +
@@ -34,6 +44,7 @@ export default command({
       value: "N",
       doc: "With --stable: wait for at least N members",
     },
+    ...partialFlags,
     ...waitFlags,
     ...connectionFlags,
   },
@@ -50,26 +61,24 @@ export default command({
     if (empty && stable) {
       throw new UsageError("--empty and --stable are mutually exclusive");
     }
-    await withAdmin(
-      context,
-      flags,
-      (admin) =>
-        waitUntil(context, flags, async () => {
-          for (const name of args) {
-            const reason = (empty || stable
-              ? await wrongState(admin, name, {
-                empty,
-                memberCount: flags.members ?? 1,
-              })
-              : null) ??
-              (lag === undefined
-                ? null
-                : await tooFarBehind(context, admin, name, lag));
-            if (reason !== null) return reason;
-          }
-          return null;
-        }),
-    );
+    await withAdmin(context, flags, async (admin) => {
+      await waitUntil(context, flags, async () => {
+        for (const name of args) {
+          const reason = (empty || stable
+            ? await wrongState(admin, name, {
+              empty,
+              memberCount: flags.members ?? 1,
+            })
+            : null) ??
+            (lag === undefined
+              ? null
+              : await tooFarBehind(context, admin, name, lag));
+          if (reason !== null) return reason;
+        }
+        return null;
+      });
+      if (lag !== undefined) await warnIfHidden(context, admin, "topics");
+    });
   },
 });
 
@@ -97,17 +106,19 @@ function isSettled(group: GroupDescription | null, memberCount: number) {
 }
 
 async function tooFarBehind(
-  { note }: CommandContext,
+  context: CommandContext,
   admin: Admin,
   name: string,
   lagMax: number,
 ): Promise<string | null> {
-  const [found] = await groupLags(admin, [name]);
+  const [found] = await groupLags(admin, [name], "skip");
   if (found.error !== null) {
     if (!isMissing(found.error)) throw found.error;
     return `group ${name} does not exist`;
   }
-  const lag = sumOf(found.partitions.map((row) => row.lag));
+  const unknown = unknownLag(found.partitions);
+  if (unknown !== null) return `group ${name}: ${unknown}`;
+  const lag = totalLag(found.partitions);
   const unread = found.partitions.filter((row) =>
     row.committed === null && row.end !== row.start
   );
@@ -119,9 +130,16 @@ async function tooFarBehind(
   if (lag > lagMax) return `group ${name} is ${lag} records behind`;
   const { discarded = 0, expired = 0 } = shareCountsOf(found.partitions) ?? {};
   if (discarded + expired > 0) {
-    note(
+    context.note(
       `group ${name} has not processed ${discarded} discarded and ${expired} expired records; see kq group describe`,
     );
+  } else {
+    const count = deletedUnread(found.partitions);
+    if (count > 0) {
+      context.incomplete(
+        `${count} offsets were deleted before group ${name} read them`,
+      );
+    }
   }
   return null;
 }

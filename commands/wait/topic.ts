@@ -31,6 +31,7 @@ export default command({
         for (const { name, error, partitions } of topics) {
           const isMissing = error?.errorName === "UNKNOWN_TOPIC_OR_PARTITION";
           if (flags.deleted) {
+            if (error !== null && !error.retriable) throw error;
             if (!isMissing) return `topic ${name} still exists`;
             continue;
           }

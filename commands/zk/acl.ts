@@ -1,7 +1,7 @@
 // kq zk acl
 
 import { command } from "../../core/tools/cli/command.ts";
-import { outputFlags } from "../../core/tools/cli/args/flags.ts";
+import { dryRunFlags, outputFlags } from "../../core/tools/cli/args/flags.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import {
   aclText,
@@ -10,6 +10,7 @@ import {
   withZooKeeper,
   zkFlags,
 } from "../shared/zk.ts";
+import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 
 const ANY_VERSION = -1;
 
@@ -32,6 +33,7 @@ export default command({
       value: "N",
       doc: "Replace it only if the ACL has this version",
     },
+    ...dryRunFlags,
     ...outputFlags,
     ...zkFlags,
   },
@@ -43,7 +45,12 @@ export default command({
     const path = checkPath(args[0]);
     const wanted = parseAcl("--set", flags.set);
     return withZooKeeper(context, flags, async (client) => {
-      if (wanted.length > 0) {
+      if (wanted.length > 0 && flags["dry-run"]) {
+        noteDryRun(
+          context,
+          `replace this ACL with ${wanted.map(aclText).join(", ")}`,
+        );
+      } else if (wanted.length > 0) {
         await client.setAcl(path, wanted, flags.version ?? ANY_VERSION);
       }
       const { acl } = await client.getAcl(path);

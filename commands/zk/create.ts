@@ -2,7 +2,7 @@
 
 import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
-import { outputFlags } from "../../core/tools/cli/args/flags.ts";
+import { dryRunFlags, outputFlags } from "../../core/tools/cli/args/flags.ts";
 import { printDocument } from "../../core/tools/cli/formats/rows.ts";
 import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { ClientCreateMode } from "../../core/client/zookeeper/operations.ts";
@@ -16,6 +16,7 @@ import {
   withZooKeeper,
   zkFlags,
 } from "../shared/zk.ts";
+import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 
 const FLAGS = {
   stdin: { kind: "switch", doc: "Read the data from standard input" },
@@ -46,6 +47,7 @@ const FLAGS = {
     value: "SCHEME:ID:cdrwa",
     doc: "An ACL entry (default: all permissions for anyone)",
   },
+  ...dryRunFlags,
   ...outputFlags,
   ...zkFlags,
 } as const;
@@ -80,6 +82,9 @@ export default command({
       ? new Uint8Array(0)
       : await dataOf(context, args[1]);
     return await withZooKeeper(context, flags, async (client) => {
+      if (flags["dry-run"]) {
+        return noteDryRun(context, `create the ${mode} znode ${path}`);
+      }
       if (flags.parents) await makeParents(client, path);
       try {
         const znode = { path, data, mode, acl, ttlMs: flags.ttl };

@@ -1,6 +1,6 @@
 // kq zk secure
 
-import { outputFlags } from "../../core/tools/cli/args/flags.ts";
+import { dryRunFlags, outputFlags } from "../../core/tools/cli/args/flags.ts";
 import { command } from "../../core/tools/cli/command.ts";
 import { printDocument } from "../../core/tools/cli/formats/rows.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
@@ -13,6 +13,7 @@ import {
 import { isZkError } from "../../core/platform/wire/zookeeper/errors.ts";
 import { withZooKeeper, zkFlags } from "../shared/zk.ts";
 import { walk } from "./_znode_walk.ts";
+import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 
 const ANY_VERSION = -1;
 
@@ -24,6 +25,7 @@ export default command({
   args: [],
   flags: {
     undo: { kind: "switch", doc: "Open the znodes to anyone again" },
+    ...dryRunFlags,
     ...outputFlags,
     ...zkFlags,
   },
@@ -43,11 +45,13 @@ export default command({
         for await (const { path } of walk(client, `/${root}`)) {
           try {
             if (isOpen(path, (await client.getAcl(path)).acl)) openCount++;
-            await client.setAcl(
-              path,
-              (flags.undo ? openAcl : securedAcl)(path),
-              ANY_VERSION,
-            );
+            if (!flags["dry-run"]) {
+              await client.setAcl(
+                path,
+                (flags.undo ? openAcl : securedAcl)(path),
+                ANY_VERSION,
+              );
+            }
             znodeCount++;
           } catch (error) {
             if (isZkError(error, "INVALID_ACL")) {
@@ -58,6 +62,9 @@ export default command({
             if (!isZkError(error, "NO_NODE")) throw error;
           }
         }
+      }
+      if (flags["dry-run"]) {
+        noteDryRun(context, `set the ACLs of ${znodeCount} znodes`);
       }
       await printDocument(context.out, flags.output, {
         znodeCount,

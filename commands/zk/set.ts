@@ -1,7 +1,7 @@
 // kq zk set
 
 import { command } from "../../core/tools/cli/command.ts";
-import { outputFlags } from "../../core/tools/cli/args/flags.ts";
+import { dryRunFlags, outputFlags } from "../../core/tools/cli/args/flags.ts";
 import { printDocument } from "../../core/tools/cli/formats/rows.ts";
 import {
   checkPath,
@@ -10,6 +10,8 @@ import {
   withZooKeeper,
   zkFlags,
 } from "../shared/zk.ts";
+import { ZkError } from "../../core/platform/wire/zookeeper/errors.ts";
+import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 
 const ANY_VERSION = -1;
 
@@ -31,6 +33,7 @@ export default command({
       value: "N",
       doc: "Only if the data has this version (otherwise exits with 3)",
     },
+    ...dryRunFlags,
     ...outputFlags,
     ...zkFlags,
   },
@@ -43,6 +46,18 @@ export default command({
     const data = await dataOf(context, args[1]);
     await withZooKeeper(context, flags, async (client) => {
       const version = flags.version ?? ANY_VERSION;
+      if (flags["dry-run"]) {
+        const { stat } = await client.getAcl(path);
+        if (version !== ANY_VERSION && version !== stat.version) {
+          throw new ZkError("BAD_VERSION", path);
+        }
+        return noteDryRun(
+          context,
+          `replace version ${stat.version} of ${path} with ${
+            data?.length ?? 0
+          } bytes`,
+        );
+      }
       const stat = await client.set(path, data, version);
       if (flags.output === "table") {
         return context.note(`${path} has version ${stat.version}`);

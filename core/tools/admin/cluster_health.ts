@@ -16,6 +16,7 @@ import {
   type Trouble,
   troublesOf,
 } from "./replica_status.ts";
+import { hiddenByAcls } from "./visibility.ts";
 
 export interface ClusterHealth {
   readonly facts: ReplicaFacts;
@@ -47,6 +48,7 @@ export async function clusterHealth(admin: Admin): Promise<ClusterHealth> {
   // A topic that was deleted in the meantime has none.
   const partitions = described.flatMap((topic) => topic.partitions);
   const { liveBrokers } = facts;
+  const hidden = await hiddenByAcls(admin, "topics");
   const data = await dataHealth(admin, liveBrokers);
   // Last, because a request that waits for a quorum delays all others on its connection.
   const { voters, problems: quorumProblems } = await quorumHealth(admin);
@@ -85,6 +87,7 @@ export async function clusterHealth(admin: Admin): Promise<ClusterHealth> {
       ...quorumProblems,
       ...sharedAddresses(brokers),
       ...data.problems,
+      ...hidden === null ? [] : [hidden],
     ],
     dataProblems: data.dataProblems,
   };

@@ -91,30 +91,6 @@ export function topicNames(args: readonly string[]): string[] {
   return [...new Set(args)];
 }
 
-/**
- * The topics meant: as they stand, or all whose whole name a pattern matches.
- *
- * @throws {UsageError} If a pattern is none.
- */
-export async function chosenTopics(
-  admin: Admin,
-  args: readonly string[],
-  isRegex: boolean,
-): Promise<string[]> {
-  if (!isRegex) {
-    const pattern = args.find((text) => /[*+?|^$()[\]\\]/.test(text));
-    if (pattern === undefined) return topicNames(args);
-    throw new UsageError(
-      `${JSON.stringify(pattern)} is not a valid topic name; use --regex for ` +
-        "a pattern",
-    );
-  }
-  const patterns = args.map((text) => topicPattern(text));
-  const topics = await admin.listTopics({ includeInternal: true });
-  return topics.map(({ name }) => name)
-    .filter((name) => patterns.some((pattern) => pattern.test(name)));
-}
-
 /** An anchored pattern. */
 export function topicPattern(text: string): RegExp {
   try {

@@ -12,8 +12,12 @@ import type { ShareCounts } from "../../client/admin/types.ts";
 import { exactOffset } from "../../client/group/group_offsets.ts";
 import { OffsetAt } from "../../client/list_offsets.ts";
 import { partitionKey, type TopicPartition } from "../../client/metadata.ts";
-import { topicPattern } from "./connect.ts";
 import { groupPositions, SHARE } from "./group_positions.ts";
+import type { CommandContext } from "../cli/command.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
+import { checkListing } from "./visibility.ts";
+import { errorText } from "./connect.ts";
+import { selectNames } from "./name_patterns.ts";
 
 /** How groups are named: the flags of every command that takes several. */
 export const groupFlags = {
@@ -48,12 +52,14 @@ export function memberLabel(member: GroupMemberDescription): string {
  * @throws {UsageError} If none are named, or a pattern is none.
  */
 export async function chosenGroups(
+  context: CommandContext,
   admin: Admin,
   args: readonly string[],
   flags: {
     readonly group: readonly string[];
     readonly regex: boolean;
     readonly "all-groups": boolean;
+    readonly "if-exists"?: boolean;
   },
   /** Which of the groups that a pattern finds: all, those that commit offsets, or share groups. */
   kind: "any" | "committing" | "share" = "any",
@@ -68,13 +74,16 @@ export async function chosenGroups(
     );
   }
   if (!flags.regex && !flags["all-groups"]) return [...new Set(names)];
-  const patterns = names.map((text) => topicPattern(text));
+  await checkListing(context, admin, "groups");
   const groups = (await admin.listGroups()).filter(({ type }) =>
     kind === "any" || (type === SHARE) === (kind === "share")
   );
-  return groups.map(({ group }) => group).filter((name) =>
-    flags["all-groups"] || patterns.some((pattern) => pattern.test(name))
-  );
+  return [...selectNames(context, groups.map(({ group }) => group), {
+    args: names,
+    isRegex: !flags["all-groups"],
+    noun: "group",
+    unmatched: flags["if-exists"] ? "ignore" : "error",
+  })];
 }
 
 /** A partition of a group: where it stands, how far that is from the end. */
@@ -90,6 +99,8 @@ export interface PartitionLag extends TopicPartition {
   readonly member: GroupMemberDescription | null;
   /** Only of share groups on kq. */
   readonly counts?: ShareCounts;
+  /** Why the lag is unknown although the topic exists. */
+  readonly error?: Error;
 }
 
 export interface GroupLag {
@@ -156,14 +167,19 @@ export async function groupLags(
     return { group: value!, rows };
   });
   const all = [...places.values()];
+  const offline = leaderless === "wait"
+    ? new Set()
+    : await offlinePartitions(admin, all);
   const bounds = await boundsOf(
     admin,
-    leaderless === "wait" ? all : await withLeaders(admin, all),
+    all.filter((place) => !offline.has(partitionKey(place))),
   );
   return wholes.map((whole): GroupLag | FailedGroup => {
     if (whole.rows === undefined) return whole;
     const partitions = [...whole.rows.values()].map((row): PartitionLag => {
-      const { start, end } = bounds.get(partitionKey(row)) ?? row;
+      const { start, end, error } = bounds.get(partitionKey(row)) ?? OFFLINE;
+      const isDeleted = error instanceof KafkaError &&
+        error.errorName === "UNKNOWN_TOPIC_OR_PARTITION";
       const lag = row.committed === null || end === null
         ? null
         // A share group's own lag may include records that retention has deleted.
@@ -177,7 +193,14 @@ export async function groupLags(
         : 0;
       const counts = row.counts &&
         { ...row.counts, expired: row.counts.expired + Math.max(unnoticed, 0) };
-      return { ...row, start, end, lag, ...counts && { counts } };
+      return {
+        ...row,
+        start,
+        end,
+        lag,
+        ...counts && { counts },
+        ...error !== null && !isDeleted && { error },
+      };
     });
     return {
       group: whole.group,
@@ -193,19 +216,53 @@ export async function groupLags(
   });
 }
 
-async function withLeaders(
+const OFFLINE: Bounds = {
+  start: null,
+  end: null,
+  error: new KafkaError("LEADER_NOT_AVAILABLE", "the partition has no leader"),
+};
+
+async function offlinePartitions(
   admin: Admin,
   places: readonly TopicPartition[],
-): Promise<TopicPartition[]> {
+): Promise<Set<string>> {
   const topics = await admin.describeTopics([
     ...new Set(places.map(({ topic }) => topic)),
   ]);
-  const led = new Set(
+  return new Set(
     topics.flatMap(({ partitions }) => partitions).filter(({ leader }) =>
-      leader >= 0
+      leader < 0
     ).map(partitionKey),
   );
-  return places.filter((place) => led.has(partitionKey(place)));
+}
+
+/** The sum of the lags; `null` if one is unknown, or there is none. */
+export function totalLag(partitions: readonly PartitionLag[]): number | null {
+  return unknownLag(partitions) === null
+    ? sumOf(partitions.map(({ lag }) => lag))
+    : null;
+}
+
+/** Names the partitions whose lag is unknown; `null` if there are none. */
+export function unknownLag(partitions: readonly PartitionLag[]): string | null {
+  const unknown = partitions.filter(({ error }) => error !== undefined);
+  if (unknown.length === 0) return null;
+  const [{ topic, partition, error }] = unknown;
+  const others = unknown.length === 1
+    ? ""
+    : ` and ${unknown.length - 1} more partitions`;
+  return `the lag in ${topic}:${partition}${others} is unknown: ${
+    errorText(error!)
+  }`;
+}
+
+/** How many offsets retention or a purge has deleted before the group read them. */
+export function deletedUnread(partitions: readonly PartitionLag[]): number {
+  return partitions.reduce(
+    (sum, { committed, start }) =>
+      sum + Math.max((start ?? 0) - Number(committed ?? Infinity), 0),
+    0,
+  );
 }
 
 export interface Bounds {

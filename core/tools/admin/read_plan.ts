@@ -121,3 +121,22 @@ export function noteEarlyEnds(
     `${topic}:${partition} ends at ${end}, before offset ${to.offset}${others}`,
   );
 }
+
+/** Warns where the start offset is not in the log. */
+export function noteStartsOutside(
+  context: CommandContext,
+  readings: readonly Reading[],
+): void {
+  const outside = readings.filter(({ from, position }) => from !== position);
+  if (outside.length === 0) return;
+  const [{ topic, partition, from, position }] = outside;
+  const bound = from > position
+    ? `ends at ${position}, before`
+    : `starts at ${position}, after`;
+  const others = outside.length === 1
+    ? ""
+    : ` (and ${outside.length - 1} more partitions)`;
+  context.note(
+    `warning: ${topic}:${partition} ${bound} offset ${from}${others}`,
+  );
+}

@@ -1,6 +1,5 @@
 // Shared code of the commands that inspect transactions.
 
-import { UsageError } from "../cli/usage_error.ts";
 import type {
   Admin,
   ProducerDescription,
@@ -9,7 +8,7 @@ import type {
 import type { PartitionResult } from "../../client/leader_calls.ts";
 import { partitionKey, type TopicPartition } from "../../client/metadata.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
-import { topicPattern } from "./connect.ts";
+import { requireVisible } from "./visibility.ts";
 
 /** Those with a transaction that has begun and not ended. */
 export const OPEN_STATES: ReadonlySet<string> = new Set([
@@ -18,27 +17,6 @@ export const OPEN_STATES: ReadonlySet<string> = new Set([
   "PrepareAbort",
   "PrepareEpochFence",
 ]);
-
-/**
- * Whether an id is meant: all if none is named.
- *
- * @throws {UsageError} If a pattern is none, or is missing.
- */
-export function idPatterns(
-  args: readonly string[],
-  isRegex: boolean,
-): (id: string) => boolean {
-  if (isRegex && args.length === 0) {
-    throw new UsageError("--regex needs a pattern");
-  }
-  if (args.length === 0) return () => true;
-  if (!isRegex) {
-    const names = new Set(args);
-    return (id) => names.has(id);
-  }
-  const patterns = args.map((text) => topicPattern(text));
-  return (id) => patterns.some((pattern) => pattern.test(id));
-}
 
 /** An open transaction of a producer, as a partition sees it. */
 export interface OpenTransaction extends TopicPartition {
@@ -89,6 +67,8 @@ export async function findOwners(
   transactions: readonly OpenTransaction[],
 ): Promise<OwnedTransaction[]> {
   if (transactions.length === 0) return [];
+  // A transaction whose id is not listed would look as if it were hanging.
+  await requireVisible(admin, "transactional ids");
   const producerIds = new Set(
     transactions.map(({ producer }) => producer.producerId),
   );

@@ -19,6 +19,11 @@ export interface CommandContext {
   note(line: string): void;
   /** Prints that one item failed, after the command's name. */
   fail(message: string): void;
+  /**
+   * Prints what is missing from the result. The command continues, and then exits with 1
+   * instead of 0, unless it was given `--allow-partial`.
+   */
+  incomplete(missing: string): void;
   /** Aborted by the first Ctrl-C or SIGTERM, for commands that `finishesItself`. */
   readonly interrupted: AbortSignal;
   /** Asks a question on the terminal; `false` without asking where there is none. */

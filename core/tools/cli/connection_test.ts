@@ -27,6 +27,7 @@ function world(files: Files, env: { [name: string]: string } = {}) {
     interrupted: new AbortController().signal,
     note: (line) => notes.push(line),
     fail: (line) => notes.push(line),
+    incomplete: () => {},
     confirm: () => Promise.resolve(false),
   };
   return { context, notes };

@@ -152,6 +152,7 @@ async function runCommand(
   const { parseArgs } = await import("./args/parse_args.ts");
   const rows = allFlags(command.flags);
   const { flags, args } = parseArgs(argv, rows, command.args);
+  let isIncomplete = false;
   const context: CommandContext = {
     host,
     process,
@@ -161,10 +162,18 @@ async function runCommand(
     note,
     fail: (message) =>
       printError(process, `kq ${entry.name}: ${oneLine(message)}`),
+    incomplete: (missing) => {
+      isIncomplete = true;
+      context.fail(`the result is incomplete: ${missing}`);
+    },
     confirm: (question) => confirm(process, question),
   };
   try {
-    return await command.run(context, { flags, args, argv }) ?? ExitCode.DONE;
+    const code = await command.run(context, { flags, args, argv }) ??
+      ExitCode.DONE;
+    return code === ExitCode.DONE && isIncomplete && !flags["allow-partial"]
+      ? ExitCode.FAILED
+      : code;
   } finally {
     await out.finish();
   }

@@ -16,11 +16,13 @@ import { tieredCheck } from "./tiered_check.ts";
 import { voterCheck } from "./voter_check.ts";
 import { topicChecks } from "./topic_checks.ts";
 import { schemasCheck } from "./schemas_check.ts";
+import { aclChecks } from "./acl_check.ts";
 
 export const CHECKS: readonly Check[] = [
   ...networkChecks,
   faultCheck,
   ...securityChecks,
+  ...aclChecks,
   ...topicChecks,
   ...redundancyChecks,
   ...dataChecks,

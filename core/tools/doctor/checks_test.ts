@@ -35,6 +35,7 @@ import { CHECKS } from "./checks.ts";
 import { ExaminedCluster } from "./examined_cluster.ts";
 import { voterCheck } from "./voter_check.ts";
 import { withKraftWorld } from "../../testing/fixtures/kraft_world.ts";
+import { readAcls } from "../admin/acls.ts";
 
 type Found = (
   ...rest: [words?: string[], host?: typeof real]
@@ -42,6 +43,10 @@ type Found = (
 type Breakage = (scene: DoctorScene, found: Found) => Promise<void>;
 
 const KQ = new URL("../../../scripts/kq", import.meta.url).pathname;
+const ACL_SETTINGS = [
+  "authorizer.class.name=kafka.security.authorizer.AclAuthorizer",
+  "super.users=User:ANONYMOUS",
+];
 const real = denoHost();
 const another = () => `127.0.0.1:${freePorts()}`;
 const withDisk = (changes: Partial<Disk>) =>
@@ -222,6 +227,37 @@ const BREAKAGES: Record<string, Breakage> = {
         new RegExp(`signing keys from ${url} (?!.*secret)`),
       );
     }
+  },
+  async acls(scene, found) {
+    await scene.broker(ACL_SETTINGS);
+    await scene.kq("acl add eve read --topic secret --prefix --deny");
+    strictEqual(await found(), "");
+    const admin = createAdmin(real, { "bootstrap.servers": scene.address });
+    const [acl] = await readAcls(admin);
+    await admin.createAcls([{ ...acl, resourceName: "secret*" }]);
+    admin.close();
+    match(
+      await found(),
+      /can never match => .*use a prefixed ACL for "secret"/,
+    );
+  },
+  async visibility(scene, found) {
+    await scene.broker([
+      ACL_SETTINGS[0],
+      "allow.everyone.if.no.acl.found=true",
+    ]);
+    strictEqual(await found(), "");
+    await scene.kq("acl add admin all --topic *");
+    const { exitCode, stdout } = await scene.run([
+      "doctor",
+      "--only",
+      "visibility",
+    ]);
+    strictEqual(exitCode, 1);
+    match(
+      stdout,
+      /could not check visibility: .*not authorized to describe all topics/,
+    );
   },
   health: async (scene, found) => {
     const stop = await twoBrokers(scene);

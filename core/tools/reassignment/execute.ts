@@ -22,6 +22,7 @@ import type { Reassignment } from "./reassignment_file.ts";
 import { directoriesOf, misplacedPartitions } from "./replica_directories.ts";
 import { replicaFacts } from "../admin/replica_status.ts";
 import { tooSlowThrottle } from "./write_rates.ts";
+import { noteDryRun } from "../cli/dry_run.ts";
 
 export const moveFlags = {
   ...throttleFlag(
@@ -42,6 +43,7 @@ interface MoveRunOptions extends CheckOptions {
   readonly bytesPerSecond: number | null;
   readonly concurrency: number | undefined;
   readonly isDetached: boolean;
+  readonly isDryRun?: boolean;
   readonly output: OutputFormat;
   /** A command that goes on where this one was interrupted. */
   readonly again: string;
@@ -76,6 +78,15 @@ export async function runMoves(
       .filter(({ targets }) => targets.length > 0);
     const warning = await tooSlowThrottle(admin, moves, bytesPerSecond);
     if (warning !== null) context.note(warning);
+  }
+  if (options.isDryRun) {
+    for (const { topic, partition, before, replicas } of wanted) {
+      noteDryRun(
+        context,
+        `move ${topic}:${partition} from ${before} to ${replicas}`,
+      );
+    }
+    return ExitCode.DONE;
   }
   const start = new ReassignmentStart(context, admin, bytesPerSecond);
   const errors = new Map<string, Error>();

@@ -58,8 +58,10 @@ export async function takeSample(admin: Admin): Promise<Sample> {
   const deadlineMs = cluster.deadline();
   await cluster.fetchMetadata(null, { deadlineMs, keep: () => false });
   const { metadata } = cluster;
-  const led = [...metadata.topics.values()].flatMap((each) => each.partitions)
-    .filter(({ leader }) => metadata.nodes.has(leader));
+  const partitions = [...metadata.topics.values()].flatMap((each) =>
+    each.partitions
+  );
+  const led = partitions.filter(({ leader }) => metadata.nodes.has(leader));
   const problems = new Map<string, string>();
   const of = (part: string): Complain => (error) =>
     problems.set(part, `${part}: ${asError(error).message}`);
@@ -74,6 +76,12 @@ export async function takeSample(admin: Admin): Promise<Sample> {
     timed(groupsOf(admin, of("groups"))),
     offsetsAt(admin, led, OffsetAt.earliest, of("offsets")),
   ]);
+  if (led.length < partitions.length) {
+    problems.set(
+      "lag",
+      "lag and rates leave out the partitions without a leader",
+    );
+  }
   const found = { metadata, starts, ends, groups, beans };
   return { ...found, timeMs: clock.wallMs(), problems: [...problems.values()] };
 }

@@ -127,6 +127,7 @@ async function recordAdminCommands(admin: Cli): Promise<void> {
   await admin.fields("user rotate alice");
   await admin.fields("user delete bob --yes");
   await admin.fields("reassign plan --topics audit -r 2");
+  await admin.ok("acl add bob write --topic orders");
   await admin.fields("acl remove bob write --topic orders --yes");
   await admin.fields("reassign execute -", PLAN);
   await eventually(() => admin.fields("reassign verify -", PLAN), undefined);

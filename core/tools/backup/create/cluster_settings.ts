@@ -7,11 +7,7 @@ import {
   decodeMetadata,
   type TopicMetadata,
 } from "../../../client/metadata.ts";
-import {
-  readAcls,
-  readGroups,
-  THROTTLE_SETTING,
-} from "../../apply/cluster_state.ts";
+import { readGroups, THROTTLE_SETTING } from "../../apply/cluster_state.ts";
 import { orThrow, readSettings } from "../../mirror/topic_settings.ts";
 import { exchange } from "../../../platform/rpc/exchange.ts";
 import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
@@ -27,6 +23,7 @@ import type {
   TopicDefinition,
   UserCredential,
 } from "../snapshot.ts";
+import { readAcls } from "../../admin/acls.ts";
 
 const EXPORT_CREDENTIALS = exchange(
   exportScramCredentialsRequest,

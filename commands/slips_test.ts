@@ -1,0 +1,276 @@
+// Likely mistakes on the command line are caught before anything changes, and erasing and
+// revoking do what they say.
+
+import { deepEqual, doesNotMatch, equal, match, ok } from "node:assert/strict";
+import { CommandCluster } from "../core/testing/scenarios/commands/world.ts";
+import { DoctorScene } from "../core/testing/fixtures/doctor_scene.ts";
+import { FakeProcess } from "../core/testing/fakes/fake_process.ts";
+import { runCommand } from "../core/testing/fixtures/command_world.ts";
+
+/** Runs a command line, and checks its exit code and standard error. */
+type Expect = (
+  line: string,
+  exitCode: number,
+  stderr: RegExp,
+  stdin?: string,
+) => Promise<void>;
+
+function test(
+  name: string,
+  body: (cluster: CommandCluster, expect: Expect) => Promise<void>,
+): void {
+  Deno.test(
+    name,
+    () =>
+      CommandCluster.run((cluster) =>
+        body(cluster, async (line, exitCode, pattern, stdin) => {
+          const result = await cluster.attempt(line, { stdin });
+          equal(result.exitCode, exitCode, `kq ${line}: ${result.stderr}`);
+          match(result.stderr, pattern);
+        })
+      ),
+  );
+}
+
+test(
+  "a flag or offset with another tool's meaning is caught",
+  async (cluster, expect) => {
+    await cluster.fill("pay.v1");
+    await cluster.fill("pay-v1");
+    await expect(
+      "topic alter pay.v1 -p 6 -r 2",
+      2,
+      /use --replication-factor 2/,
+    );
+    await expect(
+      "topic delete -r pay.* typo --yes",
+      4,
+      /no topic matches "typo"/,
+    );
+    await expect("topic delete -r typo --yes --if-exists", 0, /^$/);
+    await expect(
+      "topic purge pay.v1 --before 4 --execute",
+      1,
+      /ends at 3.*nothing was deleted/,
+    );
+    equal(
+      await cluster.kq("topic list -r pay.* -o csv").then((text) =>
+        text.match(/v1,3,/g)?.length
+      ),
+      2,
+    );
+    await expect("consume pay.v1 -e", 2, /--until-end/);
+    await expect(
+      "consume pay.v1:0 -s 5000 --until-end",
+      0,
+      /pay.v1:0 ends at 3, before offset 5000/,
+    );
+    await cluster.kq("offset seek g pay.v1:0 2 --yes");
+    await expect("offset seek g pay.v1:0 +1 --execute", 2, /--shift-by 1/);
+    equal(await cluster.kq("offset export g"), "pay.v1,0,2\n");
+    await expect("offset export g --topic typo", 4, /typo: no offset/);
+    await expect(
+      "quota set --user <default> produce=1MB/s",
+      2,
+      /--user-defaults/,
+    );
+
+    const process = new FakeProcess({ stdin: "n\n", stdinIsTerminal: true });
+    equal(
+      (await cluster.attempt("topic delete pay.v1", { process })).exitCode,
+      3,
+    );
+
+    await cluster.kq("topic purge pay.v1:0 --all --yes");
+    await expect(
+      "wait group g --lag 0",
+      1,
+      /1 offsets were deleted before group g read them/,
+    );
+    await expect("wait group g --lag 0 --allow-partial", 0, /were deleted/);
+  },
+);
+
+test("the lag in time is unknown, not 0, without permission to read", async (cluster) => {
+  await cluster.fill("t");
+  await cluster.kq("offset seek g t latest --execute");
+  await cluster.kq("offset seek g t:0 0 --execute");
+  await cluster.kq("acl add tenant describe --topic t --group g");
+  await cluster.sleep(100);
+  const { stdout } = await cluster.attempt("group describe g -o json", {
+    user: "tenant",
+  });
+  const [{ lag, lagSeconds }] = JSON.parse(stdout);
+  deepEqual([lag, lagSeconds], [3, null]);
+});
+
+test(
+  "a copy warns if it would split keys, and --partitioner spreads records",
+  async (cluster, expect) => {
+    await cluster.fill("old");
+    await cluster.kq("topic create new even -p 6 -r 1");
+    const records = await cluster.kq("consume old --until-end -o ndjson");
+    const partitions = async (topic: string) =>
+      new Set(
+        (await cluster.kq(`consume ${topic} --until-end -f %p`)).split(""),
+      );
+    await expect(
+      "produce new -i ndjson --partitioner key",
+      0,
+      /^9 records sent/,
+      records,
+    );
+    equal((await partitions("new")).size, 1);
+    await expect(
+      "produce new -i ndjson",
+      0,
+      /^warning: .*--partitioner key/,
+      records,
+    );
+    await cluster.kq(
+      "produce even --partitioner round-robin",
+      "1\n2\n3\n4\n5\n6\n",
+    );
+    equal((await partitions("even")).size, 6);
+  },
+);
+
+test(
+  "compact erases a value from every replica, or says where it remains",
+  async (cluster, expect) => {
+    await cluster.fill("users", ["private"], " -c cleanup.policy=compact");
+    await cluster.kq("produce users -p 1 --key k --tombstone");
+    const [{ replicas }] = JSON.parse(
+      await cluster.kq("compact users:1 -o json"),
+    );
+    deepEqual(
+      replicas.map((
+        { broker, recordsAfter }: Record<string, number>,
+      ) => [broker, recordsAfter]),
+      [[2, 1], [1, 1]],
+    );
+    await cluster.changeLeader("users");
+    doesNotMatch(await cluster.kq("consume users:1 --until-end"), /private/);
+
+    await cluster.kq("config set topic users min.compaction.lag.ms=3600000");
+    await cluster.kq("produce users -p 0 --key k --tombstone");
+    await expect(
+      "compact users:0",
+      1,
+      /offsets 0 to 1 were not compacted: min.compaction.lag.ms/,
+    );
+    await cluster.kill([2]);
+    await expect(
+      "compact users:1",
+      1,
+      /users:1 on broker 2: the broker is offline/,
+    );
+    await expect("compact users:1 --allow-partial", 0, /the broker is offline/);
+  },
+);
+
+test(
+  "revoking keeps deny ACLs, and an ACL that can never match is rejected",
+  async (cluster, expect) => {
+    await cluster.kq("acl add * read --topic hr- --prefix");
+    await cluster.kq("acl add alice read --topic hr-pay");
+    await cluster.kq("acl add alice read --topic hr-pay --deny");
+    await cluster.kq("acl remove alice read --topic hr-pay --yes");
+    await expect("acl check alice read --topic hr-pay", 3, /^/);
+    await expect(
+      "acl remove alice read --topic hr-pay --yes",
+      4,
+      /no allow ACL/,
+    );
+    await cluster.kq("acl remove alice read --topic hr-pay --deny --yes");
+    await cluster.sleep(100);
+    await expect("acl check alice read --topic hr-pay", 0, /^/);
+    for (
+      const rest of [
+        "eve read --topic secret*",
+        "eve read --topic hr,legal",
+        "user:eve read --topic pay",
+        "eve read --topic * --prefix",
+        "eve read --group g --host db1",
+      ]
+    ) {
+      await expect(`acl add ${rest} --deny`, 2, /can never match/);
+    }
+    await expect(
+      "apply -",
+      2,
+      /:1 acls: this ACL can never match/,
+      "acls: [{principal: 'user:eve', operations: read, topic: pay}]",
+    );
+  },
+);
+
+Deno.test("removing a resource's last ACL needs --force if that opens it", async () => {
+  await using scene = new DoctorScene();
+  await scene.broker([
+    "authorizer.class.name=kafka.security.authorizer.AclAuthorizer",
+    "allow.everyone.if.no.acl.found=true",
+  ]);
+  await scene.kq("acl add alice read --topic pay");
+  const { exitCode, stderr } = await scene.run(
+    "acl remove alice read --topic pay --yes".split(" "),
+  );
+  equal(exitCode, 3);
+  match(stderr, /opens it to all users/);
+  await scene.kq("acl remove alice read --topic pay --yes --force");
+});
+
+test(
+  "apply and export leave managed settings alone",
+  async (cluster, expect) => {
+    await cluster.kq("topic create copy -c mirror.source=a -c retention.ms=5");
+    await cluster.kq("config set group g share.auto.offset.reset=earliest");
+    await cluster.kq("user create a.b");
+    await cluster.kq("user create a_b");
+    const exported = await cluster.kq("export");
+    doesNotMatch(exported, /mirror/);
+    equal(new Set(exported.match(/PASSWORD_\w+/g)).size, 2);
+
+    cluster.writeFile(
+      "/a.yaml",
+      "topics: [{name: copy, config: {mirror.source: b}}]\ngroups: []",
+    );
+    cluster.writeFile("/b.yaml", "topics: [{name: other}]");
+    await expect(
+      "apply /a.yaml /b.yaml --prune --yes",
+      0,
+      /ignoring mirror.source[^]*2 changes applied/,
+    );
+    match(await cluster.kq("config get topic copy"), /mirror.source +a/);
+    await expect(
+      "apply /b.yaml -",
+      2,
+      /duplicate of line 1 of .b.yaml/,
+      "topics: [{name: other}]",
+    );
+    await expect(
+      "apply - --dry-run",
+      1,
+      /retension.bytes/,
+      "topics: [{name: copy, config: {retension.bytes: 1}}]",
+    );
+  },
+);
+
+Deno.test("kq --help fits one screen, and other tools' spellings get a hint", async () => {
+  const lines = (await runCommand(["--help"])).stdout.trimEnd().split("\n");
+  ok(
+    lines.length <= 24 && lines.every(({ length }) => length <= 80),
+    lines.join("\n"),
+  );
+  match((await runCommand(["help"])).stdout, /topic create/);
+  match(
+    (await runCommand(["topic", "consume", "t"])).stderr,
+    /that is kq consume here/,
+  );
+  match(
+    (await runCommand(["group", "seek", "g"])).stderr,
+    /that is kq offset reset here/,
+  );
+  match((await runCommand(["topic", "list", "--json"])).stderr, /use -o json/);
+});

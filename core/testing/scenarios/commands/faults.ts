@@ -1,0 +1,115 @@
+// The faults under which commands/exit_codes_test.ts runs each command.
+
+import { CommandCluster, type RunOptions } from "./world.ts";
+import { FakeProcess } from "../../fakes/fake_process.ts";
+
+export interface CommandFault {
+  readonly name: string;
+  /** A command that fails must print this, on standard error or in its report. */
+  readonly cause: RegExp;
+  readonly user?: RunOptions["user"];
+  /** Runs once before all commands, and `end` after them. */
+  readonly begin?: (cluster: CommandCluster) => Promise<void>;
+  readonly end?: (cluster: CommandCluster) => Promise<void>;
+  /** Runs while a command waits to send a request. `topic` is the one that it works on. */
+  readonly meanwhile?: (
+    cluster: CommandCluster,
+    topic: string,
+    process: FakeProcess,
+  ) => Promise<void>;
+  /** Undoes `meanwhile`. Such a fault runs only with commands that change nothing. */
+  readonly undo?: (cluster: CommandCluster) => Promise<void>;
+  /** Every write to standard output fails in this way. */
+  readonly stdoutError?: "closed" | "noSpace";
+}
+
+const UNAVAILABLE =
+  /leader|offline|coordinator|not available|not running|timed? ?out|in time|initTransactions|replica|broker \d|unreachable|connect/i;
+const DENIED = /authoriz|permission/i;
+
+function brokersDown(name: string, ...ids: number[]): CommandFault {
+  return {
+    name,
+    cause: UNAVAILABLE,
+    begin: (cluster) => cluster.kill(ids),
+    end: (cluster) => cluster.restart(ids),
+  };
+}
+
+/** The data that all cases share. */
+export async function fillOrders(
+  cluster: CommandCluster,
+  values?: readonly string[],
+): Promise<void> {
+  await cluster.fill("orders", values, " -c cleanup.policy=compact");
+  await cluster.kq("offset seek billing orders 1 --execute");
+}
+
+async function recreateOrders(
+  cluster: CommandCluster,
+  values?: readonly string[],
+): Promise<void> {
+  await cluster.kq("topic delete orders --yes --purge");
+  await cluster.sleep(200);
+  await fillOrders(cluster, values);
+}
+
+export const FAULTS: readonly CommandFault[] = [
+  brokersDown("an offline partition", 3, 5),
+  brokersDown("a broker down", 2),
+  brokersDown("the group and transaction coordinator down", 4),
+  {
+    name: "the coordinator ensemble down",
+    // A client sees only that a broker does not respond, or no longer acts as leader.
+    cause:
+      /coordinator|controller|ensemble|zk:2181|timed? ?out|in time|did not (answer|respond)|not the leader/i,
+    begin: (cluster) => {
+      cluster.brokers.zk.crash("kill");
+      cluster.brokers.zk.restart();
+      return cluster.sleep(8000);
+    },
+    end: async (cluster) => {
+      await cluster.startEnsemble();
+      await cluster.sleep(20_000);
+    },
+  },
+  { name: "no permission", cause: DENIED, user: "stranger" },
+  {
+    name: "permission for some topics and groups",
+    cause: DENIED,
+    user: "tenant",
+  },
+  {
+    name: "permission for the cluster and some topics",
+    cause: DENIED,
+    user: "operator",
+  },
+  {
+    name: "a topic recreated meanwhile",
+    cause: /recreated|deleted|truncated|does not exist|offset/i,
+    meanwhile: (cluster) => recreateOrders(cluster, ["x", "y", "z"]),
+    undo: (cluster) => recreateOrders(cluster),
+  },
+  {
+    name: "a leader change meanwhile",
+    cause: /leader|reassign/i,
+    meanwhile: (cluster, topic) => cluster.changeLeader(topic),
+  },
+  {
+    name: "a closed standard output",
+    cause: /standard output/,
+    stdoutError: "closed",
+  },
+  {
+    name: "a full standard output",
+    cause: /standard output/,
+    stdoutError: "noSpace",
+  },
+  {
+    name: "an interrupt",
+    // The exit code 130 names it.
+    cause: /^130 /,
+    meanwhile: (_cluster, _topic, process) =>
+      Promise.resolve(process.signal("SIGINT")),
+  },
+];

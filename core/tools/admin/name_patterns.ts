@@ -1,0 +1,77 @@
+// Selects names by the arguments of a command, and reports an argument that selects nothing.
+
+import { Admin } from "../../client/admin.ts";
+import type { CommandContext } from "../cli/command.ts";
+import { ExitCode } from "../cli/exit_code.ts";
+import { ExitError, UsageError } from "../cli/usage_error.ts";
+import { topicNames, topicPattern } from "./connect.ts";
+import { warnIfHidden } from "./visibility.ts";
+
+interface Selection {
+  /** Names, or with `isRegex` patterns for the whole name. None selects everything. */
+  readonly args: readonly string[];
+  readonly isRegex: boolean;
+  /** What is selected, such as `topic`. */
+  readonly noun: string;
+  /** What an argument without a match causes. */
+  readonly unmatched: "error" | "warning" | "ignore";
+}
+
+/**
+ * The names that match any argument.
+ *
+ * @throws {ExitError} If an argument matches nothing and that is an error.
+ */
+export function selectNames(
+  { note }: Pick<CommandContext, "note">,
+  names: readonly string[],
+  { args, isRegex, noun, unmatched }: Selection,
+): Set<string> {
+  if (args.length === 0) {
+    if (isRegex) throw new UsageError("--regex needs a pattern");
+    return new Set(names);
+  }
+  const selected = new Set<string>();
+  for (const text of args) {
+    const pattern = isRegex ? topicPattern(text) : null;
+    const found = names.filter((name) => pattern?.test(name) ?? name === text);
+    for (const name of found) selected.add(name);
+    if (found.length > 0 || unmatched === "ignore") continue;
+    const message = `no ${noun} matches ${JSON.stringify(text)}`;
+    if (unmatched === "error") throw new ExitError(ExitCode.NOT_FOUND, message);
+    note(`warning: ${message}`);
+  }
+  return new Set(names.filter((name) => selected.has(name)));
+}
+
+/**
+ * The topics meant: as they are named, or all whose whole name a pattern matches.
+ *
+ * @throws {UsageError} If a name or pattern is invalid.
+ * @throws {ExitError} If a pattern matches nothing, unless `--if-exists` is given.
+ */
+export async function chosenTopics(
+  context: CommandContext,
+  admin: Admin,
+  args: readonly string[],
+  flags: { readonly regex: boolean; readonly "if-exists"?: boolean },
+  unmatched: Selection["unmatched"] = flags["if-exists"] ? "ignore" : "error",
+): Promise<string[]> {
+  if (!flags.regex) {
+    const pattern = args.find((text) => /[*+?|^$()[\]\\]/.test(text));
+    if (pattern === undefined) return topicNames(args);
+    throw new UsageError(
+      `${
+        JSON.stringify(pattern)
+      } is not a valid topic name; use --regex for a pattern`,
+    );
+  }
+  await warnIfHidden(context, admin, "topics");
+  const topics = await admin.listTopics({ includeInternal: true });
+  return [...selectNames(context, topics.map(({ name }) => name), {
+    args,
+    isRegex: true,
+    noun: "topic",
+    unmatched,
+  })];
+}
