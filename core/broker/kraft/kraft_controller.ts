@@ -48,6 +48,7 @@ import {
 import { Channel, ensembleOf, memberOf, votersOf } from "./channels.ts";
 import type { ControllerState } from "./controller_api.ts";
 import { ControllerListeners } from "./controller_listeners.ts";
+import { EnsembleMember } from "./ensemble_member.ts";
 import { ensembleConfig } from "./ensemble_config.ts";
 import type { FormattedStorage } from "./format.ts";
 import type { NodeContext } from "./node_context.ts";
@@ -100,12 +101,13 @@ export class KraftController implements ControllerState {
   fail: (error: unknown) => void = () => {};
   readonly #formatted: FormattedStorage | null;
   readonly #directory: string;
+  readonly #member: EnsembleMember;
   readonly #nodeUser: NodeUser | null;
   #failure: Error | null = null;
   #isClosed = false;
   #stopWatching = () => {};
   #initialVoters: QuorumConfig | null = null;
-  #ensemble: RunningCoordinator | null = null;
+  #program: Program | undefined;
   #znodes: ZnodeClient | null = null;
 
   /** @throws {ConfigError} If a listener's SASL settings are invalid. */
@@ -120,6 +122,7 @@ export class KraftController implements ControllerState {
     this.#directory = quorumDirectory(context.host.disk, context.config);
     this.isNew = !hasQuorumData(context.host.disk, this.#directory);
     this.hasBrokerData = hasBrokerData(context.host.disk, context.config);
+    this.#member = new EnsembleMember(context, () => this.#startEnsemble());
     this.#nodeUser = nodeUser(context);
     net.originMs = () =>
       this.view === null ? 0 : originIn(this.view.store.tree);
@@ -142,7 +145,12 @@ export class KraftController implements ControllerState {
 
   /** The ensemble member; `null` until the voters are known. */
   get view(): ServerView | null {
-    return this.#ensemble?.view ?? null;
+    return this.#member.view;
+  }
+
+  /** Resolves if the controller leaves the quorum because its disk is full. */
+  get suspended(): Promise<void> {
+    return this.#member.suspended;
   }
 
   /** `null` until they are known. */
@@ -173,32 +181,15 @@ export class KraftController implements ControllerState {
    * @throws {ConfigError} If the quorum holds another cluster than the storage names.
    */
   async start(program?: Program): Promise<void> {
-    const { host, config, settings, logger, adoption } = this.context;
+    const { host, config, settings, adoption } = this.context;
     await this.listeners.bind();
     await adoption?.begin();
-    const isDynamic = settings.staticVoters === null;
-    if (isDynamic) this.net.self = await this.listeners.self();
-    else {this.net.self = settings.staticVoters!.find(({ id }) =>
-        id === settings.nodeId
-      )!;}
+    const { nodeId, staticVoters } = settings;
+    this.#program = program;
+    this.net.self = staticVoters?.find(({ id }) => id === nodeId) ?? await this.listeners.self();
     const members = this.#initialVoters = await this.#findVoters();
     const isForced = host.disk.stat(`${this.#directory}/initialize`) !== null;
-    // Kafka's metadata log is a history, of which a majority has everything.
-    const foundsWithAllVoters = !isForced && !adoption?.log;
-    this.#ensemble = await startCoordinator({
-      host: { ...host, net: this.net },
-      config: ensembleConfig(config, { directory: this.#directory, isDynamic }),
-      membership: {
-        selfId: settings.nodeId,
-        members,
-        joiner: isDynamic ? memberOf(this.net.self) : undefined,
-      },
-      release: BUILD_VERSION,
-      foundsWithAllVoters,
-      program,
-      logger,
-    });
-    this.#ensemble.failed.then(this.fail);
+    await this.#member.start(this.fail);
     // The only voter needs no other controller, but may have been replaced by them.
     if (members.voterCount === 1 && !isSingleNode(config)) {
       learnFrom(this, await surveyControllers(this));
@@ -208,11 +199,30 @@ export class KraftController implements ControllerState {
       const voterCount = isForced ? 1 : this.voters!.length;
       await this.#unlessStopped(adoption.join(znodes, voterCount));
     }
-    await this.#unlessStopped(this.#bootstrap(foundsWithAllVoters));
+    await this.#unlessStopped(this.#bootstrap(!isForced && !adoption?.log));
     await this.#unlessStopped(this.#followClusterId());
     this.access = await this.#unlessStopped(this.#loadAcls());
     this.isReady = true;
-    if (isDynamic && !isSingleNode(config)) this.#watchOtherQuorums();
+    if (staticVoters === null && !isSingleNode(config)) this.#watchOtherQuorums();
+  }
+
+  #startEnsemble(): Promise<RunningCoordinator> {
+    const { host, config, settings, logger, adoption } = this.context;
+    const isDynamic = settings.staticVoters === null;
+    return startCoordinator({
+      host: { ...host, net: this.net },
+      config: ensembleConfig(config, { directory: this.#directory, isDynamic }),
+      membership: {
+        selfId: settings.nodeId,
+        members: this.#initialVoters!,
+        joiner: isDynamic ? memberOf(this.net.self!) : undefined,
+      },
+      release: BUILD_VERSION,
+      // Kafka's metadata log is a history, of which a majority has everything.
+      foundsWithAllVoters: !adoption?.log,
+      program: this.#program,
+      logger,
+    });
   }
 
   /** Voters that returned from old snapshots may be a majority that has been replaced since. */
@@ -236,7 +246,7 @@ export class KraftController implements ControllerState {
     this.access?.store.close();
     await this.#znodes?.close();
     await this.listeners.close();
-    await this.#ensemble?.shutdown();
+    await this.#member.close();
   }
 
   /** The voters are stored before the ensemble's data, also those of a static quorum. */
@@ -325,6 +335,7 @@ export class KraftController implements ControllerState {
       while (roleOf(this.view!) === null) {
         signal.throwIfAborted();
         if (this.#failure !== null) throw this.#failure;
+        if (this.#isClosed) throw new Error("The controller has stopped");
         if (host.clock.monotonicMs() >= surveyMs) survey().catch(this.fail);
         log.stillWaiting(() => waitReason(this, reports));
         await sleep(host.clock, POLL_MS);

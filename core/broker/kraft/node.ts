@@ -133,7 +133,11 @@ export class KraftNode {
 
   /** Starts the controller first, if there is one, then opens the broker's session. */
   async connect(logger: Logger): Promise<ZnodeClient> {
-    await this.startController();
+    const started = this.startController();
+    const { controller } = this;
+    // With a full disk the controller's start continues later, and the broker uses the others.
+    await Promise.race([started, controller?.suspended ?? started]);
+    started.catch((error) => controller?.fail(error));
     const znodes = await this.quorum.connect(logger);
     try {
       await this.#context.adoption?.join(znodes);

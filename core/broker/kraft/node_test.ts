@@ -261,3 +261,33 @@ for (const id of [1, 2, 3]) {
       equal(world.broker(id).cluster.brokerEpoch, brokerEpoch);
     }));
 }
+
+Deno.test("a combined node on a completely full disk stays up, restarts, and votes again when there is space", () =>
+  withKraftWorld(THREE, async (world) => {
+    await world.start();
+    await world.untilSettled();
+    await createTopic(world, 1, "big", 3);
+    await sleep(world.host.clock, 1000);
+    const { disk, host } = world.machine(3);
+    const { totalBytes, freeBytes } = host.disk.space("/data");
+    disk.capacityBytes = totalBytes - freeBytes;
+    let failure: Error | null = null;
+    const watch = () => {
+      const { node, running } = world.nodes.get(3)!;
+      Promise.race([node.failed, running!.failed]).then((error) => failure = error);
+    };
+    watch();
+    await world.controller(1)!.znodes.create("/large", new Uint8Array(500_000), "persistent");
+    await sleep(world.host.clock, 20_000);
+    match(world.lines.join("\n"), /Controller 3 leaves the quorum until its disk has space/);
+    equal(failure, null);
+    world.kill(3);
+    await world.start([3]);
+    watch();
+    await world.broker(3).cluster.deleteTopic({ name: "big" });
+    await sleep(world.host.clock, 10_000);
+    disk.capacityBytes = totalBytes;
+    await until(world.host, () => world.controller(3)!.isReady);
+    ok(world.controller(3)!.view!.store.tree.get("/large"));
+    equal(failure, null);
+  }));

@@ -3,7 +3,13 @@
 
 import { match, strictEqual } from "node:assert/strict";
 import { freePorts } from "../../../core/testing/free_ports.ts";
-import { denoCommand, KqProcess } from "../../harness/kq_process.ts";
+import { kafkaScripts } from "../../../commands/kafka_scripts/mod.ts";
+import { commands } from "../../../commands/mod.ts";
+import { denoHost } from "../../../core/platform/host/deno_host.ts";
+import { FakeProcess } from "../../../core/testing/fakes/fake_process.ts";
+import { run } from "../../../core/tools/cli/run.ts";
+import { runScript } from "../../../core/tools/cli/run_script.ts";
+import { KqProcess } from "../../harness/kq_process.ts";
 
 export const RECORDS = "one\ntwo\nthree\n";
 export const THREE: readonly number[] = [1, 2, 3];
@@ -69,25 +75,16 @@ export class Site {
     }
   }
 
-  /** Runs a command; returns its output. */
-  async run(line: string, input = ""): Promise<string> {
-    const [program, ...args] = [
-      ...denoCommand("main.ts"),
-      ...line.trim().split(/ +/),
-    ];
-    const child = new Deno.Command(program, {
-      args,
-      stdin: "piped",
-      stdout: "piped",
-      stderr: "piped",
-    }).spawn();
-    await new Blob([input]).stream().pipeTo(child.stdin);
-    const { success, stdout, stderr } = await child.output();
-    const [out, err] = [stdout, stderr].map((bytes) =>
-      new TextDecoder().decode(bytes)
-    );
-    if (!success) throw new Error(`kq ${line}: ${out}${err}`);
-    return out;
+  /** Runs a command in this process, which saves its startup; returns its output. */
+  async run(line: string, stdin = ""): Promise<string> {
+    const words = line.trim().split(/ +/);
+    const process = new FakeProcess({ stdin });
+    const world = { host: denoHost(), process, table: commands };
+    const exitCode = words[0].endsWith(".sh")
+      ? await runScript(words, world, kafkaScripts)
+      : await run(words, world);
+    if (exitCode === 0) return process.stdout;
+    throw new Error(`kq ${line}: ${process.stdout}${process.stderr}`);
   }
 
   /** Runs a command against the cluster. */
