@@ -39,7 +39,9 @@ export class EnsembleMember {
   async start(onFailure: (error: unknown) => void): Promise<void> {
     const running = await (this.#running = this.#start());
     this.#view = running.view;
-    running.failed.then((error) => this.#suspend(error, onFailure)).catch(onFailure);
+    running.failed.then((error) => this.#suspend(error, onFailure)).catch(
+      onFailure,
+    );
   }
 
   async close(): Promise<void> {
@@ -47,10 +49,16 @@ export class EnsembleMember {
     await this.#running?.then((running) => running.shutdown(), () => {});
   }
 
-  async #suspend(error: Error, onFailure: (error: unknown) => void): Promise<void> {
-    const { host: { clock, disk }, settings: { nodeId }, logger } = this.#context;
+  async #suspend(
+    error: Error,
+    onFailure: (error: unknown) => void,
+  ): Promise<void> {
+    const { host: { clock, disk }, settings: { nodeId }, logger } =
+      this.#context;
     const { config: { dataDir }, members } = this.#view!;
-    const hasOtherVoters = members()!.members.keys().some((id) => id !== nodeId);
+    const hasOtherVoters = members()!.members.keys().some((id) =>
+      id !== nodeId
+    );
     if (!isNoSpace(error) || !hasOtherVoters) throw error;
     logger(
       `Controller ${nodeId} leaves the quorum until its disk has space: ${error.message}; delete topics or other files`,
@@ -64,7 +72,10 @@ export class EnsembleMember {
       if (disk.space(dataDir!).freeBytes < FREE_MIN_BYTES) continue;
       try {
         await this.start(onFailure);
-        return logger(`Controller ${nodeId} has space again, and rejoins the quorum`, INFO);
+        return logger(
+          `Controller ${nodeId} has space again, and rejoins the quorum`,
+          INFO,
+        );
       } catch (error) {
         if (!isNoSpace(error)) throw error;
       }

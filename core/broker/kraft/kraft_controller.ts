@@ -186,7 +186,8 @@ export class KraftController implements ControllerState {
     await adoption?.begin();
     const { nodeId, staticVoters } = settings;
     this.#program = program;
-    this.net.self = staticVoters?.find(({ id }) => id === nodeId) ?? await this.listeners.self();
+    this.net.self = staticVoters?.find(({ id }) => id === nodeId) ??
+      await this.listeners.self();
     const members = this.#initialVoters = await this.#findVoters();
     const isForced = host.disk.stat(`${this.#directory}/initialize`) !== null;
     await this.#member.start(this.fail);
@@ -203,7 +204,9 @@ export class KraftController implements ControllerState {
     await this.#unlessStopped(this.#followClusterId());
     this.access = await this.#unlessStopped(this.#loadAcls());
     this.isReady = true;
-    if (staticVoters === null && !isSingleNode(config)) this.#watchOtherQuorums();
+    if (staticVoters === null && !isSingleNode(config)) {
+      this.#watchOtherQuorums();
+    }
   }
 
   #startEnsemble(): Promise<RunningCoordinator> {

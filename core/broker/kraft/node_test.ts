@@ -274,12 +274,21 @@ Deno.test("a combined node on a completely full disk stays up, restarts, and vot
     let failure: Error | null = null;
     const watch = () => {
       const { node, running } = world.nodes.get(3)!;
-      Promise.race([node.failed, running!.failed]).then((error) => failure = error);
+      Promise.race([node.failed, running!.failed]).then((error) =>
+        failure = error
+      );
     };
     watch();
-    await world.controller(1)!.znodes.create("/large", new Uint8Array(500_000), "persistent");
+    await world.controller(1)!.znodes.create(
+      "/large",
+      new Uint8Array(500_000),
+      "persistent",
+    );
     await sleep(world.host.clock, 20_000);
-    match(world.lines.join("\n"), /Controller 3 leaves the quorum until its disk has space/);
+    match(
+      world.lines.join("\n"),
+      /Controller 3 leaves the quorum until its disk has space/,
+    );
     equal(failure, null);
     world.kill(3);
     await world.start([3]);

@@ -1,6 +1,7 @@
 import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
 import { createAdmin } from "../../client/admin.ts";
 import { encodeUtf8 } from "../../platform/base/bytes.ts";
+import { roleOf } from "../../ensemble/server/server_view.ts";
 import { sleep } from "../../platform/host/host.ts";
 import { until } from "../../testing/fixtures/broker_fixture.ts";
 import {
@@ -205,19 +206,84 @@ Deno.test("a voter that missed a rollback of the majority sets its history aside
     deepEqual(await reported(), []);
   }));
 
+/** Node 1 has returned to a snapshot in which it is the only voter; 2 and 3 are down. */
+async function restoreFormerOnlyVoter(
+  world: KraftWorld,
+  { isRemoved = false } = {},
+): Promise<void> {
+  world.settingsOf = () => DYNAMIC;
+  await formatStandalone(world, 1);
+  await startWithTopic(world, [1]);
+  const volume = world.snapshot(1);
+  for (const id of [2, 3]) {
+    await world.start([id]);
+    await world.addVoter(1, id);
+  }
+  if (isRemoved) await world.removeVoter(2, 1);
+  await sleep(world.host.clock, 1500);
+  for (const id of world.ids) world.kill(id);
+  world.restore(1, volume);
+}
+
+for (const isRemoved of [false, true]) {
+  Deno.test(`a node that is restored as the only voter yields to the newer voters, ${isRemoved ? "which removed it" : "of which it is one"}`, () =>
+    withKraftWorld(THREE, async (world) => {
+      await restoreFormerOnlyVoter(world, { isRemoved });
+      await world.start([1]);
+      await world.start([2, 3]);
+      await until(world.host, () => world.controller(1)!.voters!.length > 1);
+      await world.untilSettled();
+    }));
+}
+
+Deno.test("an old history that wins the election can still change the voters", () =>
+  withKraftWorld(THREE, async (world) => {
+    world.settingsOf = () => DYNAMIC;
+    await startWithTopic(world);
+    const volumes = [1, 2].map((id) => world.snapshot(id));
+    for (let count = 0; count < 3; count++) {
+      for (const id of world.ids) world.kill(id);
+      await world.start();
+    }
+    // Node 3 alone keeps the newest configuration, and later epochs, but it has no vote.
+    await world.removeVoter(1, 3);
+    await sleep(world.host.clock, 1500);
+    for (const id of world.ids) world.kill(id);
+    for (const id of [1, 2]) world.restore(id, volumes[id - 1]);
+    await world.start();
+    await world.untilSettled();
+    await world.addVoter(1, 3);
+    await until(world.host, () => world.controller(3)!.voters!.length === 3);
+  }));
+
+Deno.test("the only voter loses its disk, and the running brokers rebuild the metadata", () =>
+  withKraftWorld(THREE, async (world) => {
+    world.settingsOf = () => DYNAMIC;
+    await startWithTopic(world);
+    for (const id of [2, 3]) await world.removeVoter(1, id);
+    for (let count = 0; count < 2; count++) {
+      world.kill(1);
+      await world.start([1]);
+    }
+    world.kill(1);
+    world.wipe(1);
+    await world.start([1]);
+    await world.untilSettled();
+    ok(hasTopic(world, 1));
+    await until(
+      world.host,
+      () =>
+        world.ids.every((id) => roleOf(world.controller(id)!.view!) !== null),
+    );
+  }));
+
 for (const trigger of ["in the background", "on demand", "when it rejoins"]) {
   Deno.test(`a voter whose tree differs is found ${trigger}, and takes the leader's`, () =>
     withKraftWorld(THREE, async (world) => {
       await startWithTopic(world);
       const id = world.leaderId()! % 3 + 1;
       const { store, peer } = world.controller(id)!.view!;
-      const context = { sessionId: 0n, cxid: 0, zxid: 1n, timeMs: 1 };
-      store.tree.apply(context, {
-        kind: "setData",
-        path: "/brokers",
-        data: encodeUtf8("x"),
-        version: 1,
-      });
+      world.corruptTree(id);
       if (trigger === "on demand") await votersOf(world);
       if (trigger === "when it rejoins") peer!.role!.stop();
       await sleep(

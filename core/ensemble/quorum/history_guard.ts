@@ -91,7 +91,7 @@ export class HistoryGuard {
   /**
    * Compares the tree with the leader's at the same transaction.
    *
-   * @param wasReplaced Whether this leader's tree has already replaced a diverged one.
+   * @param wasReplaced Whether this leader's tree has just replaced a diverged one.
    *   Replacing it again and again would only fill the disk.
    * @returns Why the server must synchronize again; `null` if it need not.
    */

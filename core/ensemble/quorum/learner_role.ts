@@ -84,7 +84,7 @@ export class LearnerRole implements Replica {
   #proposedZxid: bigint;
   #isAcknowledging = false;
   #isServing = false;
-  /** Whether this leader's tree has replaced a diverged history. */
+  /** Whether this leader's tree has replaced a diverged history, and was not yet found equal. */
   #wasReplaced = false;
   #heardMs = 0;
   #isEnded = false;
@@ -308,6 +308,7 @@ export class LearnerRole implements Replica {
       digest,
       this.#wasReplaced,
     );
+    if (!guard.isDifferent) this.#wasReplaced = false;
     if (reason !== null) this.stop(new RoleEnd(reason));
   }
 

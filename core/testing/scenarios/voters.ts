@@ -1,5 +1,5 @@
 // Combined nodes of which any subset returns empty or from an old volume snapshot, in any
-// order, while voters are added and removed.
+// order, while voters are added and removed, and a follower's tree is corrupted.
 //
 //   always         one cluster: no node serves another origin while one had the first
 //   all are back   every node serves, with the same voters and an equal digest;
@@ -22,7 +22,7 @@ import { check, type Scenario, type ScenarioRun } from "./scenario.ts";
 
 const ROUND_COUNT = 3;
 /** Longer than a metadata recovery waits for a broker. */
-const SETTLE_MS = 90_000;
+const SETTLE_MS = 60_000;
 /** After this, a change is known to be committed, and is in the brokers' copies. */
 const QUIET_MS = 1200;
 
@@ -67,7 +67,8 @@ class VoterDays {
       logger(`${Math.round(this.#clients.loop.nowMs)} ${line}`);
     world.settingsOf = () => ({
       "cluster.id": "same",
-      "metadata.recovery.timeout.ms": 10_000,
+      "metadata.recovery.timeout.ms": 5000,
+      "broker.session.timeout.ms": 3000,
       ...this.#isDynamic && {
         "controller.quorum.voters": "",
         "controller.quorum.bootstrap.servers": ids.map((id) =>
@@ -95,8 +96,16 @@ class VoterDays {
     const { random } = this.#run;
     for (let left = 2 + random.below(3); left > 0; left--) {
       await this.#mark(random.pick(this.#world.ids));
-      const step = random.pick(["snapshot", "snapshot", "voters", "restart"]);
+      const step = random.pick([
+        "snapshot",
+        "snapshot",
+        "voters",
+        "voters",
+        "restart",
+        "rot",
+      ]);
       if (step === "voters" && this.#isDynamic) await this.#changeVoters();
+      if (step === "rot") await this.#rot();
       if (step === "restart") {
         const id = this.#world.leaderId()!;
         this.#run.logger(`-- restart ${id}`);
@@ -126,6 +135,22 @@ class VoterDays {
     this.#run.logger(`-- ${isVoter ? "remove" : "add"} voter ${id}`);
     await (isVoter ? world.removeVoter(id, id) : world.addVoter(id, id));
     await this.#settle();
+  }
+
+  /** Changes a follower's tree outside any transaction, as bad memory would. */
+  async #rot(): Promise<void> {
+    const world = this.#world;
+    const id = this.#run.random.pick(
+      world.ids.filter((id) => id !== world.leaderId()),
+    );
+    this.#run.logger(`-- the tree of node ${id} rots`);
+    const before = this.#setAsideCount(id);
+    world.corruptTree(id);
+    await this.#settle();
+    check(
+      this.#setAsideCount(id) > before,
+      `Node ${id} replaced its tree in silence`,
+    );
   }
 
   async #badDay(): Promise<void> {
@@ -165,7 +190,7 @@ class VoterDays {
     for (const id of down) {
       logger(`-- start ${id}`);
       this.#start(id);
-      await this.#pass(random.pick([0, 300, 4000, 15_000]));
+      await this.#pass(random.pick([0, 300, 3000, 9000]));
       // Whoever serves takes changes, so that the histories differ.
       world.nodes.get(id)?.node.controller?.znodes
         .create(`/change-${++this.#count}`, null, "persistent").catch(() => {});
