@@ -400,6 +400,11 @@ export const commands: CommandTable = [
     load: () => import("./cluster/recover.ts"),
   },
   {
+    name: "cluster claim-store",
+    summary: "Make the tiered storage location this cluster's own",
+    load: () => import("./cluster/claim_store.ts"),
+  },
+  {
     name: "reassign plan",
     summary: "Plan a balanced reassignment with the fewest replica moves",
     load: () => import("./reassign/plan.ts"),

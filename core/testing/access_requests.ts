@@ -397,6 +397,9 @@ export const newerRequests: readonly AccessRequest[] = [
   }),
   request("PurgeDeletedTopics", 0, { names: ["secret"] }),
   request("PauseCommits", 0, { durationMs: 0 }),
+  request("DescribeBackupClaims", 0, {}),
+  request("AlterBackupClaims", 0, { version: 0, records: [] }),
+  request("ClaimTieredStore", 0, { validateOnly: true }),
   request("ExportScramCredentials", 0, {}),
   request("ImportScramCredentials", 0, { credentials: [] }),
   request("MirrorPartitions", 0, {

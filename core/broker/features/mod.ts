@@ -15,6 +15,7 @@ import { tieredFeature, type TieredOptions } from "./tiered/feature.ts";
 import { trashFeature } from "./trash/feature.ts";
 import { validationFeature } from "./validation/feature.ts";
 import { auditFeature } from "./audit/feature.ts";
+import { backupClaimsFeature } from "./backup_claims.ts";
 
 export interface FeatureOptions
   extends ConsoleFeatureOptions, FaultsOptions, TieredOptions {}
@@ -28,6 +29,7 @@ export function builtInFeatures(options: FeatureOptions = {}): BrokerFeature[] {
     tieredFeature(options),
     replicaChecksFeature,
     selfRepairFeature,
+    backupClaimsFeature,
     consoleFeature(options),
     faultsFeature(options),
     // Last, so that it sees what an injected fault has made of a request.

@@ -20,6 +20,7 @@ import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { WaitList } from "./purgatory.ts";
 import { assert } from "../../platform/base/assert.ts";
 import type { RecoveryState } from "../metadata/cluster_image.ts";
+import type { ReplicaSeed } from "../../log/remote/remote_part.ts";
 
 /** Who leads a partition, as the controller said last. */
 export interface Leadership extends Omit<RecoveryState, "elr"> {
@@ -92,6 +93,9 @@ interface PartitionIdentity {
   readonly surroundings: LeaderContext;
 }
 
+/** Whether the leader of an empty log must not serve yet: its records may be in tiered storage. */
+export type EmptyLogHold = (partition: Partition, log: PartitionLog) => boolean;
+
 export class Partition {
   readonly topic: string;
   readonly topicId: string;
@@ -102,6 +106,8 @@ export class Partition {
   readonly writers = new WaitList();
   /** Deletions that wait until followers have moved the start of their logs. */
   readonly deleters = new WaitList();
+  /** Set by `Partitions`. */
+  holdsEmptyLog: EmptyLogHold | null = null;
   readonly #brokerId: number;
   readonly #isFenced: () => boolean;
   readonly #surroundings: LeaderContext;
@@ -297,7 +303,37 @@ export class Partition {
     if (!this.isLeader || this.#isFenced() || this.#mayBeReplaced(log)) {
       throw KafkaError.withoutStack("NOT_LEADER_OR_FOLLOWER");
     }
+    const isEmpty = log.logEndOffset === 0 || log.remote.isRestarting;
+    if (isEmpty && this.holdsEmptyLog?.(this, log)) {
+      throw KafkaError.withoutStack(
+        "NOT_LEADER_OR_FOLLOWER",
+        `The empty log of ${log.name} waits for tiered storage.`,
+      );
+    }
     return log;
+  }
+
+  /** Continues an empty log after its tiered records. Returns false if the leadership has changed. */
+  async restartEmptyLog(
+    log: PartitionLog,
+    seed: ReplicaSeed,
+    leadershipId: number,
+  ): Promise<boolean> {
+    const isLeading = () => this.#log === log && this.#leaderState !== null;
+    await log.remote.restartFrom(
+      seed,
+      () =>
+        isLeading() && this.#leadershipId === leadershipId &&
+        log.logEndOffset === 0,
+    );
+    if (!isLeading() || log.logEndOffset !== seed.localStartOffset) {
+      return false;
+    }
+    this.#leaderState = null;
+    this.#becomeLeader(log);
+    this.#surroundings.tellFollowers(this, true);
+    this.#wakeAll();
+    return true;
   }
 
   /**

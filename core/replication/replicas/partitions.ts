@@ -2,7 +2,7 @@
 
 import type { ClusterImage, TopicImage } from "../metadata/cluster_image.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
-import type { Partition } from "./partition.ts";
+import type { EmptyLogHold, Partition } from "./partition.ts";
 
 /** A topic's partitions by index; those that are not known yet are missing. */
 interface TopicPartitions {
@@ -19,6 +19,9 @@ export class Partitions {
 
   /** Pending while many logs are created, deleted or set aside; a new topic's other partitions are missing until then. */
   creation: Promise<void> | null = null;
+
+  /** Set by tiered storage. */
+  holdsEmptyLog: EmptyLogHold | null = null;
 
   constructor(image: () => ClusterImage) {
     this.#image = image;
@@ -99,6 +102,8 @@ export class Partitions {
       this.#byId.set(topic.id, topic);
     }
     topic.partitions.set(partition.partition, partition);
+    partition.holdsEmptyLog = (each, log) =>
+      this.holdsEmptyLog?.(each, log) ?? false;
     this.#all = null;
   }
 

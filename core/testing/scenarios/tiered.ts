@@ -1,6 +1,7 @@
 // Three brokers tier one partition into a store that fails, hangs, fills up and corrupts
 // bytes. Brokers are killed or lose power, leaders change (also uncleanly), and replicas
-// move between brokers and log directories.
+// move between brokers and log directories. Disks are lost, the store is swapped for an
+// empty one or an old copy, and clones and reinstalls of the cluster try to delete from it.
 //
 //   every replica → serves exactly its leader's history, from both tiers, without a gap
 //   local start   → never passes what the store has
@@ -19,6 +20,18 @@ import {
 } from "../fixtures/tiered_world.ts";
 import { check, type Scenario, type ScenarioRun } from "./scenario.ts";
 import { RemoteLogManager } from "../../broker/features/tiered/remote_log_manager.ts";
+import { ZnodeClaimRegistry } from "../../broker/common/claim_registry.ts";
+import { spansAt } from "../../broker/features/tiered/coverage.ts";
+import { partitionFolder } from "../../broker/features/tiered/layout.ts";
+import {
+  listPartition,
+  readBlocks,
+  readIndex,
+} from "../../broker/features/tiered/segment_objects.ts";
+import { StoreOwnership } from "../../broker/features/tiered/store_ownership.ts";
+import { memoryClaimRegistry } from "../fakes/claim_registry.ts";
+import { SimObjectStore } from "../sim/object_store.ts";
+import { connectZnodes } from "../../client/zookeeper/networked_znodes.ts";
 
 export const tieredScenario: Scenario = {
   name: "tiered",
@@ -86,6 +99,7 @@ class TieredRun {
         }
         await world.sleep(random.pick([50, 600, 3000]));
         this.#checkLocalStarts();
+        await this.#checkRemoteRecords();
         if (step % 15 === 14) await this.#verify();
       }
       await this.#verifyBucket();
@@ -174,6 +188,7 @@ class TieredRun {
     const action = random.pick([
       ...["crash", "crash", "crash", "start", "start", "swap"] as const,
       ...["store", "heal", "heal", "delete", "reassign", "move"] as const,
+      random.pick(["lose", "mount", "impostor"] as const),
     ]);
     logger(`${action} ${id}; leader ${leaderId}, down ${[...this.#down]}`);
     if (action === "crash" && this.#down.size < 2) this.#crash(id);
@@ -184,7 +199,10 @@ class TieredRun {
       for (const each of IDS) this.#crash(each);
       await this.#start(behind);
       await world.sleep(10_000);
-    } else if (action === "heal") world.bucket.heal();
+    } else if (action === "lose" && this.#mayLose) await this.#loseDisks();
+    else if (action === "mount") await this.#swapStore();
+    else if (action === "impostor") await this.#runImpostor();
+    else if (action === "heal") world.bucket.heal();
     else if (action === "store") {
       Object.assign(world.bucket.faults, {
         state: random.pick(["up", "up", "down", "hanging", "denied", "full"]),
@@ -216,6 +234,111 @@ class TieredRun {
         partition: 0,
         replicas: [id, id % IDS.length + 1],
       }]).finally(() => admin.close());
+    }
+  }
+
+  /** Every replica comes back empty. What was in the store must still be served. */
+  async #loseDisks(): Promise<void> {
+    const world = this.#world;
+    await this.#settle();
+    const { logStartOffset } = world.partition(this.#leaderId!).log!;
+    for (const id of IDS) world.loseDisk(id);
+    await this.#start(IDS);
+    await this.#settle();
+    const { logEndOffset } = world.partition(this.#leaderId!).log!;
+    check(
+      logEndOffset >= logStartOffset,
+      `The log continues at ${logEndOffset}, but the store ends at ${logStartOffset}`,
+    );
+  }
+
+  /** For a while, the store's name leads to an empty store or to an old copy. */
+  async #swapStore(): Promise<void> {
+    const world = this.#world, { bucket } = world;
+    await this.#settle();
+    const other = new Map(this.#run.random.chance(0.5) ? [] : bucket.objects);
+    await world.sleep(3000);
+    const real = bucket.swap(other);
+    await world.sleep(1500);
+    const before = `${world.keys("")}`;
+    await this.#write();
+    const id = this.#run.random.pick(IDS);
+    this.#crash(id);
+    await this.#start([id]);
+    await world.sleep(5000);
+    check(before === `${world.keys("")}`, "The wrong store was changed");
+    bucket.swap(real);
+  }
+
+  /** A broker with the cluster's id, and with a copy of its records or with none. */
+  async #runImpostor(): Promise<void> {
+    const world = this.#world, { host } = world.zk;
+    await this.#settle();
+    const { broker } = world.broker(1);
+    const znodes = await connectZnodes({
+      host,
+      connect: "zk:2181",
+      timeoutMs: 6000,
+    });
+    const { records } = await new ZnodeClaimRegistry(znodes, "tiered").read();
+    await znodes.close();
+    const { store } = new StoreOwnership({
+      host,
+      store: world.bucket.connect(host.clock),
+      config: () => broker.config,
+      logger: this.#run.logger,
+      cluster: {
+        ...broker.cluster,
+        clusterId: broker.clusterId,
+        isController: true,
+      },
+      registry: memoryClaimRegistry(
+        this.#run.random.chance(0.7) ? records : [],
+      ),
+      hasRemoteRecords: () => true,
+    });
+    for (let attempt = 0; attempt < 10; attempt++) {
+      const isDeleted = await store.delete("tiered/cluster").then(
+        () => true,
+        () => false,
+      );
+      check(!isDeleted, "A clone or a reinstall has deleted an object");
+      await world.sleep(500);
+    }
+  }
+
+  /** Reads what the leader has only in the store, through a connection without faults. */
+  async #checkRemoteRecords(): Promise<void> {
+    const world = this.#world, id = this.#leaderId;
+    if (id === undefined) return;
+    const { earliestOffset, logStartOffset, leaderEpochs } = world.partition(id)
+      .log!;
+    const epochs = [...leaderEpochs.entries];
+    const copy = new SimObjectStore(0);
+    copy.swap(world.bucket.objects);
+    copy.faults.maxLatencyMs = 1;
+    const store = copy.connect(world.zk.host.clock);
+    const folder = partitionFolder(world.partition(id).topicId, 0);
+    const { segments } = await listPartition(store, folder);
+    // A leader that is behind may not know yet what an earlier one has deleted.
+    let offset = Math.max(earliestOffset, this.#maxStartOffset);
+    while (offset < logStartOffset) {
+      const ends = await Promise.all(
+        spansAt(segments, epochs, offset).map(({ segment, endOffset }) =>
+          readIndex(store, segment)
+            .then(({ blocks }) =>
+              Promise.all(
+                blocks.map((block) => readBlocks(store, segment, [block])),
+              )
+            )
+            .then(() => endOffset, () => offset)
+        ),
+      );
+      check(
+        ends.some((end) => end > offset),
+        `Tiered offset ${offset} is not readable`,
+      );
+      offset = Math.max(...ends);
     }
   }
 

@@ -77,6 +77,14 @@ export class SimObjectStore {
     this.#random = new SimRandom(seed);
   }
 
+  /** Puts other objects under the store's name, as a mount does. Returns the previous ones. */
+  swap(objects: SimObjectStore["objects"]): SimObjectStore["objects"] {
+    const previous = new Map(this.objects);
+    this.objects.clear();
+    for (const [key, object] of objects) this.objects.set(key, object);
+    return previous;
+  }
+
   /** Ends all faults. Corrupt objects stay corrupt. */
   heal(): void {
     Object.assign(this.faults, NO_FAULTS);

@@ -11,6 +11,7 @@ import {
 } from "../../../platform/objects/object_store.ts";
 import { cover, deletedBefore, sizeOf, spansAt } from "./coverage.ts";
 import {
+  CLAIMS,
   CLUSTER_KEY,
   deletedKey,
   partitionFolder,
@@ -48,7 +49,8 @@ interface BucketTopic extends TopicDescription {
 export async function readTieredBucket(
   store: ObjectStore,
 ): Promise<TieredBucket | null> {
-  const folders = await store.listFolders(ROOT);
+  const folders = (await store.listFolders(ROOT))
+    .filter((folder) => `${ROOT}${folder}/` !== CLAIMS);
   if (folders.length === 0) return null;
   const { clusterId } = await readDocument<{ clusterId: string }>(
     store,
@@ -81,7 +83,8 @@ export async function readTieredBucket(
   return { clusterId, topics };
 }
 
-async function openPartition(
+/** @throws {ObjectStoreError | CorruptFileError} */
+export async function openPartition(
   store: ObjectStore,
   folder: string,
 ): Promise<BucketPartition> {
@@ -134,13 +137,13 @@ export class BucketPartition {
     this.#newest = newest;
     this.startOffset = Math.max(
       newest?.startOffset ?? 0,
-      deletedBefore(markers, this.#epochs),
+      deletedBefore(markers, this.epochs),
     );
     this.endOffset = Math.max(
       this.startOffset,
       newest?.blocks.at(-1)?.endOffset ?? 0,
     );
-    this.sizeBytes = cover(segments, this.#epochs, this)
+    this.sizeBytes = cover(segments, this.epochs, this)
       .reduce((sum, span) => sum + sizeOf(span), 0);
   }
 
@@ -172,7 +175,7 @@ export class BucketPartition {
 
   /** The aborted transactions, and those that are open at `endOffset`, which ends them. */
   async aborted(): Promise<SegmentIndex["aborted"]> {
-    const spans = cover(this.#segments, this.#epochs, this);
+    const spans = cover(this.#segments, this.epochs, this);
     const all = new Map<string, SegmentIndex["aborted"][number]>();
     const add = (transaction: SegmentIndex["aborted"][number]) => {
       const { producerId, firstOffset } = transaction;
@@ -198,18 +201,19 @@ export class BucketPartition {
 
   /** An offset before which every record's timestamp is below `timestampMs`. */
   seek(timestampMs: number): Promise<number> {
-    const span = cover(this.#segments, this.#epochs, this).find(({ segment }) =>
+    const span = cover(this.#segments, this.epochs, this).find(({ segment }) =>
       segment === null || segment.maxTimestampMs >= timestampMs
     );
     return Promise.resolve(span?.startOffset ?? this.endOffset);
   }
 
-  get #epochs() {
+  /** The leader epochs of the records. */
+  get epochs(): SegmentIndex["epochs"] {
     return this.#newest?.epochs ?? [];
   }
 
   #spansAt(offset: number) {
-    const spans = spansAt(this.#segments, this.#epochs, offset);
+    const spans = spansAt(this.#segments, this.epochs, offset);
     if (spans.length > 0) return spans;
     throw new CorruptFileError(
       `${this.#store.url}/${this.#folder}`,

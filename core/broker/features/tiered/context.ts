@@ -11,10 +11,13 @@ import {
 } from "../../../platform/objects/object_store.ts";
 import type { FrameMemory } from "../../../platform/rpc/frame_memory.ts";
 import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
+import type { StoreOwnership } from "./store_ownership.ts";
 
 export interface TieredContext {
   readonly host: Host;
+  /** Its writes and deletions fail unless `ownership` allows them. */
   readonly store: ObjectStore;
+  readonly ownership: StoreOwnership;
   /** Buffers for the records on their way to and from the store. */
   readonly memory: FrameMemory;
   readonly config: () => BrokerConfig;

@@ -10,6 +10,8 @@ import type { BrokerFeature, FeatureSetup } from "../../api/feature.ts";
 import { describeTieredLog } from "./describe_tiered_log.ts";
 import { RemoteLogManager } from "./remote_log_manager.ts";
 import { tieredRows } from "./tiered_mbeans.ts";
+import { ZnodeClaimRegistry } from "../../common/claim_registry.ts";
+import { claimTieredStore } from "./claim_tiered_store.ts";
 
 export interface TieredOptions {
   /** Opens `remote.log.storage.url`; if omitted, without environment variables. */
@@ -20,9 +22,9 @@ export function tieredFeature(
   options: TieredOptions,
 ): BrokerFeature<ObjectStore | null> {
   return {
-    apis: [describeTieredLog],
+    apis: [describeTieredLog, claimTieredStore],
     open: (setup) => openStore(setup, options),
-    start: ({ broker, deleted, loggerOf }, store) => {
+    start: ({ broker, session, deleted, loggerOf }, store) => {
       const manager = new RemoteLogManager({
         host: broker.host,
         cluster: broker.cluster,
@@ -31,6 +33,7 @@ export function tieredFeature(
         metrics: broker.metrics.tiered,
         partitions: broker.partitions,
         trash: deleted,
+        registry: new ZnodeClaimRegistry(session, "tiered"),
         logger: loggerOf("logs"),
       });
       manager.start();
@@ -54,9 +57,14 @@ async function openStore(
   if (!url) return null;
   try {
     return await (options.openStore?.(url) ??
-      openObjectStore(url, { host, env: () => undefined }));
+      openObjectStore(url, { host, env: noEnvironment }));
   } catch (error) {
     if (!(error instanceof ObjectStoreError)) throw error;
     throw new ConfigError(`${key}: ${error.message}`, { key });
   }
+}
+
+/** Without an environment, no credentials are looked up over the network. */
+function noEnvironment(name: string): string | undefined {
+  return name === "AWS_EC2_METADATA_DISABLED" ? "true" : undefined;
 }

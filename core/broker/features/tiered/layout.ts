@@ -1,6 +1,7 @@
 // The keys and documents of tiered storage (see docs/files.md).
 //
 //   tiered/cluster                        the cluster that writes here
+//   tiered/claims/NAME                    empty: its token (see store_claim.ts)
 //   tiered/TOPIC/topic                    name, id and settings
 //   tiered/TOPIC/deleted_TOPIC_ID         empty: the topic is in the trash
 //   tiered/TOPIC/PARTITION/index/NAME     the index of a remote segment, written last
@@ -23,6 +24,8 @@ export const OBJECT_BYTES = 4 * MIB;
 
 export const ROOT = "tiered/";
 export const CLUSTER_KEY = `${ROOT}cluster`;
+
+export const CLAIMS = `${ROOT}claims/`;
 
 export function topicFolder(topicId: string): string {
   return `${ROOT}${lineageOf(topicId)}/`;

@@ -33,17 +33,21 @@ import {
   TopicObjects,
 } from "./topic_objects.ts";
 import { isTiered, type RemoteLogs } from "../../common/remote_logs.ts";
+import type { ClaimRegistry } from "../../../platform/objects/store_claim.ts";
+import { LostLogs } from "./lost_logs.ts";
+import { StoreOwnership } from "./store_ownership.ts";
 
 /** Partitions that are worked on at the same time. Each may hold about 20 MiB. */
 const WORKERS = 4;
 
 interface RemoteLogManagerOptions
-  extends Omit<TieredContext, "store" | "memory"> {
+  extends Omit<TieredContext, "store" | "memory" | "ownership"> {
   /** `null` without `remote.log.storage.url`. The manager closes it. */
   readonly store: ObjectStore | null;
   readonly partitions: Partitions;
   readonly cluster: TieredCluster;
   readonly trash: Tombstones;
+  readonly registry: ClaimRegistry;
 }
 
 export class RemoteLogManager implements RemoteLogs {
@@ -65,7 +69,23 @@ export class RemoteLogManager implements RemoteLogs {
     const { host, store, config, metrics, logger, cluster, trash } = options;
     if (store === null) return;
     const memory = new FrameMemory({ isExact: true });
-    const shared = { host, store, memory, config, metrics, logger };
+    const ownership = new StoreOwnership({
+      ...options,
+      store,
+      hasRemoteRecords: () =>
+        [...options.partitions].some(({ log }) =>
+          log !== null && log.remote.startOffset !== null
+        ),
+    });
+    const shared = {
+      host,
+      store: ownership.store,
+      ownership,
+      memory,
+      config,
+      metrics,
+      logger,
+    };
     const topics = new TopicObjects(shared, cluster, trash);
     const context = {
       ...shared,
@@ -77,6 +97,22 @@ export class RemoteLogManager implements RemoteLogs {
       isClosed: () => this.#isClosed,
     };
     this.#parts = { context, topics, reader: new RemoteReader(shared) };
+    const lost = new LostLogs(context, cluster.image, (partition, error) => {
+      if (this.#isClosed) return;
+      const why = isExpected(error) ? error.message : stackOf(error);
+      this.#of(partition).onError(
+        new Error(
+          `The empty log of ${partition.topic}-${partition.partition} is offline until tiered storage shows where it continues: ${why}`,
+        ),
+      );
+    });
+    options.partitions.holdsEmptyLog = (partition, log) =>
+      lost.mustWait(partition, log);
+  }
+
+  /** `null` without `remote.log.storage.url`. */
+  get ownership(): StoreOwnership | null {
+    return this.#parts?.context.ownership ?? null;
   }
 
   get isEnabled(): boolean {
@@ -272,6 +308,13 @@ export class RemoteLogManager implements RemoteLogs {
       }
       if (!this.#running.has(tiered)) this.#queued.add(tiered);
     }
+    const { cluster } = this.#options;
+    const renews = cluster.isController && cluster.image.topics.values()
+      .some(({ config }) =>
+        config.get("remote.storage.enable")?.toLowerCase() === "true"
+      );
+    // The controller may have no tiered replica. Brokers that have one report the error.
+    if (renews) this.ownership!.mayWrite().catch(() => {});
     const isIdle = reader.evictIdle() && this.#running.size === 0;
     if (isIdle) this.#parts!.context.memory.clear();
     this.#startWorkers();

@@ -35,7 +35,7 @@ const READ_ERROR_MS = 5 * MINUTE_MS;
 
 export interface PartitionContext extends TieredContext {
   readonly copyThrottle: Throttle;
-  /** Makes the store describe the cluster and the topic. It precedes every write. */
+  /** Makes the store describe the topic. It precedes every write. */
   readonly describe: (log: PartitionLog) => Promise<void>;
   readonly isClosed: () => boolean;
 }
@@ -126,13 +126,17 @@ export class TieredPartition implements ReadTarget {
     };
     await step(() => this.#prepare(log));
     let hasCopied = false;
-    if (!partition.isLeader) this.#copied = null;
+    const mayWrite = await step(
+      () => pass.ownership.mayWrite(),
+      metrics.copyErrors,
+    );
+    if (!partition.isLeader || !mayWrite) this.#copied = null;
     else if (await step(() => this.#lead(pass), metrics.copyErrors)) {
       await step(() => this.#expire(pass), metrics.deleteErrors);
       hasCopied = await step(() => this.#copyNext(pass), metrics.copyErrors) ??
         false;
     }
-    await step(() => this.#deleteLocal(log));
+    if (mayWrite) await step(() => this.#deleteLocal(log));
     if (error !== "") this.#log(`Tiering of ${log.name} failed: ${error}`);
     else if (this.#error !== "") {
       this.#context.logger(`Tiering of ${log.name} works again`, INFO);
@@ -319,6 +323,8 @@ export class TieredPartition implements ReadTarget {
     }
     const offset = ends.findLast((end) => end <= verifiedEnd);
     if (offset === undefined) return;
+    // The copy may have gone to a bare mount point.
+    await this.#context.ownership.verify();
     const isVerified = () =>
       leaderEpochs.revision === revision &&
       log.logStartOffset === logStartOffset &&

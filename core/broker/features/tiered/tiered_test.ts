@@ -26,6 +26,9 @@ import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
 import { readTieredBucket } from "./bucket_reader.ts";
 import { partitionFolder } from "./layout.ts";
 import { TrashAdmin } from "../trash/trash_admin.ts";
+import { commands } from "../../../../commands/mod.ts";
+import { FakeProcess } from "../../../testing/fakes/fake_process.ts";
+import { run } from "../../../tools/cli/run.ts";
 
 type Settings = Record<string, string>;
 
@@ -520,4 +523,70 @@ test("a corrupt remote-log-checkpoint loses nothing", async (world) => {
   await world.start(1);
   await world.until(() => world.partition(1).isLeader);
   assert.deepEqual(await valuesOf(world), values);
+});
+
+for (
+  const [what, message] of [
+    ["an empty mount point", /is empty, although .* kq cluster claim-store/],
+    ["an old copy of the store", /is an old copy/],
+  ] as const
+) {
+  test(`${what} is not written to, and nothing local is deleted`, async (world) => {
+    await world.createTiered([1]);
+    const values = fill(world, 12);
+    await world.untilRemote(1);
+    const other = new Map(what.includes("empty") ? [] : world.bucket.objects);
+    await world.sleep(3000);
+    await world.broker(1).stop();
+    const real = world.bucket.swap(other);
+    await world.start(1);
+    await world.until(() => world.partition(1).isLeader);
+    values.push(...fill(world, 12, "w"));
+    await world.sleep(10_000);
+    assert.match(await doctor(world), message);
+    assert.deepEqual(world.bucket.swap(real), other);
+    await world.untilRemote(1);
+    assert.deepEqual(await valuesOf(world), values);
+  });
+}
+
+test("kq cluster claim-store accepts an empty store", async (world) => {
+  await world.createTiered([1]);
+  await world.sleep(2000);
+  world.bucket.objects.clear();
+  const values = fill(world, 12);
+  const claim = async (flag: string) => {
+    const process = new FakeProcess();
+    const words = ["cluster", "claim-store", flag, "-b", world.bootstrap];
+    assert.equal(
+      await run(words, { host: world.zk.host, process, table: commands }),
+      0,
+    );
+    await world.sleep(5000);
+    return process.stderr;
+  };
+  assert.match(await claim("--dry-run"), /is empty/);
+  assert.equal(world.bucket.objects.size, 0);
+  await claim("--yes");
+  await world.untilRemote(1);
+  assert.deepEqual(await valuesOf(world), values);
+  assert.equal((await openBucket(world))!.topics.length, 1);
+});
+
+test("a partition that lost its disk continues after its tiered records", async (world) => {
+  await world.createTiered([1]);
+  const values = fill(world, 12);
+  await world.untilRemote(1);
+  world.loseDisk(1);
+  world.bucket.faults.state = "down";
+  await world.start(1);
+  await world.sleep(10_000);
+  assert.throws(() => world.append(1, "early"), /waits for tiered storage/);
+  world.bucket.heal();
+  await world.sleep(3000);
+  assert.equal(world.append(1, "new"), 24);
+  await world.untilRemote(1);
+  assert.deepEqual(await valuesOf(world), [...values, "new"]);
+  const [stored] = (await openBucket(world))!.topics[0].partitions;
+  assert.deepEqual([stored.startOffset, stored.endOffset], [0, 26]);
 });

@@ -1,5 +1,5 @@
-// The objects above partitions: which cluster writes to the store, what its topics are, and
-// the deletion of a topic's objects once it has left the trash.
+// The objects above partitions: the description of each topic, and the deletion of a topic's
+// objects once it has left the trash.
 
 import { NO_BYTES } from "../../../platform/base/bytes.ts";
 import { INFO } from "../../../platform/base/logger.ts";
@@ -11,22 +11,15 @@ import {
   type Tombstone,
 } from "../../../replication/metadata/tombstones.ts";
 import { ZERO_UUID } from "../../../replication/metadata/uuid.ts";
-import { ObjectStoreError } from "../../../platform/objects/object_store.ts";
 import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import type { TieredContext } from "./context.ts";
 import {
-  CLUSTER_KEY,
   deletedKey,
   ROOT,
   type TopicDescription,
   topicFolder,
 } from "./layout.ts";
-import {
-  deleteFolder,
-  isLost,
-  readDocument,
-  writeDocument,
-} from "./segment_objects.ts";
+import { deleteFolder, writeDocument } from "./segment_objects.ts";
 
 /** What tiered storage needs to know of the cluster. */
 export interface TieredCluster {
@@ -48,9 +41,10 @@ export class TopicObjects {
   readonly #context: TieredContext;
   readonly #cluster: TieredCluster;
   readonly #trash: Tombstones;
-  #claim: Promise<void> | null = null;
   /** The descriptions that this broker wrote, by topic id. */
   readonly #written = new Map<string, { text: string; done: Promise<void> }>();
+  /** The store that has them. A takeover may accept an empty one. */
+  #storeId: string | null = null;
   /** What was done for each deleted topic, by topic id. */
   readonly #swept = new Map<string, "marked" | "deleted">();
   #sweptMs = -Infinity;
@@ -68,13 +62,9 @@ export class TopicObjects {
   /**
    * Writes the description of a log's topic, if it has changed.
    *
-   * @throws {ObjectStoreError} `misconfigured` if another cluster writes to the store.
+   * @throws {ObjectStoreError} Also if the store is not this cluster's own.
    */
   async describe(log: PartitionLog): Promise<void> {
-    await (this.#claim ??= this.#claimStore().catch((error) => {
-      this.#claim = null;
-      throw error;
-    }));
     const topic = this.#cluster.image.topics.get(log.topic);
     if (topic?.topicId !== log.topicId || topic.topicId === ZERO_UUID) {
       throw new KafkaError(
@@ -98,6 +88,10 @@ export class TopicObjects {
       ),
     };
     const text = JSON.stringify(description);
+    if (this.#storeId !== this.#context.ownership.storeId) {
+      this.#written.clear();
+    }
+    this.#storeId = this.#context.ownership.storeId;
     if (this.#written.get(topicId)?.text !== text) {
       const key = `${topicFolder(topicId)}topic`;
       const done = writeDocument(this.#context.store, key, description);
@@ -128,6 +122,10 @@ export class TopicObjects {
     );
     if (due.length === 0) return;
     const stored = new Set(await store.listFolders(ROOT));
+    const hasObjects = due.some(({ topic }) =>
+      stored.has(lineageOf(topic.topicId))
+    );
+    if (hasObjects && !await this.#context.ownership.mayWrite()) return;
     for (const tombstone of due) {
       const { name, topicId } = tombstone.topic;
       const goal = this.#goalOf(tombstone);
@@ -158,20 +156,5 @@ export class TopicObjects {
   #isLive(topicId: string): boolean {
     return this.#cluster.image.topicsById.keys()
       .some((id) => lineageOf(id) === lineageOf(topicId));
-  }
-
-  async #claimStore(): Promise<void> {
-    const { store } = this.#context;
-    const { clusterId } = this.#cluster;
-    const owner = await readDocument<{ clusterId: string }>(store, CLUSTER_KEY)
-      .catch((error) => isLost(error) ? null : Promise.reject(error));
-    if (owner === null) {
-      return await writeDocument(store, CLUSTER_KEY, { clusterId });
-    }
-    if (owner.clusterId === clusterId) return;
-    throw new ObjectStoreError(
-      "misconfigured",
-      `${store.url} holds the tiered storage of cluster ${owner.clusterId}, not ${clusterId}; set remote.log.storage.url to another prefix`,
-    );
   }
 }

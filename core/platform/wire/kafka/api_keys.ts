@@ -669,6 +669,18 @@ export const apiRows = {
     versions: [0, 0],
     versions39: null,
   },
+  DescribeBackupClaims: {
+    key: 15043,
+    flexibleSince: 0,
+    versions: [0, 0],
+    versions39: null,
+  },
+  AlterBackupClaims: {
+    key: 15044,
+    flexibleSince: 0,
+    versions: [0, 0],
+    versions39: null,
+  },
   OpenQuorumChannel: {
     key: 15060,
     flexibleSince: 0,
@@ -689,6 +701,12 @@ export const apiRows = {
   },
   DescribeTieredLog: {
     key: 15070,
+    flexibleSince: 0,
+    versions: [0, 0],
+    versions39: null,
+  },
+  ClaimTieredStore: {
+    key: 15071,
     flexibleSince: 0,
     versions: [0, 0],
     versions39: null,

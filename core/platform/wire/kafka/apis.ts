@@ -434,6 +434,14 @@ import {
   describeConnectionsResponse,
 } from "./messages/describe_connections.ts";
 import type { MessageSchema } from "./schema.ts";
+import {
+  alterBackupClaimsRequest,
+  alterBackupClaimsResponse,
+  claimTieredStoreRequest,
+  claimTieredStoreResponse,
+  describeBackupClaimsRequest,
+  describeBackupClaimsResponse,
+} from "./messages/store_claims.ts";
 
 export { apiKeys, type ApiName } from "./api_keys.ts";
 
@@ -982,6 +990,16 @@ const messages: readonly {
     response: importScramCredentialsResponse,
   },
   {
+    name: "DescribeBackupClaims",
+    request: describeBackupClaimsRequest,
+    response: describeBackupClaimsResponse,
+  },
+  {
+    name: "AlterBackupClaims",
+    request: alterBackupClaimsRequest,
+    response: alterBackupClaimsResponse,
+  },
+  {
     name: "OpenQuorumChannel",
     request: openQuorumChannelRequest,
     response: openQuorumChannelResponse,
@@ -1000,6 +1018,11 @@ const messages: readonly {
     name: "DescribeTieredLog",
     request: describeTieredLogRequest,
     response: describeTieredLogResponse,
+  },
+  {
+    name: "ClaimTieredStore",
+    request: claimTieredStoreRequest,
+    response: claimTieredStoreResponse,
   },
 ];
 

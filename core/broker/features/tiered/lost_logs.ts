@@ -1,0 +1,98 @@
+// A leader whose log is empty may have lost its disk. It serves nothing until it has looked
+// in the object store, and then continues after the records that are there.
+
+import { WARN } from "../../../platform/base/logger.ts";
+import { SECOND_MS } from "../../../platform/base/units.ts";
+import type { PartitionLog } from "../../../log/partition_log.ts";
+import { ObjectStoreError } from "../../../platform/objects/object_store.ts";
+import type { Partition } from "../../../replication/replicas/partition.ts";
+import { openPartition } from "./bucket_reader.ts";
+import { partitionFolder } from "./layout.ts";
+import type { PartitionContext } from "./tiered_partition.ts";
+import type { ClusterImage } from "../../../replication/metadata/cluster_image.ts";
+
+const RETRY_MS = SECOND_MS;
+
+interface Lookup {
+  readonly leadershipId: number;
+  isDone: boolean;
+  /** `Infinity` while an attempt is in progress. */
+  retryAtMs: number;
+}
+
+export class LostLogs {
+  readonly #context: PartitionContext;
+  readonly #onError: (partition: Partition, error: unknown) => void;
+  readonly #lookups = new WeakMap<PartitionLog, Lookup>();
+  /** By topic id. A sole broker keeps its leader epoch when it comes back empty. */
+  readonly #countsAtStart: ReadonlyMap<string, number>;
+
+  constructor(
+    context: PartitionContext,
+    { topicsById }: ClusterImage,
+    onError: (partition: Partition, error: unknown) => void,
+  ) {
+    this.#context = context;
+    this.#onError = onError;
+    this.#countsAtStart = new Map(
+      topicsById.entries().map(([id, topic]) => [id, topic.partitions.length]),
+    );
+  }
+
+  /** Whether the leader of an empty log must wait. It starts the lookup if one is due. */
+  mustWait(partition: Partition, log: PartitionLog): boolean {
+    const { leadershipId, leadership: { leaderEpoch } } = partition;
+    const isNew = leaderEpoch === 0 &&
+      partition.partition >= (this.#countsAtStart.get(partition.topicId) ?? 0);
+    if (isNew || !log.config["remote.storage.enable"]) return false;
+    const { clock } = this.#context.host;
+    const known = this.#lookups.get(log);
+    const lookup = known?.leadershipId === leadershipId
+      ? known
+      : { leadershipId, isDone: false, retryAtMs: -Infinity };
+    this.#lookups.set(log, lookup);
+    if (!lookup.isDone && clock.monotonicMs() >= lookup.retryAtMs) {
+      lookup.retryAtMs = Infinity;
+      this.#resume(partition, log).then(
+        (isDone) => lookup.isDone = isDone,
+        (error) => this.#onError(partition, error),
+      ).finally(() => lookup.retryAtMs = clock.monotonicMs() + RETRY_MS);
+    }
+    return !lookup.isDone;
+  }
+
+  /** Returns false if the leadership has changed meanwhile. */
+  async #resume(partition: Partition, log: PartitionLog): Promise<boolean> {
+    const { store, ownership, logger } = this.#context;
+    const { leadershipId } = partition;
+    await ownership.verify();
+    const { startOffset, endOffset, epochs } = await openPartition(
+      store,
+      partitionFolder(partition.topicId, partition.partition),
+    );
+    if (endOffset === 0) return true;
+    const { leaderEpoch } = partition.leadership;
+    const storedEpoch = epochs.at(-1)?.epoch ?? -1;
+    if (storedEpoch > leaderEpoch) {
+      throw new ObjectStoreError(
+        "misconfigured",
+        `${log.name} is empty in leader epoch ${leaderEpoch}, but ${store.url} ` +
+          `has records of epoch ${storedEpoch}: the metadata is older than ` +
+          "the store; restore the topic with kq backup restore",
+      );
+    }
+    const seed = {
+      startOffset,
+      localStartOffset: endOffset,
+      epochs,
+      producers: [],
+    };
+    if (!await partition.restartEmptyLog(log, seed, leadershipId)) return false;
+    logger(
+      `The log of ${log.name} was empty, and continues at offset ${endOffset}, ` +
+        "after its records in tiered storage; records that were not copied are lost",
+      WARN,
+    );
+    return true;
+  }
+}
