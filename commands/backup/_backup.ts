@@ -74,11 +74,16 @@ export function topicFilter(flags: {
     !excluded.some((each) => each.test(name));
 }
 
-/** Runs `use` with a connected admin client whose records pass through reused buffers. */
+/**
+ * Runs `use` with a connected admin client whose records pass through reused buffers.
+ *
+ * @param persist Repeats the first connection; by default, its failure is final.
+ */
 export async function withCluster<T>(
   context: CommandContext,
   flags: ConnectionFlags,
   use: (admin: Admin) => Promise<T>,
+  persist = (connect: () => Promise<unknown>): Promise<unknown> => connect(),
 ): Promise<T> {
   const { host, interrupted } = context;
   const config = readClientConfig(
@@ -97,10 +102,12 @@ export async function withCluster<T>(
   };
   interrupted.addEventListener("abort", closeSoon);
   try {
-    await lookingUp(
-      context,
-      cluster,
-      () => cluster.refreshNodes(cluster.deadline()),
+    await persist(() =>
+      lookingUp(
+        context,
+        cluster,
+        () => cluster.refreshNodes(cluster.deadline()),
+      )
     );
     return await use(new Admin(cluster));
   } finally {
@@ -138,7 +145,7 @@ export function backupRow(id: string, manifest: Manifest): Row {
 
 const REDRAW_EVERY_MS = 250;
 
-/** `63 %, 1.10 GB at 28.0 MB/s` on standard error, once the work has taken a moment. */
+/** `63 %, 1.10 GB at 28.0 MB/s` on a terminal, once the work has taken a moment. */
 export class Progress {
   readonly #context: CommandContext;
   readonly #line: StatusLine;
@@ -155,7 +162,8 @@ export class Progress {
   /** @param share From 0 to 1; `null` if the total is unknown. */
   show(doneBytes: number, share: number | null): void {
     const nowMs = this.#context.host.clock.monotonicMs();
-    if (nowMs < this.#dueMs) return;
+    // Output would make cron send mail.
+    if (nowMs < this.#dueMs || !this.#context.process.stderrIsTerminal) return;
     this.#dueMs = nowMs + REDRAW_EVERY_MS;
     const rate = formatBytes(1000 * doneBytes / (nowMs - this.#startMs));
     const percent = share === null ? "" : `${Math.floor(100 * share)} %, `;

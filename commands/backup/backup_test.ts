@@ -357,7 +357,15 @@ for (const [problem, corrupt] of Object.entries(CORRUPTIONS)) {
     await fails(world.kq("backup verify --from /b"), 1, message);
     await fails(world.kq("consume t --backup /b"), 1, message);
     await fails(b.attempt(RESTORE), 1, message);
-    await fails(b.attempt("produce t", "x\n"), 1, /mirror topic/);
+    await fails(b.attempt("produce t", "x\n"), 1, /is being restored/);
+    for (const check of ["cluster health", "doctor --only restores"]) {
+      const { exitCode, stdout } = await b.attempt(check);
+      match(
+        stdout,
+        /restore of backup \S+ is unfinished, so records are missing from t/,
+      );
+      equal(exitCode, 1);
+    }
     await offline(world, `backup verify --from /b --backup-id ${id}`);
     await fails(
       b.attempt(`${RESTORE} --backup-id ${id}`),
@@ -532,9 +540,9 @@ test("a corrupt or newer manifest is an error, not an older state", async (world
     4,
     /in the backup \(kq backup list --topics/,
   );
-  write(world, files(world, "backups")[0], "kq-backup 2 ");
-  await fails(a.attempt(CREATE), 1, /has backup format 2, .* upgrade kq/);
-  await fails(b.attempt(RESTORE), 1, /has backup format 2, .* upgrade kq/);
+  write(world, files(world, "backups")[0], "kq-backup 3 ");
+  await fails(a.attempt(CREATE), 1, /has backup format 3, .* upgrade kq/);
+  await fails(b.attempt(RESTORE), 1, /has backup format 3, .* upgrade kq/);
 });
 
 test("a recreated topic and a new cluster never continue old data", async (world) => {
@@ -646,12 +654,9 @@ test("--follow writes a backup for every change, and prune keeps what is needed"
   const prune = "backup prune --from /b --keep-last 1";
   await fails(world.kq(prune), 2, /Delete 40 of 41 backups/);
   await offline(world, `${prune} --dry-run`);
-  equal(files(world, "data").length, 40);
+  equal(files(world, "data").length, 41);
   await offline(world, `${prune} --yes`);
-  deepEqual([files(world, "backups").length, files(world, "data").length], [
-    1,
-    20,
-  ]);
+  equal(files(world, "backups").length, 1);
   await offline(world, "backup verify --from /b --all");
   deepEqual(
     await offline(world, "consume t --backup /b"),
@@ -687,4 +692,178 @@ test("a new cluster restores from tiered storage", async (world) => {
     "remote.log.manager.task.interval.ms": 500,
     "log.retention.check.interval.ms": 1000,
   },
+});
+
+test("a reinstalled cluster with the same id does not bury the backups", async (world) => {
+  const { a } = world;
+  await a.write("orders", values("v", 3));
+  const [{ id, clusterId }] = await json(a, CREATE);
+  await a.reinstall(clusterId);
+  await a.write("orders", ["first"]);
+  await fails(
+    a.attempt(CREATE),
+    3,
+    /last written by another cluster.* --new-cluster/,
+  );
+  match(
+    (await a.attempt("doctor --only restores --backup /b")).stdout,
+    /another cluster/,
+  );
+  await a.kq(`${CREATE} --new-cluster --dry-run`);
+  deepEqual(await offline(world, "backup list --from /b -o name"), [id]);
+  await a.kq(`${CREATE} --new-cluster`);
+  await a.kq(CREATE);
+  const prune = "backup prune --from /b --keep-last 1 --yes";
+  await fails(
+    world.kq(prune),
+    0,
+    RegExp(`keeping ${id}, the last backup of orders`),
+  );
+  deepEqual(
+    await offline(world, `consume orders --backup /b --backup-id ${id}`),
+    values("v", 3),
+  );
+  await offline(world, `${prune} --forget-topic orders`);
+  equal(files(world, "backups").length, 1);
+});
+
+test("an empty mount point is not taken for a new location", async (world) => {
+  const { a, user: { host: { disk } } } = world;
+  await a.write("t", ["x"]);
+  await a.kq(CREATE);
+  disk.rename("/b", "/unmounted");
+  await fails(a.attempt(CREATE), 3, /is empty, although .* --new-location/);
+  equal(disk.stat("/b"), null);
+  match(
+    (await world.kq("doctor --backup /b")).stdout,
+    /has no complete backup/,
+  );
+  await a.kq(`${CREATE} --new-location`);
+  await offline(world, "doctor --backup /b");
+});
+
+function follow(world: MirrorWorld, flags = "") {
+  const process = new FakeProcess();
+  const words =
+    `${CREATE} --follow --interval 1s -b ${world.a.bootstrap} ${flags}`.trim()
+      .split(" ");
+  return {
+    process,
+    ended: run(words, { host: world.user.host, process, table: commands }),
+  };
+}
+
+test("the old cluster's --follow ends when another cluster takes the location", async (world) => {
+  const { a, b } = world;
+  await a.write("t", ["old"]);
+  const { process, ended } = follow(world);
+  await world.sleep(3000);
+  await b.write("t", ["new"]);
+  await b.kq(`${CREATE} --new-cluster`);
+  await a.write("t", ["late"]);
+  equal(await ended, 3);
+  match(process.stderr, /last written by another cluster/);
+  deepEqual(await offline(world, "consume t --backup /b"), ["new"]);
+});
+
+test("--follow waits for a cluster that is down, and reports the backup's age", async (world) => {
+  const { a, user: { host } } = world;
+  await a.write("t", ["x"]);
+  a.kill();
+  const { process, ended } = follow(world, "--metrics user:9400");
+  const age = async () => {
+    const connection = await host.net.connect({ host: "user", port: 9400 });
+    await connection.write(
+      encodeUtf8(
+        "GET /metrics HTTP/1.1\r\nhost: user:9400\r\nconnection: close\r\n\r\n",
+      ),
+    );
+    let text = "";
+    for (
+      let bytes = new Uint8Array(4096), count;
+      (count = await connection.read(bytes));
+    ) {
+      text += new TextDecoder().decode(bytes.subarray(0, count));
+    }
+    return Number(/^kq_backup_age_seconds (.*)/m.exec(text)![1]);
+  };
+  await world.sleep(200_000);
+  ok(await age() >= 200);
+  await a.start();
+  await world.sleep(30_000);
+  ok(await age() < 3);
+  process.signal("SIGTERM");
+  equal(await ended, 0, process.stderr);
+  deepEqual(await offline(world, "consume t --backup /b"), ["x"]);
+});
+
+test("prune rewrites a pack that is mostly dead, beside a restore of an expired backup", async (world) => {
+  const { a, b } = world;
+  const secret = "deleted".repeat(500),
+    prune = "backup prune --from /b --keep-last 1 --yes";
+  await a.write("audit", ["kept"]);
+  await a.write("clicks", [secret]);
+  const [{ id }] = await json(a, CREATE);
+  await deleteRecords(world, "clicks", 1);
+  await a.kq(CREATE);
+  const restoring = b.kq(`${RESTORE} --backup-id ${id} --rate 1KiB/s`);
+  await world.sleep(1000);
+  await fails(world.kq(prune), 0, /which a restore is reading/);
+  await restoring;
+  deepEqual(await b.read("clicks"), [secret]);
+  await offline(world, prune);
+  deepEqual(files(world, "data"), []);
+  ok(world.user.host.readFile(files(world, "moved")[0]).length < 100);
+  await a.write("audit", ["more"]);
+  ok((await json(a, CREATE))[0].uploadedBytes < 100);
+  deepEqual(await offline(world, "consume audit --backup /b"), [
+    "kept",
+    "more",
+  ]);
+});
+
+test("a dry run names the backup and all that differs", async (world) => {
+  const { a, b } = world;
+  await a.write("t", ["x"]);
+  await a.write("gone", ["x"]);
+  const [first] = await json(a, CREATE);
+  await a.kq("topic delete gone --yes");
+  const [{ id }] = await json(a, CREATE);
+  const { stderr } = await b.attempt(
+    `${RESTORE} --dry-run -c retention.ms=-1 --until ${now(world) + 1e9}`,
+  );
+  match(stderr, RegExp(`reading backup ${id}`));
+  match(stderr, /nothing between then and .* is restored/);
+  match(stderr, /t: retention.ms is -1, and was 604800000/);
+  await fails(
+    b.attempt(`${RESTORE} -t gone`),
+    4,
+    RegExp(`lacks gone: .* --backup-id ${first.id}`),
+  );
+});
+
+test("--overwrite wins against a client that auto-creates the topic", async (world) => {
+  const { a } = world;
+  await a.kq("topic create t -p 3");
+  await a.write("t", ["old"]);
+  await a.kq(CREATE);
+  const { cluster } = a.brokers[0].running.broker;
+  let lostCount = 0;
+  cluster.onChange(({ topics }) => {
+    if (topics.has("t") || lostCount >= 2) return;
+    lostCount++;
+    cluster.createTopic({ name: "t", partitionCount: 1, replicationFactor: 1 })
+      .catch(() => {});
+  });
+  await fails(a.attempt(`${RESTORE} --overwrite --yes`), 0, /exists again/);
+  deepEqual(await a.read("t"), ["old"]);
+});
+
+test("a registry's unused topic does not stop a restore", async ({ a, b }) => {
+  await a.kq("topic create _schemas");
+  await a.write("_schemas", ["schema"]);
+  await a.kq(CREATE);
+  await b.kq("topic create _schemas");
+  await b.kq(RESTORE);
+  deepEqual(await b.read("_schemas"), ["schema"]);
 });

@@ -8,12 +8,14 @@ import {
   delay,
   isTransient,
   type Job,
+  retrying,
 } from "../../core/tools/backup/errors.ts";
 import type { Manifest } from "../../core/tools/backup/format/manifest.ts";
 import type { Repository } from "../../core/tools/backup/format/repository.ts";
 import { withLocation } from "../../core/tools/backup/location.ts";
 import {
   connectionFlags,
+  dryRunFlags,
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { command } from "../../core/tools/cli/command.ts";
@@ -30,6 +32,10 @@ import {
   topicFlags,
   withCluster,
 } from "./_backup.ts";
+import type { Admin } from "../../core/client/admin.ts";
+import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
+import { checkMetricsPort, metricsAddress } from "../shared/metrics_address.ts";
+import type { FollowStatus } from "./_metrics.ts";
 
 const INTERVAL_MS = 5000;
 
@@ -63,6 +69,16 @@ export default command({
       kind: "switch",
       doc: "Accept a location that has the backups of another cluster",
     },
+    "new-location": {
+      kind: "switch",
+      doc: "Accept a location that lacks this cluster's earlier backups",
+    },
+    metrics: {
+      kind: "text",
+      value: "[HOST:]PORT",
+      doc: "Serve /metrics of --follow on this address",
+    },
+    ...dryRunFlags,
     "allow-torn-transactions": {
       kind: "switch",
       doc: "Warn instead of failing if no consistent moment is found",
@@ -76,60 +92,108 @@ export default command({
     "kq backup create --to s3://backups/prod --key-file backup.key --follow",
   ],
   finishesItself: true,
-  run: (context, { flags }) => {
-    if (flags.interval !== undefined && !flags.follow) {
-      throw new UsageError("--interval needs --follow");
-    }
-    const isWanted = topicFilter(flags);
-    return withLocation(
-      context,
-      ["--to", flags.to],
-      flags,
-      (repository, job) =>
-        withCluster(context, flags, async (admin) => {
-          const progress = new Progress(context);
-          let isFirst = true;
-          // A service outlasts any outage, unless it is told otherwise.
-          const isPatient = flags.follow &&
-            flags["retry-timeout"] === undefined;
-          if (isPatient) job = { ...job, retryTimeoutMs: Infinity };
-          const run = new BackupRun(job, admin, repository, {
-            isWanted,
-            isFull: flags.full,
-            allowsNewCluster: flags["new-cluster"],
-            allowsTornTransactions: flags["allow-torn-transactions"],
-            onProgress: ({ copiedBytes, doneShare }) => {
-              if (isFirst) progress.show(copiedBytes, doneShare);
-            },
-          });
-          try {
-            const first = (await run.backUp().finally(() => progress.end()))!;
-            isFirst = false;
-            const { id, manifest, uploadedBytes } = first;
-            for (const text of manifest.warnings) job.note(`warning: ${text}`);
-            noteClearPasswords(job, repository, manifest);
-            if (manifest.topics.length === 0) {
-              job.note("warning: the backup has no topics");
-            }
-            await printRows(context.out, flags.output, {
-              columns: [...BACKUP_COLUMNS, { field: "uploadedBytes" }],
-              nameField: "id",
-              rows: [{ ...backupRow(id, manifest), uploadedBytes }],
-            });
-            await context.out.flush();
-            if (flags.follow) {
-              await follow(job, run, first, flags.interval ?? INTERVAL_MS);
-            }
-          } catch (error) {
-            if (!flags.follow || !context.interrupted.aborted) {
-              throw error;
-            }
-          } finally {
-            // A checkpoint that stays behind is harmless: pruning deletes it.
-            await run.close().catch(() => {});
-          }
-        }),
+  run: async (context, { flags }) => {
+    const stray = (["interval", "metrics"] as const).find((name) =>
+      flags[name] !== undefined
     );
+    if (stray && !flags.follow) {
+      throw new UsageError(`--${stray} needs --follow`);
+    }
+    const { host } = context, isWanted = topicFilter(flags);
+    const status: FollowStatus = {
+      startedMs: host.clock.wallMs(),
+      currentMs: 0,
+      backupCount: 0,
+      uploadedBytes: 0,
+      errorCount: 0,
+    };
+    const address = metricsAddress(flags.metrics, 1);
+    if (address) checkMetricsPort(context, "backup metrics port", address);
+    const server = address &&
+      await (await import("./_metrics.ts")).serveMetrics(host, address, status);
+    const isService = flags.follow && !flags["dry-run"];
+    const shouldRetry = (error: unknown) => {
+      status.errorCount++;
+      // A store that was usable a moment ago may be full, or credentials may have expired.
+      return isTransient(error) ||
+        status.backupCount > 0 && error instanceof ObjectStoreError;
+    };
+    const backUp = async (admin: Admin, repository: Repository, job: Job) => {
+      const progress = new Progress(context);
+      const run = new BackupRun(job, admin, repository, {
+        isWanted,
+        isFull: flags.full,
+        allowsNewCluster: flags["new-cluster"],
+        allowsNewLocation: flags["new-location"],
+        allowsTornTransactions: flags["allow-torn-transactions"],
+        onProgress: ({ copiedBytes, doneShare }) => {
+          if (status.backupCount === 0) progress.show(copiedBytes, doneShare);
+        },
+      });
+      if (flags["dry-run"]) {
+        const names = (await run.preview()).map(({ name }) => name);
+        return noteDryRun(
+          context,
+          `back up to ${repository.url}: ${names.join(", ") || "no topics"}`,
+        );
+      }
+      const next = async () => {
+        const startMs = host.clock.wallMs(),
+          backup = await run.backUp(shouldRetry);
+        status.currentMs = backup?.manifest.timeMs ?? startMs;
+        status.backupCount += Number(backup !== null);
+        status.uploadedBytes += backup?.uploadedBytes ?? 0;
+        return backup;
+      };
+      try {
+        const first = (await next().finally(() => progress.end()))!;
+        const { id, manifest, uploadedBytes } = first;
+        for (const text of manifest.warnings) job.note(`warning: ${text}`);
+        noteClearPasswords(job, repository, manifest);
+        if (manifest.topics.length === 0) {
+          job.note("warning: the backup has no topics");
+        }
+        await printRows(context.out, flags.output, {
+          columns: [...BACKUP_COLUMNS, { field: "uploadedBytes" }],
+          nameField: "id",
+          rows: [{ ...backupRow(id, manifest), uploadedBytes }],
+        });
+        await context.out.flush();
+        if (flags.follow) {
+          await follow(job, next, first, flags.interval ?? INTERVAL_MS);
+        }
+      } finally {
+        // A checkpoint that stays behind is harmless: pruning deletes it.
+        await run.close().catch(() => {});
+      }
+    };
+    try {
+      await withLocation(
+        context,
+        ["--to", flags.to],
+        flags,
+        (repository, job) => {
+          // A service outlasts any outage, unless --retry-timeout limits that.
+          if (isService) {
+            job = {
+              ...job,
+              retryTimeoutMs: flags["retry-timeout"] ?? Infinity,
+            };
+          }
+          return withCluster(
+            context,
+            flags,
+            (admin) => backUp(admin, repository, job),
+            (connect) =>
+              isService ? retrying(job, connect, shouldRetry) : connect(),
+          );
+        },
+      );
+    } catch (error) {
+      if (!isService || !context.interrupted.aborted) throw error;
+    } finally {
+      server?.close();
+    }
   },
 });
 
@@ -147,7 +211,7 @@ function noteClearPasswords(
 
 async function follow(
   job: Job,
-  run: BackupRun,
+  next: () => Promise<CreatedBackup | null>,
   first: CreatedBackup,
   intervalMs: number,
 ): Promise<void> {
@@ -159,10 +223,7 @@ async function follow(
     );
     if (job.interrupted.aborted) return;
     startMs = job.clock.monotonicMs();
-    // A store that was usable a moment ago may be full, or credentials may have expired.
-    const backup = await run.backUp((error) =>
-      isTransient(error) || error instanceof ObjectStoreError
-    );
+    const backup = await next();
     if (backup === null) continue;
     const { id, manifest: { warnings }, uploadedBytes } = backup;
     for (const text of warnings) {

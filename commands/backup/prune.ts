@@ -3,18 +3,25 @@
 import { retrying } from "../../core/tools/backup/errors.ts";
 import { withLocation } from "../../core/tools/backup/location.ts";
 import { noBackups } from "../../core/tools/backup/open_snapshot.ts";
-import { expiredBackups, prune } from "../../core/tools/backup/prune.ts";
+import {
+  expiredBackups,
+  prune,
+  topicsLastIn,
+} from "../../core/tools/backup/prune.ts";
 import { outputFlags } from "../../core/tools/cli/args/flags.ts";
 import { command } from "../../core/tools/cli/command.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import { fromFlags } from "./_backup.ts";
-import { requireConfirmation } from "../../core/tools/admin/connect.ts";
+import {
+  requireConfirmation,
+  topicPattern,
+} from "../../core/tools/admin/connect.ts";
 
 export default command({
   details: "Deletes the backups that no --keep flag keeps, and then the data " +
-    "that no backup needs.\nThe newest backup is always kept. It is safe " +
-    "while backups are running.",
+    "that no backup needs.\nThe newest backup is always kept, and so is " +
+    "the last backup of each topic. It is safe\nwhile backups and restores are running.",
   args: [],
   flags: {
     ...fromFlags,
@@ -34,6 +41,12 @@ export default command({
       min: 1,
       value: "N",
       doc: "Keep the last backup of each of the newest N days (UTC)",
+    },
+    "forget-topic": {
+      kind: "text",
+      many: true,
+      value: "PATTERN",
+      doc: "Do not keep the last backup of these deleted topics",
     },
     "dry-run": { kind: "switch", doc: "Show what would be deleted" },
     yes: { kind: "switch", short: "y", doc: "Do not ask for confirmation" },
@@ -55,6 +68,7 @@ export default command({
       withinMs: within ?? 0,
       dailyCount: daily ?? 0,
     };
+    const forgotten = flags["forget-topic"].map((text) => topicPattern(text));
     return withLocation(
       context,
       ["--from", flags.from],
@@ -62,27 +76,44 @@ export default command({
       async (repository, job) => {
         const ids = await retrying(job, () => repository.listBackups());
         if (ids.length === 0) throw noBackups(repository);
-        const expired = expiredBackups(ids, policy, job.clock.wallMs());
+        const old = expiredBackups(ids, policy, job.clock.wallMs());
+        const former = (await topicsLastIn(job, repository, ids, old))
+          .filter(({ name }) => !forgotten.some((each) => each.test(name)));
+        const needed = Map.groupBy(former, ({ backupId }) => backupId);
+        for (const [id, topics] of needed) {
+          job.note(
+            `keeping ${id}, the last backup of ${
+              topics.map(({ name }) => name).join(", ")
+            }: --forget-topic releases it`,
+          );
+        }
+        const expired = old.filter((id) => !needed.has(id));
         const isDryRun = flags["dry-run"];
         const question =
           `Delete ${expired.length} of ${ids.length} backups in ${repository.url}?`;
         if (
           expired.length > 0 && !isDryRun
         ) await requireConfirmation(context, flags.yes, question);
-        const result = await prune(job, repository, expired, isDryRun);
+        const result = await prune(
+          job,
+          context.host,
+          repository,
+          expired,
+          isDryRun,
+        );
         await printRows(context.out, flags.output, {
           columns: [
             { field: "keptBackups" },
             { field: "deletedBackups" },
             { field: "deletedPacks" },
+            { field: "rewrittenPacks" },
             { field: "deletedBytes" },
           ],
           nameField: "deletedBackups",
           rows: [{
-            keptBackups: ids.length - expired.length,
-            deletedBackups: expired.length,
+            keptBackups: ids.length - result.deletedIds.length,
+            deletedBackups: result.deletedIds.length,
             ...result,
-            deletedIds: expired,
           }],
         });
         if (isDryRun) context.note("dry run: nothing was deleted");

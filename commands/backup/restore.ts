@@ -6,7 +6,10 @@ import {
   topicPattern,
 } from "../../core/tools/admin/connect.ts";
 import { withLocation } from "../../core/tools/backup/location.ts";
-import { openSnapshot } from "../../core/tools/backup/open_snapshot.ts";
+import {
+  formerTopicsOf,
+  openSnapshot,
+} from "../../core/tools/backup/open_snapshot.ts";
 import { Restore } from "../../core/tools/backup/restore/restore.ts";
 import type { Snapshot } from "../../core/tools/backup/snapshot.ts";
 import {
@@ -32,6 +35,10 @@ import {
   withCluster,
 } from "./_backup.ts";
 import { sum } from "../../core/platform/base/sum.ts";
+import type { Job } from "../../core/tools/backup/errors.ts";
+import type { Repository } from "../../core/tools/backup/format/repository.ts";
+import { withLease } from "../../core/tools/backup/leases.ts";
+import { paceOf } from "../shared/rate_flag.ts";
 
 const FLAGS = {
   ...fromFlags,
@@ -83,6 +90,11 @@ const FLAGS = {
     kind: "switch",
     doc: "With --until, also cut topics with transactions by timestamp",
   },
+  rate: {
+    kind: "text",
+    value: "RATE",
+    doc: "Read the backup at most this fast, such as 50MB/s",
+  },
   overwrite: {
     kind: "switch",
     doc: "Delete and replace topics that exist; replace users and quotas",
@@ -116,6 +128,7 @@ export default command({
     const configs = Object.fromEntries(
       parseKeyValues("--config", flags.config),
     );
+    const rate = paceOf(context, flags.rate);
     const isWhole = flags.topic.length + flags.rename.length === 0 &&
       !flags.prefix;
     return withLocation(
@@ -129,10 +142,14 @@ export default command({
           isWanted,
           allowsTornTransactions: flags["allow-torn-transactions"],
         });
+        context.note(`reading backup ${snapshot.id}`);
+        await noteAbsentTopics(job, repository, snapshot, flags);
         const names = targetNames(snapshot, flags, isWanted);
+        const leased = snapshot.backupIds;
         return await withCluster(context, flags, async (admin) => {
           const restore = await Restore.plan(job, admin, snapshot, {
             names,
+            rate,
             configs,
             replicationFactor: flags["replication-factor"],
             restoresGroups: !flags["skip-groups"],
@@ -154,7 +171,12 @@ export default command({
             ) await requireConfirmation(context, flags.yes, question);
             if (doomed.length > 0) {
               context.note("verifying the backup before any topic is deleted");
-              await restore.verifyReplacements();
+              await withLease(
+                context.host,
+                repository,
+                leased,
+                () => restore.verifyReplacements(),
+              );
             }
             context.note(
               `restoring ${snapshot.id}; offsets are ${
@@ -162,11 +184,17 @@ export default command({
               }`,
             );
             const progress = new Progress(context);
-            isComplete = await restore.run(({ doneBytes, totalBytes }) =>
-              progress.show(
-                doneBytes,
-                totalBytes > 0 ? doneBytes / totalBytes : null,
-              )
+            isComplete = await withLease(
+              context.host,
+              repository,
+              leased,
+              () =>
+                restore.run(({ doneBytes, totalBytes }) =>
+                  progress.show(
+                    doneBytes,
+                    totalBytes > 0 ? doneBytes / totalBytes : null,
+                  )
+                ),
             ).finally(() => progress.end()).catch((error) => {
               context.note(
                 "the restore is unfinished: the same command resumes it",
@@ -194,6 +222,33 @@ function untilOf(flags: Flags, nowMs: number): number | undefined {
   if ("timestampMs" in reading) return reading.timestampMs;
   throw new UsageError(
     `--until ${flags.until}: ${reading.reason}; ${TIME_FORMS}`,
+  );
+}
+
+/** Names the wanted topics that only earlier backups have. */
+async function noteAbsentTopics(
+  job: Job,
+  repository: Repository,
+  snapshot: Snapshot,
+  flags: Flags,
+): Promise<void> {
+  const isWanted = topicFilter(flags);
+  const present = new Set(snapshot.topics.map(({ name }) => name));
+  const absent = (await formerTopicsOf(job, repository, snapshot))
+    .filter(({ name }) => isWanted(name) && !present.has(name));
+  for (const [id, topics] of Map.groupBy(absent, ({ backupId }) => backupId)) {
+    job.note(
+      `warning: this backup lacks ${
+        topics.map(({ name }) => name).join(", ")
+      }: the last one with ` +
+        `${topics.length === 1 ? "it" : "them"} is --backup-id ${id}`,
+    );
+  }
+  if (present.size > 0 || flags.topic.length > 0 || flags["backup-id"]) return;
+  if (absent.length === 0) return job.note("warning: the backup has no topics");
+  throw new ExitError(
+    ExitCode.NOT_FOUND,
+    `backup ${snapshot.id} has no topics, but earlier ones do: choose one with --backup-id`,
   );
 }
 

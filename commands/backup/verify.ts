@@ -11,9 +11,10 @@ import { outputFlags } from "../../core/tools/cli/args/flags.ts";
 import { command } from "../../core/tools/cli/command.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
-import { UsageError } from "../../core/tools/cli/usage_error.ts";
+import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import { backupIdFlags } from "../shared/backup_source.ts";
 import { fromFlags, Progress } from "./_backup.ts";
+import { MANIFESTS } from "../../core/tools/backup/format/repository.ts";
 
 export default command({
   details: "Downloads a backup and checks all its checksums and offsets. It " +
@@ -61,9 +62,24 @@ export default command({
             () => repository.readManifest(id),
           )
             .then((manifest) => verifier.verify(manifest), (error) => {
-              if (!(error instanceof CorruptBackupError)) throw error;
-              return [error.problem];
+              if (error instanceof CorruptBackupError) return [error.problem];
+              if (
+                chosen !== undefined || !(error instanceof ExitError) ||
+                error.exitCode !== ExitCode.NOT_FOUND
+              ) throw error;
+              return [error.message];
             }).finally(() => progress.end());
+          const isPruned = problems.length > 0 &&
+            await retrying(job, () => repository.store.stat(MANIFESTS + id)) ===
+              null;
+          if (isPruned) {
+            if (all) continue;
+            problems.splice(
+              0,
+              Infinity,
+              "it was pruned meanwhile: run verify again",
+            );
+          }
           for (const problem of problems) context.fail(`${id}: ${problem}`);
           rows.push({ id, intact: problems.length === 0, problems });
         }

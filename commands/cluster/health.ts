@@ -14,6 +14,10 @@ import {
   clusterHealth,
   toleranceLines,
 } from "../../core/tools/admin/cluster_health.ts";
+import {
+  RESTORE_FIX,
+  unfinishedRestores,
+} from "../../core/tools/admin/unfinished_restores.ts";
 
 export default command({
   details:
@@ -29,7 +33,15 @@ export default command({
   },
   examples: ["kq cluster health", "kq cluster health --json"],
   run: async (context, { flags }) => {
-    const health = await withAdmin(context, flags, clusterHealth);
+    const health = await withAdmin(context, flags, async (admin) => {
+      const health = await clusterHealth(admin);
+      if (health.problems.length > 0) return health;
+      const topics = [...new Set(health.partitions.map(({ topic }) => topic))];
+      const restores = (await unfinishedRestores(admin, topics)).map((what) =>
+        `${what} (${RESTORE_FIX})`
+      );
+      return { ...health, dataProblems: [...health.dataProblems, ...restores] };
+    });
     const problems = [...health.problems, ...health.dataProblems];
     const format = flags.json ? "json" : flags.output;
     if (format === "table" || format === "wide") {

@@ -35,6 +35,7 @@ import {
   networkChecks,
 } from "../../core/tools/doctor/network_checks.ts";
 import { isUnwell, printReport } from "../../core/tools/doctor/report.ts";
+import { keyFileFlags } from "../shared/backup_source.ts";
 
 const checkFlag = {
   kind: "choice",
@@ -59,6 +60,13 @@ export default command({
   flags: {
     only: { ...checkFlag, doc: "Run only this check" },
     skip: { ...checkFlag, doc: "Skip this check" },
+    backup: {
+      kind: "text",
+      value: "DIR|URL",
+      doc:
+        "Check this backup location, and a cluster only if a flag specifies one",
+    },
+    ...keyFileFlags,
     ...brokerConfigFlags,
     ...outputFlags,
     ...connectionFlags,
@@ -71,7 +79,8 @@ export default command({
   run: async (context, { flags, args }) => {
     const hasFile = args.length + flags.override.length > 0 ||
       flags["from-env"];
-    const hasCluster = !hasFile || flags.X.length > 0 ||
+    const hasCluster = !hasFile && flags.backup === undefined ||
+      flags.X.length > 0 ||
       (flags["bootstrap-server"] ?? flags["command-config"] ??
           flags.profile) !==
         undefined;
@@ -81,10 +90,28 @@ export default command({
     );
     const read = hasFile ? readFile(context, args[0], flags) : {};
     const files = read instanceof ConfigError ? {} : read;
-    const outcomes = await (hasCluster
-      ? withAdmin(context, flags, (admin) =>
-        both(context, checks, files, admin))
-      : examine(checks, files));
+    if (flags["key-file"] !== undefined && flags.backup === undefined) {
+      throw new UsageError("--key-file needs --backup");
+    }
+    const ofBackups = async (admin: Admin | null) => {
+      if (flags.backup === undefined) return [];
+      const { examineLocation } = await import(
+        "../../core/tools/backup/location_check.ts"
+      );
+      return await examineLocation(context, flags, admin);
+    };
+    const outcomes = hasCluster
+      ? await withAdmin(
+        context,
+        flags,
+        async (
+          admin,
+        ) => [
+          ...await both(context, checks, files, admin),
+          ...await ofBackups(admin),
+        ],
+      )
+      : [...await examine(checks, files), ...await ofBackups(null)];
     if (read instanceof ConfigError) {
       outcomes.unshift(...rejectionOf(read));
     }

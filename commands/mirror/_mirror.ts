@@ -8,7 +8,6 @@ import {
   type FlagRows,
   type FlagValues,
 } from "../../core/tools/cli/args/flags.ts";
-import { parseRate } from "../../core/tools/cli/expressions/rate_expression.ts";
 import { provisionsOf, readNamedFile } from "../../core/tools/cli/read_text.ts";
 import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import {
@@ -18,7 +17,7 @@ import {
 import { flowConfig } from "../../core/tools/mirror/flow_config.ts";
 import { type Flow, readFlows } from "../../core/tools/mirror/flows.ts";
 import { Link } from "../../core/tools/mirror/link.ts";
-import { RateLimit } from "../../core/tools/mirror/rate_limit.ts";
+
 import { provideValues } from "../../core/platform/config/providers.ts";
 import {
   checkNamed,
@@ -104,20 +103,6 @@ type FlowFlags = FlagValues<typeof flowFlags> & {
   readonly compression?: string;
   readonly acls?: boolean;
 };
-
-const RATE_MIN = 1024;
-
-export function paceOf(
-  { host }: CommandContext,
-  text: string | undefined,
-): RateLimit {
-  const rate = text === undefined ? Infinity : parseRate(text);
-  if (rate !== null && rate >= RATE_MIN) return new RateLimit(host.clock, rate);
-  throw new UsageError(
-    `--rate: expected at least ${RATE_MIN} bytes per second, such as 30MB/s, ` +
-      `got ${JSON.stringify(text)}`,
-  );
-}
 
 export function flowsOf(
   context: CommandContext,

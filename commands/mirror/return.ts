@@ -27,11 +27,11 @@ import {
   flowsOf,
   lookFlags,
   onlyFlow,
-  paceOf,
   wayFlags,
   withSurveys,
 } from "./_mirror.ts";
 import { requireConfirmation } from "../../core/tools/admin/connect.ts";
+import { paceOf } from "../shared/rate_flag.ts";
 
 const returnFlags = {
   ...askingFlags,

@@ -6,13 +6,8 @@ import { printable } from "../../core/tools/cli/formats/rows.ts";
 import { processorCrc32c } from "../../core/platform/host/linux/crc32c.ts";
 import { Link } from "../../core/tools/mirror/link.ts";
 import { RunningFlow } from "../../core/tools/mirror/running_flow.ts";
-import {
-  fileArgument,
-  flowFlags,
-  flowsOf,
-  paceOf,
-  wayFlags,
-} from "./_mirror.ts";
+import { fileArgument, flowFlags, flowsOf, wayFlags } from "./_mirror.ts";
+import { paceOf } from "../shared/rate_flag.ts";
 
 export default command({
   details: "Mirrors topics, their settings and group offsets until stopped. " +

@@ -9,7 +9,7 @@ import {
 } from "../../core/tools/cli/connection.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { connectionFlags } from "../../core/tools/cli/args/flags.ts";
-import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
+import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import { processorCrc32c } from "../../core/platform/host/linux/crc32c.ts";
 import type { Address } from "../../core/platform/host/host.ts";
 import { nodeDatabases } from "../../core/platform/host/node/databases.ts";
@@ -21,12 +21,8 @@ import { ProcessingError } from "../../core/processing/streams/task/processing_e
 import { parsePairs } from "../../core/tools/admin/connect.ts";
 import { ProcessGroup } from "../shared/process_group.ts";
 import { loadProgram, type StreamsProgram } from "./_program.ts";
-import {
-  checkPort,
-  isStrictEnvironment,
-} from "../../core/platform/config/ports.ts";
+import { checkMetricsPort, metricsAddress } from "../shared/metrics_address.ts";
 
-const PORT_MAX = 65535;
 /** What commands that end soon are given, and what does not suit one that stays. */
 const OF_SHORT_COMMANDS = [
   "client.id",
@@ -78,12 +74,7 @@ export default command({
     if (flags.instances !== undefined && flags.instances > 1) {
       return await runSeveral(context, file, flags.instances, metrics, flags);
     }
-    const warning = metrics && checkPort(
-      "streams metrics port",
-      { ...metrics, authentication: "none" },
-      isStrictEnvironment((name) => context.process.env(name)),
-    );
-    if (warning) context.note(warning);
+    if (metrics) checkMetricsPort(context, "streams metrics port", metrics);
     const program = await loadProgram(context, file);
     const config = await configOf(context, file, program, flags, overrides);
     speedUpCrc32c(processorCrc32c());
@@ -117,20 +108,6 @@ export default command({
       : ExitCode.DONE;
   },
 });
-
-function metricsAddress(
-  text: string | undefined,
-  count: number,
-): Address | null {
-  if (text === undefined) return null;
-  const [, host = "127.0.0.1", digits] =
-    /^(?:\[?(.*?)\]?:)?(\d+)$/.exec(text) ?? [];
-  const port = Number(digits);
-  if (port > 0 && port + count - 1 <= PORT_MAX) return { host, port };
-  throw new UsageError(
-    `--metrics: expected a port or HOST:PORT, got ${JSON.stringify(text)}`,
-  );
-}
 
 /** The program's own hooks, and lines for whoever has started it. */
 function tellingHooks(

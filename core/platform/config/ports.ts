@@ -95,6 +95,10 @@ export const PORTS = {
     fix: "it listens on 127.0.0.1 only, and closes every connection",
     checkedIn: "core/platform/config/broker/open_listeners.ts",
   },
+  "backup metrics port": {
+    openedIn: ["commands/backup/_metrics.ts"],
+    fix: "use --metrics 127.0.0.1:PORT",
+  },
   "streams metrics port": {
     openedIn: ["commands/streams/_metrics.ts"],
     fix: "use --metrics 127.0.0.1:PORT",

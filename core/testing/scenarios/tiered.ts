@@ -242,7 +242,7 @@ class TieredRun {
     const world = this.#world;
     await this.#settle();
     const { logStartOffset } = world.partition(this.#leaderId!).log!;
-    for (const id of IDS) world.loseDisk(id);
+    for (const machine of world.machines) machine.loseDisk();
     await this.#start(IDS);
     await this.#settle();
     const { logEndOffset } = world.partition(this.#leaderId!).log!;

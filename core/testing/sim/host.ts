@@ -142,6 +142,21 @@ export class SimHost {
     this.#crashed = Promise.withResolvers<void>();
   }
 
+  /** Kills the process, and restarts the machine with an empty disk. */
+  loseDisk(): void {
+    this.crash("kill");
+    this.restart();
+    const { disk } = this.host;
+    const empty = (folder: string) => {
+      for (const name of disk.list(folder || "/")) {
+        const path = `${folder}/${name}`;
+        if (disk.stat(path)?.isDirectory) empty(path);
+        disk.remove(path);
+      }
+    };
+    empty("");
+  }
+
   /**
    * Runs a job in virtual time; gives what it gives, or throws.
    *

@@ -30,12 +30,20 @@ export async function withLocation<T>(
   }
   const { host, process, interrupted } = context;
   const keyFile = flags["key-file"] ?? process.env("KQ_BACKUP_KEY_FILE");
+  if (keyFile === "") {
+    throw new UsageError(
+      "KQ_BACKUP_KEY_FILE is empty: name the key file, or unset the variable",
+    );
+  }
   const key = keyFile ? new BackupKey(host, keyFile) : null;
   const store = await openObjectStore(url, {
     host,
     env: (name) => process.env(name),
     isPrivate: true,
   });
+  const absoluteUrl = /^(\/|s3:)/.test(store.url)
+    ? store.url
+    : `${process.workingDirectory}/${store.url}`;
   speedUpCrc32c(processorCrc32c());
   // After an interrupt, a hanging store must not keep the command alive.
   let cancel = () => {};
@@ -44,7 +52,7 @@ export async function withLocation<T>(
   };
   interrupted.addEventListener("abort", closeSoon);
   try {
-    return await use(new Repository(store, key), {
+    return await use(new Repository(store, key, absoluteUrl), {
       clock: host.clock,
       interrupted,
       retryTimeoutMs: flags["retry-timeout"] ?? RETRY_TIMEOUT_MS,

@@ -5,9 +5,13 @@ import { ExitCode } from "../cli/exit_code.ts";
 import { formatMoment } from "../cli/expressions/time_expression.ts";
 import { ExitError } from "../cli/usage_error.ts";
 import { CorruptBackupError, type Job, retrying } from "./errors.ts";
-import { BackupPartition } from "./format/backup_partition.ts";
+import {
+  BackupPartition,
+  type BackupSource,
+} from "./format/backup_partition.ts";
 import { lastExtent } from "./format/extent_index.ts";
 import {
+  type FormerTopic,
   type Manifest,
   type PartitionState,
   timeOfId,
@@ -21,8 +25,13 @@ import {
   type SnapshotTopic,
 } from "./snapshot.ts";
 import { openTieredSnapshot } from "./tiered_snapshot.ts";
+import { HOUR_MS } from "../../platform/base/units.ts";
+import { ReadAhead } from "./format/read_ahead.ts";
 
 const PARTITIONS_AT_ONCE = 4;
+/** A backup that is this much older than the requested time gets a warning. */
+const FAR_MS = HOUR_MS;
+const SEARCHED_BACKUPS_MAX = 30;
 
 interface SnapshotChoice {
   /** The newest backup if omitted. */
@@ -70,15 +79,56 @@ export async function openSnapshot(
   const beforeId = ids.findLast(isEarly);
   const afterId = ids.find((id) => !isEarly(id));
   const [before, after] = [await read(beforeId), await read(afterId)];
+  const source = { job, repository, reader: new ReadAhead(repository) };
+  const backupIds = [beforeId ?? [], afterId ?? []].flat();
   if (after !== null) {
-    const cut = new TimeCut(job, repository, untilMs!, choice);
-    return await cut.snapshot(`${afterId}@${untilMs}`, before, after);
+    const cut = new TimeCut(source, untilMs!, choice);
+    return {
+      ...await cut.snapshot(before, after),
+      id: `${afterId}@${untilMs}`,
+      backupIds,
+    };
+  }
+  if (untilMs !== undefined) {
+    job.note(
+      `warning: the newest backup, ${beforeId}, is of ${
+        formatMoment(before!.timeMs)
+      }: ` +
+        `nothing between then and ${formatMoment(untilMs)} is restored`,
+    );
   }
   return {
     ...before!,
     id: beforeId!,
-    topics: before!.topics.map((topic) => wholeTopic(job, repository, topic)),
+    backupIds,
+    topics: before!.topics.map((topic) => wholeTopic(source, topic)),
   };
+}
+
+/** The topics that a snapshot lacks, and that an earlier backup at the location has. */
+export async function formerTopicsOf(
+  job: Job,
+  repository: Repository,
+  snapshot: Snapshot,
+): Promise<FormerTopic[]> {
+  const { backupIds: [own], formerTopics } = snapshot;
+  if (own === undefined || formerTopics?.length === 0) return [];
+  const ids = (await retrying(job, () => repository.listBackups())).filter((
+    id,
+  ) => id < own);
+  if (formerTopics !== undefined) {
+    return formerTopics.filter(({ backupId }) => ids.includes(backupId));
+  }
+  // Earlier releases did not list them.
+  const found = new Map<string, FormerTopic>();
+  for (const backupId of ids.slice(-SEARCHED_BACKUPS_MAX)) {
+    const manifest = await repository.readManifest(backupId).catch(() => null);
+    for (const { name } of manifest?.topics ?? []) {
+      found.set(name, { name, backupId });
+    }
+  }
+  for (const { name } of snapshot.topics) found.delete(name);
+  return [...found.values()];
 }
 
 export function noBackups({ url }: Repository): ExitError {
@@ -86,14 +136,13 @@ export function noBackups({ url }: Repository): ExitError {
 }
 
 function wholeTopic(
-  job: Job,
-  repository: Repository,
+  source: BackupSource,
   topic: TopicState,
 ): SnapshotTopic {
   return {
     ...topic,
     partitions: topic.partitions.map((state) =>
-      new BackupPartition(job, repository, state)
+      new BackupPartition(source, state)
     ),
   };
 }
@@ -105,17 +154,15 @@ function wholeTopic(
  */
 class TimeCut {
   constructor(
-    private readonly job: Job,
-    private readonly repository: Repository,
+    private readonly source: BackupSource,
     private readonly untilMs: number,
     private readonly choice: SnapshotChoice,
   ) {}
 
   async snapshot(
-    id: string,
     before: Manifest | null,
     after: Manifest,
-  ): Promise<Snapshot> {
+  ): Promise<Omit<Snapshot, "id" | "backupIds">> {
     const byName = (manifest: Manifest | null) =>
       new Map(manifest?.topics.map((topic) => [topic.name, topic]));
     const [earlier, later] = [byName(before), byName(after)];
@@ -133,16 +180,23 @@ class TimeCut {
       if (topic.topicId !== earlier.get(name)?.topicId) recreated.add(name);
     }
     if (before === null) {
-      this.job.note(
+      this.source.job.note(
         `warning: no backup is older than ${formatMoment(this.untilMs)}, so ` +
           "settings, ACLs and group offsets are those of " +
           formatMoment(after.timeMs),
+      );
+    } else if (this.untilMs - before.timeMs > FAR_MS) {
+      this.source.job.note(
+        `warning: the last backup before ${formatMoment(this.untilMs)} is of ` +
+          `${
+            formatMoment(before.timeMs)
+          }: settings, ACLs and group offsets are of that time`,
       );
     }
     const offsets =
       before?.offsets.filter(({ topic }) => !recreated.has(topic)) ??
         after.offsets;
-    return { ...before ?? after, id, topics, offsets };
+    return { ...before ?? after, topics, offsets };
   }
 
   async #topic(
@@ -154,12 +208,12 @@ class TimeCut {
       const outcome = earlier === undefined
         ? "is left out: it is not in the backup of"
         : "ends at the backup of";
-      this.job.note(
+      this.source.job.note(
         `${(earlier ?? later)!.name} ${outcome} ${
           formatMoment(before!.timeMs)
         }, and ${reason}`,
       );
-      return earlier ? wholeTopic(this.job, this.repository, earlier) : null;
+      return earlier ? wholeTopic(this.source, earlier) : null;
     };
     if (later === undefined) return keepEarlier("the next backup lacks it");
     const base = earlier?.topicId === later.topicId ? earlier : undefined;
@@ -202,7 +256,7 @@ class TimeCut {
     second: PartitionState,
   ): Promise<SnapshotPartition> {
     const open = (state: PartitionState, endOffset?: number) =>
-      new BackupPartition(this.job, this.repository, state, endOffset);
+      new BackupPartition(this.source, state, endOffset);
     const from = Math.max(first?.endOffset ?? 0, second.startOffset);
     const late = await firstRecordAt(open(second), this.untilMs + 1, from);
     const endOffset = late?.offset ?? second.endOffset;
@@ -237,6 +291,10 @@ function joined(
     async *read(fromOffset, memory) {
       yield* first.read(fromOffset, memory);
       yield* second.read(Math.max(fromOffset, middle), memory);
+    },
+    announce: async () => {
+      await first.announce?.();
+      await second.announce?.();
     },
     aborted: async () => [
       ...(await first.aborted()).filter((each) => each.lastOffset < middle),

@@ -1,9 +1,11 @@
-// Deletes old backups, and then the packs that nothing refers to. `create/publisher.ts`
-// explains why this order is safe while backups are running.
+// Deletes old backups and the packs that nothing refers to, and rewrites the packs of which
+// little is used. `create/publisher.ts` explains why this is safe while backups are running.
 
 import { inTurns } from "../../platform/base/in_turns.ts";
 import { DAY_MS } from "../../platform/base/units.ts";
-import type { ObjectInfo } from "../../platform/objects/object_store.ts";
+import { sum } from "../../platform/base/sum.ts";
+import type { ClientHost } from "../../platform/host/host.ts";
+import { lineageOf } from "../../replication/metadata/tombstones.ts";
 import {
   CorruptBackupError,
   type Job,
@@ -12,7 +14,9 @@ import {
 } from "./errors.ts";
 import {
   type BackupState,
+  type FormerTopic,
   type IndexEntry,
+  type Manifest,
   parseNumberedName,
   partitionsOf,
   timeOfId,
@@ -20,14 +24,19 @@ import {
 import {
   CHECKPOINTS,
   MANIFESTS,
-  PACKS,
-  placeOf,
   type Repository,
 } from "./format/repository.ts";
+import type { ObjectInfo } from "../../platform/objects/object_store.ts";
+import { type MoveTable, type PackMoves, PACKS } from "./format/pack_moves.ts";
+import { PackRanges } from "./format/pack_ranges.ts";
+import { listLeases } from "./leases.ts";
+import { Repacker, timeOfMoved } from "./repack.ts";
 
 const REQUESTS_AT_ONCE = 8;
 /** A running backup renews its checkpoint every hour. */
 const ABANDONED_AFTER_MS = DAY_MS;
+/** An object is rewritten if less than this share of it is used. */
+const USED_SHARE_MIN = 0.75;
 
 /** A backup is kept if any rule keeps it. The newest one is always kept. */
 export interface RetentionPolicy {
@@ -38,7 +47,10 @@ export interface RetentionPolicy {
 }
 
 interface PruneResult {
+  readonly deletedIds: readonly string[];
   readonly deletedPacks: number;
+  readonly rewrittenPacks: number;
+  /** With what the rewrites have freed. */
   readonly deletedBytes: number;
 }
 
@@ -58,18 +70,56 @@ export function expiredBackups(
   }).reverse();
 }
 
+/**
+ * The topics with records whose last backup has expired. A topic that was recreated counts
+ * as another one. Corrupt manifests are skipped.
+ */
+export async function topicsLastIn(
+  job: Job,
+  repository: Repository,
+  ids: readonly string[],
+  expired: readonly string[],
+): Promise<FormerTopic[]> {
+  if (expired.length === 0) return [];
+  const last = new Map<string, FormerTopic & { hasRecords: boolean }>();
+  await inTurns(
+    ids.slice(ids.indexOf(expired[0])),
+    REQUESTS_AT_ONCE,
+    async (backupId) => {
+      const manifest = await retrying(
+        job,
+        () => repository.readDocument(MANIFESTS + backupId),
+      )
+        .catch((error) =>
+          error instanceof CorruptBackupError ? null : Promise.reject(error)
+        );
+      for (const { name, topicId, partitions } of manifest?.topics ?? []) {
+        const key = `${name} ${lineageOf(topicId)}`;
+        if (backupId < (last.get(key)?.backupId ?? "")) continue;
+        const hasRecords = partitions.some(({ index }) => index.length > 0);
+        last.set(key, { name, backupId, hasRecords });
+      }
+    },
+  );
+  const isExpired = new Set(expired);
+  return [...last.values()].filter((each) =>
+    each.hasRecords && isExpired.has(each.backupId)
+  );
+}
+
 /** @throws {CorruptBackupError} Before anything is deleted, if a kept backup is unusable. */
 export async function prune(
   job: Job,
+  host: Pick<ClientHost, "randomBytes">,
   repository: Repository,
   expired: readonly string[],
   isDryRun: boolean,
 ): Promise<PruneResult> {
-  const { store } = repository;
+  const { store, moves } = repository;
   const retry = <T>(step: () => Promise<T>) => retrying(job, step);
-  const deleteAll = (keys: readonly string[]) =>
-    inTurns(keys, REQUESTS_AT_ONCE, (key) => retry(() => store.delete(key)));
-  const packs = await retry(() => Array.fromAsync(store.list(PACKS)));
+  const leases = () => retry(() => listLeases(repository, job.clock.wallMs()));
+  // Packs that are written after this listing are left alone.
+  const listed = await retry(() => Array.fromAsync(store.list(PACKS)));
   const usage = new PackUsage(job, repository);
   const doomed = new Set(expired.map((id) => MANIFESTS + id));
   for (
@@ -80,24 +130,93 @@ export async function prune(
     if (isOurs && ageMs > ABANDONED_AFTER_MS) doomed.add(each.key);
   }
   await retry(() => usage.addDocuments(doomed));
-  for (const missing of usage.missingFrom(packs)) {
-    // A running backup may have written it after the listing.
-    if (await retry(() => store.stat(missing)) !== null) continue;
+  const sizes = await retry(() => repository.listPackSizes());
+  // Only these are older than the second look at the manifests.
+  const moved = moves.objects;
+  for (const pack of usage.ranges.packs()) {
+    if (sizes.has(moves.keyOf(pack))) continue;
     throw new CorruptBackupError(
-      `nothing was pruned: a backup that would be kept needs ${missing}, ` +
+      `nothing was pruned: a backup that would be kept needs ${PACKS}${pack}, ` +
         `which is missing from ${store.url}`,
       "write a new backup with kq backup create --full, and keep only that",
     );
   }
-  if (!isDryRun) {
-    await deleteAll([...doomed]);
-    await retry(() => usage.addDocuments(new Set()));
+  const { ids: leased, expiredKeys } = await leases();
+  for (const id of leased) {
+    if (doomed.delete(MANIFESTS + id)) {
+      job.note(`keeping ${id}, which a restore is reading`);
+    }
   }
-  const unused = packs.filter(({ key }) => !usage.isUsed(key));
-  if (!isDryRun) await deleteAll(unused.map(({ key }) => key));
+  if (!isDryRun) await repository.deleteAll(job, [...doomed, ...expiredKeys]);
+  await retry(() => usage.addDocuments(isDryRun ? doomed : new Set()));
+  const { unused, sparse, staleTables } = sortObjects(
+    { listed, moved },
+    moves,
+    usage,
+    job.clock.wallMs(),
+  );
+  if (!isDryRun) {
+    await repository.deleteAll(job, unused.map(({ key }) => key));
+    await new Repacker(job, host, repository, usage.ranges).repack(sparse);
+    await repository.deleteAll(job, staleTables);
+  }
   return {
+    deletedIds: expired.filter((id) => !leased.has(id)),
     deletedPacks: unused.length,
-    deletedBytes: unused.reduce((total, each) => total + each.sizeBytes, 0),
+    rewrittenPacks: sparse.length,
+    deletedBytes: sum(
+      [...unused, ...sparse].map(({ freedBytes }) => freedBytes),
+    ),
+  };
+}
+
+/** Decides which objects are deleted, and which are rewritten. */
+function sortObjects(
+  { listed, moved }: Record<"listed" | "moved", readonly ObjectInfo[]>,
+  moves: PackMoves,
+  usage: PackUsage,
+  nowMs: number,
+) {
+  const packsIn = Map.groupBy(
+    usage.ranges.packs(),
+    (pack) => moves.keyOf(pack),
+  );
+  const targetsOf = ({ moves }: MoveTable) => moves.map(({ into }) => into);
+  const described = new Set(moves.tables.values().flatMap(targetsOf));
+  const candidates = [
+    ...listed.filter(({ key }) => usage.isClosed(key.slice(PACKS.length))),
+    // Another prune may be about to write the table of a new object.
+    ...moved.filter(({ key, modifiedMs }) =>
+      described.has(key) ||
+      timeOfMoved(key) !== null && nowMs - modifiedMs > ABANDONED_AFTER_MS
+    ),
+  ].map(({ key, sizeBytes }) => {
+    const packs = packsIn.get(key) ?? [];
+    const usedBytes = sum(
+      packs.flatMap((pack) => usage.ranges.rangesOf(pack)).map(([, size]) =>
+        size
+      ),
+    );
+    return {
+      key,
+      packs,
+      freedBytes: sizeBytes - usedBytes,
+      isDense: usedBytes >= USED_SHARE_MIN * sizeBytes,
+    };
+  });
+  const unused = candidates.filter(({ packs }) => packs.length === 0);
+  const remaining = new Set(moves.objects.map(({ key }) => key));
+  for (const { key } of unused) remaining.delete(key);
+  return {
+    unused,
+    sparse: candidates.filter(({ packs, isDense }) =>
+      packs.length > 0 && !isDense
+    ),
+    staleTables: [...moves.tables]
+      .filter(([, table]) =>
+        !targetsOf(table).some((key) => remaining.has(key))
+      )
+      .map(([key]) => key),
   };
 }
 
@@ -109,11 +228,12 @@ function explainUnreadable(error: unknown): never {
   );
 }
 
-/** The packs that manifests and checkpoints refer to. */
+/** The blobs that manifests and checkpoints refer to. */
 class PackUsage {
   readonly #documents = new Set<string>();
-  readonly #pages = new Set<string>();
-  readonly #packs = new Set<string>();
+  readonly ranges = new PackRanges();
+  /** Consecutive manifests share most of these objects. */
+  readonly #seen = new WeakSet<IndexEntry>();
   /** By run, the number from which all of its packs are in use. */
   readonly #openFrom = new Map<string, number>();
 
@@ -130,6 +250,7 @@ class PackUsage {
       // Its successor may be missing from the listing.
       if (state === null) throw new RetryError(`${key} was deleted meanwhile`);
       for (const { index } of partitionsOf(state)) await this.#addIndex(index);
+      for (const part of (state as Manifest).parts ?? []) this.ranges.add(part);
       this.#documents.add(key);
     };
     // A run writes its manifest before it deletes its checkpoint, so this order misses neither.
@@ -147,6 +268,10 @@ class PackUsage {
       this.#openFrom.set(runId, Math.min(known, checkpoint!.firstOpenPack));
     }
     const keys = (await repository.listBackups()).map((id) => MANIFESTS + id);
+    // The newest backup is never deleted, so a mount must be missing.
+    if (keys.length === 0) {
+      throw new RetryError(`${repository.url} has become empty`);
+    }
     await inTurns(
       keys.filter(isNew),
       REQUESTS_AT_ONCE,
@@ -158,26 +283,23 @@ class PackUsage {
     );
   }
 
-  isUsed(key: string): boolean {
-    const name = parseNumberedName(key.slice(PACKS.length));
-    return name === null || this.#packs.has(key) ||
-      name.number >= (this.#openFrom.get(name.runId) ?? Infinity);
-  }
-
-  /** The used packs that a listing lacks. */
-  missingFrom(listed: readonly ObjectInfo[]): string[] {
-    const keys = new Set(listed.map(({ key }) => key));
-    return [...this.#packs].filter((key) => !keys.has(key));
+  /** Whether a backup wrote the pack, and no running one may use more of it. */
+  isClosed(pack: string): boolean {
+    const name = parseNumberedName(pack);
+    return name !== null &&
+      name.number < (this.#openFrom.get(name.runId) ?? Infinity);
   }
 
   async #addIndex(index: readonly IndexEntry[]): Promise<void> {
     for (const entry of index) {
-      this.#packs.add(PACKS + entry.blob.pack);
-      if (entry.level === 0 || this.#pages.has(placeOf(entry.blob))) continue;
-      await this.#addIndex(
-        await retrying(this.job, () => this.repository.readPage(entry)),
-      );
-      this.#pages.add(placeOf(entry.blob));
+      if (this.#seen.has(entry)) continue;
+      if (entry.level !== 0 && !this.ranges.has(entry.blob)) {
+        await this.#addIndex(
+          await retrying(this.job, () => this.repository.readPage(entry)),
+        );
+      }
+      this.ranges.add(entry.blob);
+      this.#seen.add(entry);
     }
   }
 }

@@ -35,6 +35,8 @@ export interface SnapshotPartition {
    * @param memory Provides the buffers. The caller may give each run back.
    */
   read(fromOffset: number, memory?: FrameMemory): AsyncIterable<Uint8Array>;
+  /** Says that it is read after the partitions announced so far, which saves requests. */
+  announce?(): Promise<void>;
   /** The aborted transactions, and those that are still open at `endOffset`. */
   aborted(): Promise<readonly AbortedRange[]>;
   /** An offset before which every record's timestamp is below `timestampMs`. */
@@ -91,6 +93,9 @@ export interface AccessSettings {
 export interface Snapshot extends AccessSettings {
   /** Equal for equal contents, so that an interrupted restore can resume. No spaces. */
   readonly id: string;
+  /** The backups that it is read from. */
+  readonly backupIds: readonly string[];
+  readonly formerTopics?: readonly { name: string; backupId: string }[];
   readonly topics: readonly SnapshotTopic[];
   readonly offsets: readonly GroupOffset[];
   readonly groupSettings?: readonly GroupSettings[];

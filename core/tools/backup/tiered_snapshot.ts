@@ -33,6 +33,7 @@ export async function openTieredSnapshot(
       ...topic,
       partitions: topic.partitions.map((each) => adapt(job, each)),
     })),
+    backupIds: [],
     offsets: [],
     acls: [],
     quotas: [],

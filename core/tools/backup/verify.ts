@@ -13,27 +13,44 @@ import {
   type Job,
   retrying,
 } from "./errors.ts";
-import type { Extent, IndexEntry, Manifest } from "./format/manifest.ts";
-import { placeOf, type Repository } from "./format/repository.ts";
+import { hasSmallExtents } from "./format/extent_index.ts";
+import {
+  type Extent,
+  type IndexEntry,
+  type Manifest,
+  partitionsOf,
+  placeOf,
+} from "./format/manifest.ts";
+import { PackRanges } from "./format/pack_ranges.ts";
+import { ReadAhead } from "./format/read_ahead.ts";
+import type { Repository } from "./format/repository.ts";
 
 const READS_AT_ONCE = 4;
 
 export class Verifier {
   verifiedBytes = 0;
-  /** By blob: its problem, or `null`. Backups share most blobs, which are read once. */
-  readonly #results = new Map<string, string | null>();
+  /** Backups share most blobs, which are read once. */
+  readonly #intact = new PackRanges();
+  /** By the place of a blob. */
+  readonly #problems = new Map<string, string>();
+  /** Entries that are intact. Consecutive manifests share most of these objects. */
+  readonly #seen = new WeakSet<IndexEntry>();
+  readonly #reader: ReadAhead;
   readonly #memory = new FrameMemory();
 
   constructor(
     private readonly job: Job,
     private readonly repository: Repository,
     private readonly onProgress: () => void = () => {},
-  ) {}
+  ) {
+    this.#reader = new ReadAhead(repository);
+  }
 
   /** Returns the first problem of each corrupt partition. */
-  async verify({ topics }: Manifest): Promise<string[]> {
+  async verify(manifest: Manifest): Promise<string[]> {
     const problems: string[] = [];
-    for (const { name, partitions } of topics) {
+    for (const { index } of partitionsOf(manifest)) await this.#announce(index);
+    for (const { name, partitions } of manifest.topics) {
       for (const [partition, { index }] of partitions.entries()) {
         const problem = await this.#checkEntries(index);
         if (problem !== null) problems.push(`${name}-${partition}: ${problem}`);
@@ -42,14 +59,32 @@ export class Verifier {
     return problems;
   }
 
+  #isUnknown(entry: IndexEntry): boolean {
+    if (this.#seen.has(entry)) return false;
+    if (!this.#intact.has(entry.blob)) {
+      return !this.#problems.has(placeOf(entry.blob));
+    }
+    this.#seen.add(entry);
+    return false;
+  }
+
+  async #announce(entries: readonly IndexEntry[]): Promise<void> {
+    for (const entry of entries) {
+      if (!this.#isUnknown(entry) || !hasSmallExtents(entry)) continue;
+      if (entry.level === 0) this.#reader.announce(entry.blob);
+      // The check itself reports a page that cannot be read.
+      else {await this.#announce(
+          await this.repository.readPage(entry).catch(() => []),
+        );}
+    }
+  }
+
   async #checkEntries(entries: readonly IndexEntry[]): Promise<string | null> {
     const overlap = entries.find(({ baseOffset }, index) =>
       index > 0 && baseOffset < entries[index - 1].endOffset
     );
     if (overlap) return `the index has offset ${overlap.baseOffset} twice`;
-    const unknown = entries.filter(({ blob }) =>
-      !this.#results.has(placeOf(blob))
-    );
+    const unknown = entries.filter((entry) => this.#isUnknown(entry));
     const check = async (entry: IndexEntry) => {
       const problem = await this.#check(entry).catch((error) => {
         if (!(error instanceof CorruptBackupError)) throw error;
@@ -57,13 +92,15 @@ export class Verifier {
           entry.endOffset - 1
         }: ${error.problem}`;
       });
-      this.#results.set(placeOf(entry.blob), problem);
+      if (problem === null) this.#intact.add(entry.blob);
+      else this.#problems.set(placeOf(entry.blob), problem);
     };
     await forEachSettled(unknown.filter(({ level }) => level > 0), 1, check);
     const extents = unknown.filter(({ level }) => level === 0);
     await forEachSettled(extents, READS_AT_ONCE, check);
-    return entries.map(({ blob }) => this.#results.get(placeOf(blob)))
-      .find((problem) => problem !== null) ?? null;
+    if (this.#problems.size === 0) return null;
+    return entries.map(({ blob }) => this.#problems.get(placeOf(blob)))
+      .find((problem) => problem !== undefined) ?? null;
   }
 
   async #check(entry: IndexEntry): Promise<string | null> {
@@ -76,7 +113,7 @@ export class Verifier {
     const memory = this.#memory;
     const bytes = await retrying(
       job,
-      () => repository.readBlob(entry.blob, memory),
+      () => this.#reader.read(entry.blob, memory),
     );
     this.verifiedBytes += bytes.length;
     this.onProgress();

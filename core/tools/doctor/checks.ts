@@ -17,6 +17,7 @@ import { voterCheck } from "./voter_check.ts";
 import { topicChecks } from "./topic_checks.ts";
 import { schemasCheck } from "./schemas_check.ts";
 import { aclChecks } from "./acl_check.ts";
+import { restoreCheck } from "./restore_check.ts";
 
 export const CHECKS: readonly Check[] = [
   ...networkChecks,
@@ -30,6 +31,7 @@ export const CHECKS: readonly Check[] = [
   schemasCheck,
   diskCheck,
   tieredCheck,
+  restoreCheck,
   ...machineChecks,
   ...readerChecks,
   ...configChecks,

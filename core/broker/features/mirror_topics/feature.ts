@@ -19,6 +19,12 @@ function checkWritable(
 ): void {
   const state = config["mirror.state"];
   if (isMirror || (state !== "copy" && state !== "closed")) return;
+  if (config["mirror.source"]?.startsWith("backup:")) {
+    throw new KafkaError(
+      "POLICY_VIOLATION",
+      `Topic ${topic} is being restored: wait for kq backup restore, or run it again to resume.`,
+    );
+  }
   throw new KafkaError(
     "POLICY_VIOLATION",
     `Topic ${topic} is a mirror topic (mirror.state=${state}): write to its ` +

@@ -11,13 +11,19 @@ import {
 } from "../../../platform/objects/object_store.ts";
 import type { FrameMemory } from "../../../platform/rpc/frame_memory.ts";
 import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
-import type { StoreOwnership } from "./store_ownership.ts";
+
+/** Whether the store is this cluster's own. `StoreOwnership` documents each member. */
+export interface Ownership {
+  readonly storeId: string | null;
+  mayWrite(): Promise<boolean>;
+  verify(): Promise<void>;
+}
 
 export interface TieredContext {
   readonly host: Host;
   /** Its writes and deletions fail unless `ownership` allows them. */
   readonly store: ObjectStore;
-  readonly ownership: StoreOwnership;
+  readonly ownership: Ownership;
   /** Buffers for the records on their way to and from the store. */
   readonly memory: FrameMemory;
   readonly config: () => BrokerConfig;

@@ -56,6 +56,7 @@ export class RemoteLogManager implements RemoteLogs {
     readonly context: PartitionContext;
     readonly reader: RemoteReader;
     readonly topics: TopicObjects;
+    readonly ownership: StoreOwnership;
   } | null = null;
   readonly #tiered = new WeakMap<Partition, TieredPartition>();
   readonly #queued = new Set<TieredPartition>();
@@ -96,7 +97,12 @@ export class RemoteLogManager implements RemoteLogs {
       describe: (log: PartitionLog) => topics.describe(log),
       isClosed: () => this.#isClosed,
     };
-    this.#parts = { context, topics, reader: new RemoteReader(shared) };
+    this.#parts = {
+      context,
+      topics,
+      ownership,
+      reader: new RemoteReader(shared),
+    };
     const lost = new LostLogs(context, cluster.image, (partition, error) => {
       if (this.#isClosed) return;
       const why = isExpected(error) ? error.message : stackOf(error);
@@ -112,7 +118,7 @@ export class RemoteLogManager implements RemoteLogs {
 
   /** `null` without `remote.log.storage.url`. */
   get ownership(): StoreOwnership | null {
-    return this.#parts?.context.ownership ?? null;
+    return this.#parts?.ownership ?? null;
   }
 
   get isEnabled(): boolean {

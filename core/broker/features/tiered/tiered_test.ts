@@ -577,7 +577,7 @@ test("a partition that lost its disk continues after its tiered records", async 
   await world.createTiered([1]);
   const values = fill(world, 12);
   await world.untilRemote(1);
-  world.loseDisk(1);
+  world.machines[0].loseDisk();
   world.bucket.faults.state = "down";
   await world.start(1);
   await world.sleep(10_000);

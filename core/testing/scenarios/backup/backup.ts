@@ -1,11 +1,17 @@
 // Two backup processes and a pruner share a faulty store while a cluster runs transactions.
-// They and the brokers are killed at random. Every backup must be whole and consistent, and
-// one of them is restored by processes that are killed, too.
+// They and the brokers are killed at random, and disks are lost. The store is swapped for an
+// empty one or an old copy, and a reinstall or a clone of the cluster tries to write to it.
+// After every step, every backup must be whole. At the end, each must be consistent, and one
+// is restored by processes that are killed, too.
 
 import { BackupRun } from "../../../tools/backup/create/backup_run.ts";
 import type { Job } from "../../../tools/backup/errors.ts";
 import { BackupKey } from "../../../tools/backup/format/encryption.ts";
-import { Repository } from "../../../tools/backup/format/repository.ts";
+import {
+  CLAIMS,
+  MANIFESTS,
+  Repository,
+} from "../../../tools/backup/format/repository.ts";
 import { openSnapshot } from "../../../tools/backup/open_snapshot.ts";
 import { expiredBackups, prune } from "../../../tools/backup/prune.ts";
 import { Restore } from "../../../tools/backup/restore/restore.ts";
@@ -35,8 +41,13 @@ import type { SimHost } from "../../sim/host.ts";
 import { SimObjectStore } from "../../sim/object_store.ts";
 import { check, type Scenario, type ScenarioRun } from "../scenario.ts";
 import { INPUT, PARTITION_COUNT, TOPICS, Workload } from "./workload.ts";
+import { ZnodeClaimRegistry } from "../../../broker/common/claim_registry.ts";
+import type { ClaimRecords } from "../../../platform/objects/store_claim.ts";
+import { withWallClock } from "./wall_clock.ts";
 
 const STEP_COUNT = 12;
+/** Wall clocks of the tools run this much faster, so that increments are merged. */
+const CLOCK_SPEED = 30;
 const TRANSACTION_COUNT = 120;
 
 export const backupScenario: Scenario = {
@@ -61,12 +72,20 @@ class BackupStory {
   /** Without it, the source behaves like Apache Kafka. */
   readonly #canPause: boolean;
   readonly #isEncrypted: boolean;
+  readonly #startMs: number;
   /** The backups that are confirmed, and not chosen for pruning. */
   readonly #expected = new Set<string>();
   readonly #expired = new Set<string>();
+  /** The store and the cluster's claims, as they were early on. */
+  #early: {
+    objects: SimObjectStore["objects"];
+    claims: ClaimRecords;
+    sequence: number;
+  } | null = null;
   #failure: unknown = null;
 
   constructor(readonly run: ScenarioRun, readonly world: MirrorWorld) {
+    this.#startMs = world.user.host.clock.wallMs();
     this.#bucket = new SimObjectStore(run.seed);
     this.#canPause = run.random.chance(0.5);
     this.#isEncrypted = run.random.chance(0.5);
@@ -158,7 +177,7 @@ class BackupStory {
         await sleep(tools.job.clock, random.between(0, 200));
       }
     };
-    const pruneOften = async ({ job, repository }: Tools) => {
+    const pruneOften = async ({ job, repository, admin }: Tools) => {
       for (;;) {
         await sleep(job.clock, random.between(500, 6000));
         const policy = {
@@ -169,7 +188,7 @@ class BackupStory {
         await repository.listBackups().then((ids) => {
           const expired = expiredBackups(ids, policy, job.clock.wallMs());
           for (const id of expired) this.#expired.add(id);
-          return prune(job, repository, expired, false);
+          return prune(job, admin.cluster.host, repository, expired, false);
         }).catch((error) => {
           if (error instanceof ExitError && /is missing/.test(error.message)) {
             throw error;
@@ -190,11 +209,108 @@ class BackupStory {
         this.run.logger(`kill ${machine.name}`);
         machine.crash("kill");
         this.#start(machine, world.a, work);
+      } else if (random.chance(0.35)) {
+        // A prune cannot tell one store from another.
+        const { machine, work } = processes[2];
+        machine.crash("kill");
+        await this.#swapSurroundings();
+        this.#start(machine, world.a, work);
       } else await this.#disturb(world.a);
+      await this.#checkBackups();
     }
     for (const { machine } of processes) machine.crash("kill");
     this.#bucket.heal();
     if (this.#failure !== null) throw this.#failure;
+  }
+
+  /** Reads every confirmed backup in a copy of the store as it is now. */
+  async #checkBackups(): Promise<void> {
+    const copy = new SimObjectStore(0);
+    copy.swap(this.#bucket.objects);
+    copy.faults.maxLatencyMs = 1;
+    const confirmed = new Set(this.#expected);
+    const { job, repository, admin } = this.#tools(
+      this.world.user.host,
+      this.world.a,
+      copy,
+    );
+    const verifier = new Verifier(job, repository);
+    for (const id of await repository.listBackups()) {
+      if (!confirmed.has(id)) continue;
+      const problems = await verifier.verify(await repository.readManifest(id));
+      check(problems.length === 0, `backup ${id}: ${problems}`);
+    }
+    admin.close();
+  }
+
+  get #claimSequence(): number {
+    const keys = [...this.#bucket.objects.keys()].filter((key) =>
+      key.startsWith(CLAIMS)
+    );
+    return Math.max(
+      0,
+      ...keys.map((key) => parseInt(key.slice(CLAIMS.length))),
+    );
+  }
+
+  async #swapSurroundings(): Promise<void> {
+    const { world, run: { random, logger } } = this,
+      { a, b, user } = world,
+      bucket = this.#bucket;
+    const claimsOf = (site: SimSite) =>
+      site.brokers[0].running.broker.features.get(ZnodeClaimRegistry);
+    const backUp = async (site: SimSite) => {
+      const tools = this.#tools(user.host, site);
+      await this.#newRun(tools).backUp().finally(() => tools.admin.close());
+    };
+    bucket.heal();
+    if (this.#early === null) {
+      await backUp(a);
+      const claims = await claimsOf(a).read();
+      await world.sleep(500);
+      this.#early = {
+        claims,
+        objects: new Map(bucket.objects),
+        sequence: this.#claimSequence,
+      };
+    }
+    while (this.#claimSequence < this.#early.sequence + 2) await backUp(a);
+    const kind = random.pick([
+      "missing mount",
+      "old copy",
+      "reinstall",
+      "clone",
+    ]);
+    logger(kind);
+    const isRejected = (site: SimSite, flag: string) =>
+      backUp(site).then(
+        () => false,
+        (error) => error instanceof ExitError && error.message.includes(flag),
+      );
+    if (kind === "reinstall" || kind === "clone") {
+      await b.reinstall(a.brokers[0].running.broker.clusterId);
+      if (kind === "clone") {
+        await claimsOf(b).write({ ...this.#early.claims, version: -1 });
+      }
+      return check(
+        await isRejected(b, "--new-cluster"),
+        `a ${kind} has written a backup`,
+      );
+    }
+    const real = bucket.swap(
+      kind === "old copy" ? this.#early.objects : new Map(),
+    );
+    check(
+      await isRejected(a, "--new-location"),
+      `a backup was written despite the ${kind}`,
+    );
+    await world.sleep(random.between(10, 3000));
+    // A write that was in flight may have gone to the wrong store.
+    for (const key of bucket.swap(real).keys()) {
+      if (key.startsWith(MANIFESTS) && !real.has(key)) {
+        this.#expired.add(key.slice(MANIFESTS.length));
+      }
+    }
   }
 
   async #restoreThroughFaults(id: string, translates: boolean): Promise<void> {
@@ -241,7 +357,8 @@ class BackupStory {
     if (random.chance(0.25)) {
       const index = random.below(site.machines.length);
       logger(`kill broker ${site.machines[index].name}`);
-      site.machines[index].crash("kill");
+      if (random.chance(0.3)) site.machines[index].loseDisk();
+      else site.machines[index].crash("kill");
       await this.world.sleep(random.between(4500, 7000));
       return await site.start([index]);
     }
@@ -286,7 +403,11 @@ class BackupStory {
     });
   }
 
-  #tools(host: Host, site: SimSite): Tools {
+  #tools(host: Host, site: SimSite, bucket = this.#bucket): Tools {
+    const clock = withWallClock(
+      host.clock,
+      (ms) => ms + (CLOCK_SPEED - 1) * (ms - this.#startMs),
+    );
     const admin = createAdmin(host, {
       "bootstrap.servers": site.bootstrap,
       "default.api.timeout.ms": 10_000,
@@ -302,9 +423,9 @@ class BackupStory {
       : null;
     return {
       admin,
-      repository: new Repository(this.#bucket.connect(host.clock), key),
+      repository: new Repository(bucket.connect(clock), key),
       job: {
-        clock: host.clock,
+        clock,
         interrupted: new AbortController().signal,
         retryTimeoutMs: 120_000,
         note: this.run.logger,

@@ -3,11 +3,7 @@
 // An attempt finds a cut, copies every partition up to it, and writes the manifest. Any
 // failure ends the attempt, and the next one continues from what was copied, to a new cut.
 
-import { hash } from "../../../platform/base/hash.ts";
-import { encodeHex, encodeUtf8 } from "../../../platform/base/bytes.ts";
-import { KIB, MIB, SECOND_MS } from "../../../platform/base/units.ts";
-import { ExitCode } from "../../cli/exit_code.ts";
-import { ExitError } from "../../cli/usage_error.ts";
+import { SECOND_MS } from "../../../platform/base/units.ts";
 import type { Admin } from "../../../client/admin.ts";
 import { OffsetAt } from "../../../client/list_offsets.ts";
 import { partitionKey, type TopicMetadata } from "../../../client/metadata.ts";
@@ -21,10 +17,11 @@ import {
   RetryError,
   retrying,
 } from "../errors.ts";
-import type {
-  Manifest,
-  PartitionState,
-  TopicState,
+import {
+  EXTENT_BYTES,
+  type Manifest,
+  type PartitionState,
+  type TopicState,
 } from "../format/manifest.ts";
 import type { Repository } from "../format/repository.ts";
 import type { TopicDefinition } from "../snapshot.ts";
@@ -37,14 +34,18 @@ import {
 import { findCut, listOffsetsAt } from "./consistent_cut.ts";
 import { doubtsAbout } from "./doubts.ts";
 import { fetchBatches } from "./fetch_batches.ts";
-import { emptyPartition, PartitionCopy } from "./partition_copy.ts";
+import {
+  describeReupload,
+  emptyPartition,
+  PartitionCopy,
+} from "./partition_copy.ts";
 import { Publisher } from "./publisher.ts";
 import { withoutLostData } from "./reused_data.ts";
 import { mayBeSameTopic } from "../../../client/topic_lookups.ts";
 import { sum } from "../../../platform/base/sum.ts";
+import { LocationGuard, type Takeovers } from "./location_guard.ts";
+import { mergeIncrements } from "./merge_increments.ts";
 
-/** A restore reads each extent with one request. Two fit a pack, encrypted or not. */
-const EXTENT_BYTES = 4 * MIB - 64 * KIB;
 const FETCH_SIZES = { maxBytes: EXTENT_BYTES, partitionMaxBytes: EXTENT_BYTES };
 const ONE_BATCH = { maxBytes: 1, partitionMaxBytes: 1 };
 const PARTITIONS_PER_FETCH = 200;
@@ -55,12 +56,10 @@ const CHECKPOINT_EVERY_MS = 10 * SECOND_MS;
 const CUT_ATTEMPTS = 5;
 const CUT_BACKOFF_MS = 100;
 
-interface BackupOptions {
+interface BackupOptions extends Takeovers {
   readonly isWanted: (topic: string) => boolean;
   /** Copies everything again instead of reusing earlier backups. */
   readonly isFull: boolean;
-  /** Accepts a location that holds the backups of another cluster. */
-  readonly allowsNewCluster: boolean;
   readonly allowsTornTransactions: boolean;
   /** Called as offsets are copied. */
   readonly onProgress?: (progress: BackupProgress) => void;
@@ -79,13 +78,6 @@ export interface CreatedBackup {
   readonly uploadedBytes: number;
 }
 
-interface LastBackup {
-  readonly digest: string;
-  /** By this run, up to that backup. */
-  readonly uploadedBytes: number;
-  readonly doubts: readonly string[];
-}
-
 export class BackupRun {
   readonly #job: Job;
   readonly #admin: Admin;
@@ -97,11 +89,17 @@ export class BackupRun {
   #publisher: Publisher | null = null;
   #clusterId: string | null = null;
   #topics: readonly TopicState[] = [];
+  /** Of the newest backup, even if its data is not reused. */
+  #baseTopics: readonly TopicState[] = [];
   #hasUnpublishedData = false;
   #cutMs = 0;
   #checkpointDueMs = 0;
   #copiedBytes = 0;
-  #last: LastBackup | null = null;
+  readonly #guard: LocationGuard;
+  /** Since the last manifest. */
+  #uploadedBytes = 0;
+  /** Of the last manifest. */
+  #doubts: readonly string[] = [];
 
   constructor(
     job: Job,
@@ -113,6 +111,7 @@ export class BackupRun {
     this.#admin = admin;
     this.#repository = repository;
     this.#options = options;
+    this.#guard = new LocationGuard(admin, repository, options);
   }
 
   /** Writes a backup. Returns `null` if nothing has changed since this run's last one. */
@@ -121,7 +120,7 @@ export class BackupRun {
       const publisher = await this.#open();
       for (let attempt = 1;; attempt++) {
         const { manifest, doubts } = await this.#copy(publisher, progressed);
-        const isNew = (doubt: string) => !this.#last?.doubts.includes(doubt);
+        const isNew = (doubt: string) => !this.#doubts.includes(doubt);
         if (attempt < CUT_ATTEMPTS && doubts.some(isNew)) {
           await delay(this.#job, attempt * CUT_BACKOFF_MS);
           continue;
@@ -134,12 +133,21 @@ export class BackupRun {
     }, shouldRetry);
   }
 
+  /** Makes the checks of a backup, and returns its topics. It writes nothing. */
+  preview(): Promise<readonly TopicMetadata[]> {
+    return retrying(this.#job, async () => {
+      await this.#open();
+      return (await this.#readLayout()).topics;
+    });
+  }
+
   /** Saves the progress of an unfinished backup, or else deletes the run's checkpoint. */
   async close(): Promise<void> {
     const publisher = this.#publisher;
     if (publisher === null) return;
     await publisher.discardUnconfirmed();
     if (this.#hasUnpublishedData && !publisher.isOrphaned) {
+      await this.#guard.beforeWrite();
       await this.#writeCheckpoint(publisher);
     } else await publisher.deleteCheckpoint();
   }
@@ -156,9 +164,9 @@ export class BackupRun {
       this.#repository,
       isFull ? [] : base?.topics ?? [],
       this.#job.clock.wallMs(),
-      warn,
+      (partition, problem) => warn(describeReupload(partition, problem)),
     );
-    this.#last = null;
+    this.#baseTopics = base?.topics ?? [];
     return this.#publisher = publisher;
   }
 
@@ -166,8 +174,7 @@ export class BackupRun {
     const admin = this.#admin, { isWanted } = this.#options;
     // Index pages must be readable.
     await publisher.packs.flush();
-    const { topics, fingerprint } = await readLayout(admin, isWanted);
-    this.#checkCluster();
+    const { topics, fingerprint } = await this.#readLayout();
     const warnings: string[] = [];
     const definitions = await readDefinitions(admin, topics);
     const access = await readAccessSettings(admin, warnings);
@@ -184,12 +191,14 @@ export class BackupRun {
     }
     this.#cutMs = cut.timeMs;
     const states = this.#updateTopics(definitions, topics);
+    this.#baseTopics = this.#topics;
     const context = {
       repository: this.#repository,
       packs: publisher.packs,
       compared: this.#compared,
       nowMs: () => this.#job.clock.wallMs(),
       warn: (message: string) => this.#losses.add(message),
+      onUpload: (sizeBytes: number) => this.#uploadedBytes += sizeBytes,
     };
     const copies = sources.map((source, index) =>
       new PartitionCopy(context, states.get(source.topic)!, source, {
@@ -235,21 +244,14 @@ export class BackupRun {
     return { manifest, doubts: doubtsAbout(cut, copies) };
   }
 
-  /** The newest backup of an empty new cluster would make pruning delete the real ones. */
-  #checkCluster(): void {
+  async #readLayout() {
+    const layout = await readLayout(this.#admin, this.#options.isWanted);
+    const base = { clusterId: this.#clusterId, topics: this.#baseTopics };
+    await this.#guard.check(base, layout.topicIds);
     const { clusterId } = this.#admin.cluster.metadata;
-    if (this.#clusterId !== null && clusterId !== this.#clusterId) {
-      if (!this.#options.allowsNewCluster) {
-        throw new ExitError(
-          ExitCode.REFUSED,
-          `${this.#repository.url} has backups of cluster ${this.#clusterId}, ` +
-            `but this is cluster ${clusterId}: use another location, or ` +
-            "--new-cluster if it replaces that one",
-        );
-      }
-      this.#topics = [];
-    }
+    if (clusterId !== this.#clusterId) this.#topics = [];
     this.#clusterId = clusterId;
+    return layout;
   }
 
   /** Keeps the partitions of the topics that still exist with the same id. */
@@ -278,9 +280,12 @@ export class BackupRun {
     progressed: () => void,
   ): Promise<void> {
     const { cluster } = this.#admin, { clock } = this.#job;
-    const behind = copies.filter(({ remainingCount }) => remainingCount > 0);
-    if (behind.length === 0) return;
+    const isBehind = ({ remainingCount }: PartitionCopy) => remainingCount > 0;
+    if (!copies.some(isBehind)) return;
+    await this.#guard.beforeWrite();
     if (!publisher.hasCheckpoint) await this.#writeCheckpoint(publisher);
+    await mergeIncrements(this.#job, this.#repository, publisher.packs, copies);
+    const behind = copies.filter(isBehind);
     this.#checkpointDueMs = clock.monotonicMs() + CHECKPOINT_EVERY_MS;
     const totalCount = sum(behind.map(({ remainingCount }) => remainingCount));
     let doneCount = 0;
@@ -344,23 +349,17 @@ export class BackupRun {
     manifest: Manifest,
     doubts: readonly string[],
   ): Promise<CreatedBackup | null> {
-    const digest = digestOf(manifest);
-    if (digest === this.#last?.digest) return null;
+    if (!publisher.isChanged(manifest)) return null;
+    await this.#guard.beforeWrite();
+    if (publisher.writesParts && !publisher.hasCheckpoint) {
+      await this.#writeCheckpoint(publisher);
+    }
     const id = await publisher.writeManifest(manifest);
-    const { uploadedBytes } = publisher.packs;
-    const newBytes = uploadedBytes - (this.#last?.uploadedBytes ?? 0);
-    this.#last = { digest, uploadedBytes, doubts };
+    const uploadedBytes = this.#uploadedBytes;
+    this.#uploadedBytes = 0;
+    this.#doubts = doubts;
     this.#hasUnpublishedData = false;
     this.#losses.clear();
-    return { id, manifest, uploadedBytes: newBytes };
+    return { id, manifest, uploadedBytes };
   }
-}
-
-/** Equal for manifests that differ only in their times. */
-function digestOf(manifest: Manifest): string {
-  const json = JSON.stringify(
-    manifest,
-    (key, value) => key === "timeMs" || key === "completeMs" ? 0 : value,
-  );
-  return encodeHex(hash("SHA-256", encodeUtf8(json)));
 }

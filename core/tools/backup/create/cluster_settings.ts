@@ -48,6 +48,8 @@ const RETAINING_SETTINGS = [
 interface ClusterLayout {
   /** The topics to back up, sorted by name. */
   readonly topics: readonly TopicMetadata[];
+  /** Of all topics, wanted or not. */
+  readonly topicIds: readonly string[];
   /** Changes with the topics, their leaders, and the group and transaction coordinators. */
   readonly fingerprint: string;
 }
@@ -85,7 +87,8 @@ export async function readLayout(
       partitions.map((each) => [each.leader, each.leaderEpoch]),
     ];
   });
-  return { topics, fingerprint: JSON.stringify(leaders) };
+  const topicIds = all.map(({ topicId }) => topicId);
+  return { topics, topicIds, fingerprint: JSON.stringify(leaders) };
 }
 
 export async function readDefinitions(

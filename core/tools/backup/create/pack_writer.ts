@@ -2,11 +2,15 @@
 
 import { crc32c } from "../../../platform/base/crc32c.ts";
 import { SEALING_BYTES } from "../../../platform/base/aead.ts";
-import { MIB } from "../../../platform/base/units.ts";
-import { type Blob, numberedName } from "../format/manifest.ts";
-import { PACKS, placeOf, type Repository } from "../format/repository.ts";
+import {
+  type Blob,
+  numberedName,
+  PACK_BYTES,
+  placeOf,
+} from "../format/manifest.ts";
+import { PACKS } from "../format/pack_moves.ts";
+import type { Repository } from "../format/repository.ts";
 
-const PACK_BYTES = 8 * MIB;
 const UPLOADS_AT_ONCE = 3;
 
 interface Upload {
@@ -19,10 +23,10 @@ interface Upload {
 }
 
 export class PackWriter {
-  /** Of the packs that the store has confirmed. */
-  uploadedBytes = 0;
   /** The number of the pack that is being filled. */
   openPack = 0;
+  /** The keys that were uploaded since the caller last emptied this. */
+  readonly uploadedKeys: string[] = [];
   readonly #repository: Repository;
   readonly #runId: string;
   readonly #uploads = new Set<Upload>();
@@ -98,7 +102,7 @@ export class PackWriter {
     upload.settled = this.#repository.store.put(PACKS + name, bytes).then(
       () => {
         this.#uploads.delete(upload);
-        this.uploadedBytes += bytes.length;
+        this.uploadedKeys.push(PACKS + name);
         if (bytes.buffer.byteLength !== PACK_BYTES) return;
         this.#spare.push(new Uint8Array(bytes.buffer));
       },

@@ -30,6 +30,7 @@ import {
   type EndedTransaction,
   type Extent,
   type PartitionState,
+  SMALL_BYTES,
   type TopicState,
 } from "../format/manifest.ts";
 import type { Repository } from "../format/repository.ts";
@@ -53,6 +54,10 @@ export function emptyPartition(nowMs: number): PartitionState {
   };
 }
 
+export function describeReupload(partition: string, problem: string): string {
+  return `${partition} is uploaded again, because ${problem}; earlier backups that need it are corrupt`;
+}
+
 interface CopyContext {
   readonly repository: Repository;
   readonly packs: PackWriter;
@@ -60,6 +65,7 @@ interface CopyContext {
   readonly compared: WeakSet<PartitionState>;
   nowMs(): number;
   warn(message: string): void;
+  onUpload(sizeBytes: number): void;
 }
 
 /** The source's offsets at the cut. */
@@ -144,6 +150,12 @@ export class PartitionCopy {
     state.endOffset = endOffset;
   }
 
+  /** Drops what earlier backups hold, because it cannot be read. */
+  uploadAgain(problem: string): void {
+    this.context.warn(describeReupload(this.name, problem));
+    this.#restart();
+  }
+
   stalled(offset = this.state.endOffset): RetryError {
     return new RetryError(
       `the leader of ${this.name} returns no records at offset ${offset}`,
@@ -183,9 +195,13 @@ export class PartitionCopy {
       }
     }
     const bytes = joinBatches(batches), seam = seamOf(batches.at(-1)!);
+    const blob = packs.add(bytes);
+    this.context.onUpload(blob.sizeBytes);
+    const isIncrement = bytes.length < SMALL_BYTES &&
+      seam.lastOffset + 1 >= target.endOffset;
     appendExtent(state.index, {
       level: 0,
-      blob: packs.add(bytes),
+      blob,
       baseOffset: batchBaseOffset(batches[0]),
       endOffset: seam.lastOffset + 1,
       dataBytes: bytes.length,
@@ -193,6 +209,7 @@ export class PartitionCopy {
       lastChecksum: seam.checksum,
       open: tracker.open,
       aborted,
+      ...isIncrement && { copiedMs: this.context.nowMs() },
     }, (page) => packs.add(page));
   }
 

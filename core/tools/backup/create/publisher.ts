@@ -12,8 +12,11 @@ import { CorruptBackupError, RetryError } from "../errors.ts";
 import {
   backupId,
   type BackupState,
+  type Blob,
+  type FormerTopic,
   type Manifest,
   numberedName,
+  PARTS_MAX,
   timeOfId,
 } from "../format/manifest.ts";
 import {
@@ -22,9 +25,14 @@ import {
   type Repository,
 } from "../format/repository.ts";
 import { PackWriter } from "./pack_writer.ts";
+import { diff } from "../format/json_patch.ts";
+import { packJson } from "../format/limits.ts";
+import { inTurns } from "../../../platform/base/in_turns.ts";
 
 /** Pruning deletes a checkpoint after a day. */
 const RENEW_AFTER_MS = HOUR_MS;
+const FORMER_TOPICS_MAX = 1000;
+const CHECKS_AT_ONCE = 16;
 
 export class Publisher {
   readonly packs: PackWriter;
@@ -39,6 +47,12 @@ export class Publisher {
   #checkpoint: { readonly key: string; readonly timeMs: number } | null = null;
   #checkpointCount = 0;
   #newestMs = 0;
+  /** The newest backup that this run has read or written. */
+  #newest: { readonly id: string; readonly manifest: Manifest } | null = null;
+  /** This run's last manifest, as `comparable` returns it. */
+  #published: Manifest | null = null;
+  /** Its parts. They are in packs that the current checkpoint protects. */
+  #parts: readonly Blob[] = [];
 
   constructor(host: ClientHost, repository: Repository) {
     this.#host = host;
@@ -65,6 +79,12 @@ export class Publisher {
     const consider = async (key: string) => {
       try {
         const state = await repository.readDocument(key);
+        if (state !== null && key.startsWith(MANIFESTS)) {
+          this.#newest = {
+            id: key.slice(MANIFESTS.length),
+            manifest: state as Manifest,
+          };
+        }
         if (state === null || state.timeMs <= (base?.timeMs ?? -1)) return true;
         base = state;
         if (!isFull) this.#anchor = key;
@@ -81,7 +101,10 @@ export class Publisher {
       if (await consider(MANIFESTS + id)) break;
     }
     for (const name of checkpoints) await consider(CHECKPOINTS + name);
-    return base;
+    // The run changes the partitions, which the repository's cache shares.
+    const state = base as BackupState | null;
+    return state &&
+      { ...state, topics: copyOf(state, (ms) => ms || state.timeMs) };
   }
 
   /** Whether packs may be uploaded: a recent checkpoint of this run protects them. */
@@ -94,25 +117,76 @@ export class Publisher {
     const timeMs = this.#host.clock.wallMs();
     const key = CHECKPOINTS +
       numberedName(this.#runId, this.#checkpointCount++);
-    await this.#write(key, {
-      ...state,
-      firstOpenPack: this.packs.openPack,
-    });
+    this.#parts = [];
+    await this.#write(key, { ...state, firstOpenPack: this.packs.openPack }, 1);
     const previous = this.#checkpoint;
     this.#checkpoint = { key, timeMs };
     this.#anchor = key;
     if (previous !== null) await this.#repository.store.delete(previous.key);
   }
 
-  /** Returns the backup's id. */
+  /** Whether a manifest differs from this run's last one in more than its times. */
+  isChanged(manifest: Manifest): boolean {
+    return diff(this.#published, this.#comparable(manifest)) !== undefined;
+  }
+
+  /**
+   * Returns the backup's id. A run's first manifest is complete by itself. Later ones are
+   * stored in parts, and need a checkpoint.
+   */
   async writeManifest(manifest: Manifest): Promise<string> {
     // Ids stay in order even if the clock has gone back.
     const timeMs = Math.max(manifest.timeMs, this.#newestMs + 1);
     this.#newestMs = timeMs;
     const id = backupId(timeMs, this.#runId);
-    await this.#write(MANIFESTS + id, { ...manifest, timeMs });
+    const next = this.#comparable(manifest);
+    if (this.#published === null) {
+      const { formerTopics } = next;
+      await this.#write(
+        MANIFESTS + id,
+        { ...manifest, formerTopics, timeMs },
+        1,
+      );
+    } else {
+      const earlier = this.#parts.length < PARTS_MAX ? this.#parts : [];
+      const part = earlier.length === 0
+        ? next
+        : diff(this.#published, next) ?? {};
+      const parts = [
+        ...earlier,
+        this.packs.add(packJson(JSON.stringify(part))),
+      ];
+      await this.#write(MANIFESTS + id, { timeMs, parts }, 2);
+      this.#parts = parts;
+    }
+    this.#published = next;
+    this.#newest = { id, manifest: next };
     if (this.#checkpoint === null) this.#anchor = MANIFESTS + id;
     return id;
+  }
+
+  /** Whether the next manifest is stored in parts. */
+  get writesParts(): boolean {
+    return this.#published !== null;
+  }
+
+  /** A copy without times, which later changes of the partitions leave alone. */
+  #comparable(manifest: Manifest): Manifest {
+    const names = new Set(manifest.topics.map(({ name }) => name));
+    const newest = this.#newest;
+    const formerTopics: FormerTopic[] = newest === null ? [] : [
+      ...newest.manifest.topics.map(({ name }) => ({
+        name,
+        backupId: newest.id,
+      })),
+      ...newest.manifest.formerTopics ?? [],
+    ].filter(({ name }) => !names.has(name)).slice(0, FORMER_TOPICS_MAX);
+    return {
+      ...manifest,
+      timeMs: 0,
+      topics: copyOf(manifest, () => 0),
+      formerTopics,
+    };
   }
 
   /** Ends the run. */
@@ -129,22 +203,38 @@ export class Publisher {
     }
   }
 
-  async #write<T extends BackupState>(key: string, state: T): Promise<void> {
+  async #write(key: string, state: object, version: 1 | 2): Promise<void> {
     // Copying continues meanwhile, so the state is serialized before the flush.
     const json = JSON.stringify(state);
     await this.packs.flush();
-    await this.#checkAnchor();
+    // If a mount was missing for a moment, some of this run's objects went elsewhere.
+    const uploaded = [...this.packs.uploadedKeys];
+    const own = this.#published === null ? [] : [MANIFESTS + this.#newest!.id];
+    await this.#checkExist([this.#anchor ?? [], own, uploaded].flat());
+    this.packs.uploadedKeys.splice(0, uploaded.length);
     this.#unconfirmed.add(key);
-    await this.#repository.writeDocument(key, json);
-    await this.#checkAnchor();
+    await this.#repository.writeDocument(key, json, version);
+    await this.#checkExist(this.#anchor === null ? [] : [this.#anchor]);
     this.#unconfirmed.delete(key);
   }
 
-  async #checkAnchor(): Promise<void> {
-    const anchor = this.#anchor;
-    if (anchor === null) return;
-    if (await this.#repository.store.stat(anchor) !== null) return;
-    this.isOrphaned = true;
-    throw new RetryError(`${anchor} was deleted while a backup depended on it`);
+  async #checkExist(keys: readonly string[]): Promise<void> {
+    await inTurns([...new Set(keys)], CHECKS_AT_ONCE, async (key) => {
+      if (await this.#repository.store.stat(key) !== null) return;
+      this.isOrphaned = true;
+      throw new RetryError(`${key} was deleted while a backup depended on it`);
+    });
   }
+}
+
+function copyOf({ topics }: BackupState, completeMsOf: (ms: number) => number) {
+  return topics.map((topic) => ({
+    ...topic,
+    partitions: topic.partitions.map((state) => ({
+      ...state,
+      completeMs: completeMsOf(state.completeMs),
+      index: [...state.index],
+      rolledBack: [...state.rolledBack],
+    })),
+  }));
 }

@@ -3,7 +3,7 @@
 
 import { CorruptBackupError } from "../errors.ts";
 import type { IndexEntry, TopicState } from "../format/manifest.ts";
-import { PACKS, type Repository } from "../format/repository.ts";
+import type { Repository } from "../format/repository.ts";
 import { emptyPartition } from "./partition_copy.ts";
 
 /** Bounds the start of a run. Beyond it, only the manifest's own entries are checked. */
@@ -14,17 +14,15 @@ export async function withoutLostData(
   repository: Repository,
   topics: readonly TopicState[],
   nowMs: number,
-  warn: (message: string) => void,
+  onLost: (partition: string, problem: string) => void,
 ): Promise<readonly TopicState[]> {
   if (topics.length === 0) return topics;
-  const sizes = new Map<string, number>();
-  for await (const { key, sizeBytes } of repository.store.list(PACKS)) {
-    sizes.set(key, sizeBytes);
-  }
+  const sizes = await repository.listPackSizes(), { moves } = repository;
   let readCount = 0;
   const check = async (index: readonly IndexEntry[]): Promise<void> => {
     for (const entry of index) {
-      const { pack, position, sizeBytes } = entry.blob, key = PACKS + pack;
+      const { pack, sizeBytes } = entry.blob, key = moves.keyOf(pack);
+      const position = moves.positionOf(entry.blob) ?? Infinity;
       if ((sizes.get(key) ?? 0) < position + sizeBytes) {
         const problem = sizes.has(key) ? "is truncated" : "is missing";
         throw new CorruptBackupError(`${key} in ${repository.url} ${problem}`);
@@ -40,10 +38,7 @@ export async function withoutLostData(
     for (const [partition, { index, generation }] of partitions.entries()) {
       await check(index).catch((error) => {
         if (!(error instanceof CorruptBackupError)) throw error;
-        warn(
-          `${topic.name}-${partition} is uploaded again, because ` +
-            `${error.problem}; earlier backups that need it are corrupt`,
-        );
+        onLost(`${topic.name}-${partition}`, error.problem);
         partitions[partition] = {
           ...emptyPartition(nowMs),
           generation: Math.max(generation + 1, nowMs),

@@ -22,6 +22,7 @@ import {
   abortedCountOf,
   extentsOf,
   extentsUpTo,
+  hasSmallExtents,
   lastExtent,
 } from "./extent_index.ts";
 import {
@@ -34,26 +35,35 @@ import {
 } from "./manifest.ts";
 import type { Repository } from "./repository.ts";
 import { TransactionTracker } from "./transaction_tracker.ts";
+import type { ReadAhead } from "./read_ahead.ts";
 
 const READ_AHEAD_BYTES = 4 * MIB;
 const READ_AHEAD_COUNT = 16;
+
+/** What the partitions of one snapshot share. */
+export interface BackupSource {
+  readonly job: Job;
+  readonly repository: Repository;
+  readonly reader: ReadAhead;
+}
 
 export class BackupPartition implements SnapshotPartition {
   readonly startOffset: number;
   readonly sizeBytes: number;
   readonly #job: Job;
   readonly #repository: Repository;
+  readonly #reader: ReadAhead;
   readonly #state: PartitionState;
 
   /** @param endOffset Hides the records from this offset on. */
   constructor(
-    job: Job,
-    repository: Repository,
+    { job, repository, reader }: BackupSource,
     state: PartitionState,
     readonly endOffset = state.endOffset,
   ) {
     this.#job = job;
     this.#repository = repository;
+    this.#reader = reader;
     this.#state = state;
     this.startOffset = state.startOffset;
     const share = (endOffset - state.startOffset) /
@@ -81,6 +91,14 @@ export class BackupPartition implements SnapshotPartition {
       yield concatBytes(
         batches.map((batch) => batchBefore(batch, this.endOffset)),
       );
+    }
+  }
+
+  async announce(): Promise<void> {
+    const isWanted = (entry: IndexEntry) =>
+      hasSmallExtents(entry) && entry.baseOffset < this.endOffset;
+    for await (const { blob } of this.#extents(isWanted)) {
+      this.#reader.announce(blob);
     }
   }
 
@@ -126,7 +144,7 @@ export class BackupPartition implements SnapshotPartition {
       const { blob } = extent;
       const bytes = retrying(
         this.#job,
-        () => this.#repository.readBlob(blob, memory),
+        () => this.#reader.read(blob, memory),
       );
       // The reader may stop before it gets here.
       bytes.catch(() => {});

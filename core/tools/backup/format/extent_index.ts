@@ -2,11 +2,19 @@
 // manifest grows only with the logarithm of the data.
 
 import { encodeUtf8 } from "../../../platform/base/bytes.ts";
-import type { Blob, Extent, IndexEntry, IndexPage } from "./manifest.ts";
+import {
+  type Blob,
+  type Extent,
+  type IndexEntry,
+  type IndexPage,
+  SMALL_BYTES,
+} from "./manifest.ts";
 import type { Repository } from "./repository.ts";
 import { sum } from "../../../platform/base/sum.ts";
 
 const ENTRIES_PER_PAGE = 16;
+/** Increments stay out of pages, unless this many entries follow them. */
+const UNPAGED_MAX = 128;
 
 type PageReader = Pick<Repository, "readPage">;
 
@@ -16,10 +24,9 @@ export function appendExtent(
   extent: Extent,
   writeBlob: (bytes: Uint8Array) => Blob,
 ): void {
-  while (index.length >= ENTRIES_PER_PAGE) {
-    const run = index.slice(-ENTRIES_PER_PAGE);
-    if (run.some(({ level }) => level !== run[0].level)) break;
-    index.splice(-ENTRIES_PER_PAGE, ENTRIES_PER_PAGE, {
+  for (let start; (start = firstFullRun(index)) >= 0;) {
+    const run = index.slice(start, start + ENTRIES_PER_PAGE);
+    index.splice(start, ENTRIES_PER_PAGE, {
       level: run[0].level + 1 as IndexPage["level"],
       blob: writeBlob(encodeUtf8(JSON.stringify(run))),
       baseOffset: run[0].baseOffset,
@@ -30,6 +37,27 @@ export function appendExtent(
     });
   }
   index.push(extent);
+}
+
+/** Where the first page's worth of final entries of one level starts; -1 if nowhere. */
+function firstFullRun(index: readonly IndexEntry[]): number {
+  for (let start = 0, at = 0; at < index.length; at++) {
+    if (isIncrement(index[at]) && index.length - at <= UNPAGED_MAX) break;
+    if (index[at].level !== index[start].level) start = at;
+    if (at - start + 1 === ENTRIES_PER_PAGE) return start;
+  }
+  return -1;
+}
+
+export function isIncrement(
+  entry: IndexEntry,
+): entry is Extent & { copiedMs: number } {
+  return entry.level === 0 && entry.copiedMs !== undefined;
+}
+
+/** Whether the extents of an entry are small on average. */
+export function hasSmallExtents({ level, dataBytes }: IndexEntry): boolean {
+  return dataBytes < SMALL_BYTES * ENTRIES_PER_PAGE ** level;
 }
 
 export function abortedCountOf(entry: IndexEntry): number {

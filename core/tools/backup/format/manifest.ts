@@ -1,4 +1,4 @@
-// The contents of a manifest, format version 1. docs/files.md describes the objects.
+// The contents of a manifest. docs/files.md describes the objects.
 
 import type {
   AccessSettings,
@@ -7,8 +7,18 @@ import type {
   TopicDefinition,
 } from "../snapshot.ts";
 import { sum } from "../../../platform/base/sum.ts";
+import { KIB, MIB } from "../../../platform/base/units.ts";
 
-export const FORMAT_VERSION = 1;
+/** Only documents that need version 2 have it: manifests in parts, and move tables. */
+export const FORMAT_VERSION = 2;
+
+export const PACK_BYTES = 8 * MIB;
+/** A restore reads each extent with one request. Two fit a pack, encrypted or not. */
+export const EXTENT_BYTES = 4 * MIB - 64 * KIB;
+/** Smaller extents are merged, and read together. */
+export const SMALL_BYTES = MIB;
+/** How many parts a manifest may have. */
+export const PARTS_MAX = 64;
 
 /** A range of a pack: an object below `data/`. */
 export interface Blob {
@@ -17,6 +27,11 @@ export interface Blob {
   readonly sizeBytes: number;
   /** CRC-32C of the stored bytes. */
   readonly crc: number;
+}
+
+/** Identifies a blob. Its encryption key is derived from this. */
+export function placeOf(blob: Pick<Blob, "pack" | "position">): string {
+  return `data/${blob.pack}@${blob.position}`;
 }
 
 export type OpenTransaction = readonly [
@@ -49,6 +64,8 @@ export interface Extent extends Summary {
   readonly open: readonly OpenTransaction[];
   /** The transactions whose abort marker is in this extent. */
   readonly aborted: readonly EndedTransaction[];
+  /** Only an increment has this: a small extent that may still be merged with others. */
+  readonly copiedMs?: number;
 }
 
 /** Its blob is a JSON array of the entries of the level below. */
@@ -75,7 +92,7 @@ export interface PartitionState {
   generation: number;
   /** The source's leader epoch in which the batches were last compared with it. */
   leaderEpoch: number;
-  /** When the partition was last complete; or when its first copy began. */
+  /** When the partition was last complete; or when its first copy began. 0 is the backup's time. */
   completeMs: number;
   /** The size after the last complete copy; `null` until that has finished. */
   fullCopyBytes: number | null;
@@ -101,6 +118,23 @@ export interface Manifest extends BackupState, AccessSettings {
   readonly hasExactOffsets: boolean;
   /** What the backup lacks, or could not prove. */
   readonly warnings: readonly string[];
+  /** Topics that earlier backups have and this one lacks, the most recent first. */
+  readonly formerTopics?: readonly FormerTopic[];
+  /** If it is stored in parts: the blobs that it was read from. */
+  readonly parts?: readonly Blob[];
+}
+
+export interface FormerTopic {
+  readonly name: string;
+  /** The last backup that has it. */
+  readonly backupId: string;
+}
+
+/** How `--follow` stores a manifest: a whole one, and then a patch for each later backup. */
+export interface ManifestParts {
+  readonly timeMs: number;
+  /** Each is gzipped JSON. */
+  readonly parts: readonly Blob[];
 }
 
 /** The progress of a running or interrupted backup. It also protects packs from pruning. */

@@ -3,26 +3,33 @@
 //   backups/ID       a manifest, written last
 //   running/RUN-N    a checkpoint
 //   data/RUN-N       a pack of blobs
+//   moved/NAME       the used parts of packs that pruning has rewritten
+//   moves/NAME       which parts those are (`pack_moves.ts`)
+//   claims/NAME      the token that the cluster knows too (`store_claim.ts`)
+//   reading/NAME     a reader's lease (`leases.ts`)
 //
 // No name is ever written with two different contents, so writers need no lock.
 
 import {
   concatBytes,
-  decodeUtf8,
   decodeUtf8Lossy,
   encodeUtf8,
 } from "../../../platform/base/bytes.ts";
 import { crc32c } from "../../../platform/base/crc32c.ts";
-import { MIB } from "../../../platform/base/units.ts";
+import { inTurns } from "../../../platform/base/in_turns.ts";
 import { ExitCode } from "../../cli/exit_code.ts";
 import { ExitError, UsageError } from "../../cli/usage_error.ts";
-import { compress, decompress } from "../../../platform/compress/codecs.ts";
 import {
   isNotFound,
   type ObjectStore,
 } from "../../../platform/objects/object_store.ts";
 import type { FrameMemory } from "../../../platform/rpc/frame_memory.ts";
-import { CorruptBackupError, RetryError } from "../errors.ts";
+import {
+  CorruptBackupError,
+  type Job,
+  RetryError,
+  retrying,
+} from "../errors.ts";
 import type { BackupKey } from "./encryption.ts";
 import {
   type BackupState,
@@ -32,21 +39,52 @@ import {
   type IndexEntry,
   type IndexPage,
   type Manifest,
+  type ManifestParts,
   parseNumberedName,
+  PARTS_MAX,
+  placeOf,
   timeOfId,
 } from "./manifest.ts";
+import { applyPatch } from "./json_patch.ts";
+import {
+  checkBlob,
+  checkIndex,
+  checkManifest,
+  checkMoves,
+  checkState,
+  packJson,
+  parseJson,
+  unpackJson,
+} from "./limits.ts";
+import { type MoveTable, PackMoves, PACKS } from "./pack_moves.ts";
 
 export const MANIFESTS = "backups/";
 export const CHECKPOINTS = "running/";
-export const PACKS = "data/";
+export const CLAIMS = "claims/";
 
 /** Bytes can also be altered in transit. */
 const READ_ATTEMPTS = 3;
-const DOCUMENT_MAX_BYTES = 500 * MIB;
+const DELETES_AT_ONCE = 8;
+/** Consecutive manifests share all parts but the last, so recent results are kept. */
+const CACHED_STATES = 12;
 const HEADER = /^kq-backup (\d+) ([0-9a-f]{16}|plain) ([0-9a-f]{8})$/;
 
 export class Repository {
-  constructor(readonly store: ObjectStore, readonly key: BackupKey | null) {}
+  readonly moves: PackMoves;
+  /** By the place of the last part, oldest first. */
+  readonly #states = new Map<string, Promise<unknown>>();
+
+  /** @param absoluteUrl Names the location from any working directory. */
+  constructor(
+    readonly store: ObjectStore,
+    readonly key: BackupKey | null,
+    readonly absoluteUrl: string = store.url,
+  ) {
+    this.moves = new PackMoves(store, async (key) => {
+      const table = await this.#readJson(key) as MoveTable | null;
+      return table && this.#checked(key, () => (checkMoves(table), table));
+    });
+  }
 
   get url(): string {
     return this.store.url;
@@ -80,9 +118,58 @@ export class Repository {
 
   /** Reads a manifest or a checkpoint; `null` if it does not exist. */
   async readDocument<T extends BackupState>(key: string): Promise<T | null> {
+    let state = await this.#readJson(key);
+    if (state === null) return null;
+    const { parts, timeMs } = state as Partial<ManifestParts>;
+    if (parts !== undefined) {
+      this.#checked(key, () => {
+        if (!(parts.length > 0 && parts.length <= PARTS_MAX)) {
+          throw new TypeError("it has too many parts");
+        }
+        parts.forEach(checkBlob);
+      });
+      try {
+        state = { ...await this.#assemble(parts) as object, timeMs, parts };
+      } catch (error) {
+        // It was pruned meanwhile.
+        if (
+          error instanceof CorruptBackupError && !await this.store.stat(key)
+        ) return null;
+        throw error;
+      }
+    }
+    const check = key.startsWith(MANIFESTS) ? checkManifest : checkState;
+    return this.#checked(key, () => (check(state as Manifest), state as T));
+  }
+
+  #assemble(parts: readonly Blob[]): Promise<unknown> {
+    const last = parts.at(-1)!, place = placeOf(last);
+    const known = this.#states.get(place);
+    if (known !== undefined) return known;
+    const state = Promise.all([
+      parts.length === 1 ? null : this.#assemble(parts.slice(0, -1)),
+      this.readBlob(last),
+    ]).then(([before, bytes]) =>
+      this.#checked(
+        PACKS + last.pack,
+        () =>
+          before === null
+            ? unpackJson(bytes)
+            : applyPatch(before, unpackJson(bytes)),
+      )
+    );
+    state.catch(() => this.#states.delete(place));
+    this.#states.set(place, state);
+    if (this.#states.size > CACHED_STATES) {
+      this.#states.delete(this.#states.keys().next().value!);
+    }
+    return state;
+  }
+
+  async #readJson(key: string): Promise<unknown> {
     for (let attempt = 1;; attempt++) {
       try {
-        return this.#decode(key, await this.store.get(key)) as T;
+        return this.#decode(key, await this.store.get(key));
       } catch (error) {
         if (isNotFound(error)) return null;
         const isVerdict = error instanceof ExitError ||
@@ -92,14 +179,22 @@ export class Repository {
     }
   }
 
-  /** Writes a manifest or a checkpoint, and reads it back. */
-  async writeDocument(key: string, json: string): Promise<void> {
-    const packed = compress("gzip", encodeUtf8(json), { level: 1 });
+  /** Writes a document, and reads it back. */
+  async writeDocument(
+    key: string,
+    json: string,
+    version: 1 | 2 = 1,
+  ): Promise<void> {
+    const packed = packJson(json);
     const body = this.key?.encrypt(key, packed) ?? packed;
-    const header = `kq-backup ${FORMAT_VERSION} ${this.key?.id ?? "plain"} ${
+    const header = `kq-backup ${version} ${this.key?.id ?? "plain"} ${
       checksumText(body)
     }\n`;
-    const bytes = concatBytes([encodeUtf8(header), body]);
+    await this.putVerified(key, concatBytes([encodeUtf8(header), body]));
+  }
+
+  /** @throws {RetryError} If the store does not return the same bytes. */
+  async putVerified(key: string, bytes: Uint8Array): Promise<void> {
     for (let attempt = 1; attempt <= READ_ATTEMPTS; attempt++) {
       await this.store.put(key, bytes);
       const stored = await this.store.get(key).catch((error) => {
@@ -119,32 +214,97 @@ export class Repository {
    * @throws {CorruptBackupError}
    */
   async readBlob(blob: Blob, memory?: FrameMemory): Promise<Uint8Array> {
-    const key = PACKS + blob.pack, buffer = memory?.take(blob.sizeBytes);
+    const buffer = memory?.take(blob.sizeBytes);
     for (let attempt = 1;; attempt++) {
-      const bytes = await this.store.get(key, blob, buffer).catch((error) => {
-        throw isNotFound(error) ? this.#corrupt(key, "is missing") : error;
-      });
-      if (bytes.length === blob.sizeBytes) {
-        // Decryption authenticates the bytes, which makes the checksum redundant.
-        const plain = this.key !== null
-          ? this.key.decrypt(placeOf(blob), bytes)
-          : crc32c(bytes) === blob.crc
-          ? bytes
-          : null;
-        if (plain !== null) return plain;
+      const key = this.moves.keyOf(blob.pack),
+        position = this.moves.positionOf(blob);
+      const bytes = position === null ? null : await this.store
+        .get(key, { position, sizeBytes: blob.sizeBytes }, buffer)
+        .catch((error) => isNotFound(error) ? null : Promise.reject(error));
+      const plain = bytes && this.#open(blob, bytes);
+      if (plain !== null) return plain;
+      if (bytes === null) await this.moves.load();
+      if (attempt < READ_ATTEMPTS || this.moves.keyOf(blob.pack) !== key) {
+        continue;
       }
-      if (attempt < READ_ATTEMPTS) continue;
       throw this.#corrupt(
         key,
-        bytes.length < blob.sizeBytes
+        bytes === null
+          ? "is missing"
+          : bytes.length < blob.sizeBytes
           ? "is truncated"
-          : `has a wrong checksum at byte ${blob.position}`,
+          : `has a wrong checksum at byte ${position}`,
       );
     }
   }
 
-  async readPage({ blob }: IndexPage): Promise<IndexEntry[]> {
-    return JSON.parse(decodeUtf8(await this.readBlob(blob)));
+  /** Reads ascending blobs of one pack with one request. One that is not intact is `null`. */
+  async readTogether(blobs: readonly Blob[]): Promise<(Uint8Array | null)[]> {
+    const key = this.moves.keyOf(blobs[0].pack);
+    const positions = blobs.map((blob) => this.moves.positionOf(blob) ?? NaN);
+    const [position] = positions;
+    const sizeBytes = positions.at(-1)! + blobs.at(-1)!.sizeBytes - position;
+    if (positions.includes(NaN)) return blobs.map(() => null);
+    try {
+      const bytes = await this.store.get(key, { position, sizeBytes });
+      return blobs.map((blob, at) => {
+        const start = positions[at] - position;
+        return this.#open(blob, bytes.slice(start, start + blob.sizeBytes));
+      });
+    } catch (error) {
+      if (isNotFound(error)) await this.moves.load();
+      if (this.moves.keyOf(blobs[0].pack) === key) throw error;
+      return await this.readTogether(blobs);
+    }
+  }
+
+  async readPage(page: IndexPage): Promise<IndexEntry[]> {
+    const bytes = await this.readBlob(page.blob);
+    return this.#checked(PACKS + page.blob.pack, () => {
+      const index = parseJson(bytes) as IndexEntry[];
+      checkIndex(index, page);
+      return index;
+    });
+  }
+
+  /** The sizes of the objects that hold packs, by key. It reloads `moves`. */
+  async listPackSizes(): Promise<Map<string, number>> {
+    const sizes = new Map<string, number>();
+    for await (const { key, sizeBytes } of this.store.list(PACKS)) {
+      sizes.set(key, sizeBytes);
+    }
+    await this.moves.load();
+    for (const { key, sizeBytes } of this.moves.objects) {
+      sizes.set(key, sizeBytes);
+    }
+    return sizes;
+  }
+
+  async deleteAll(job: Job, keys: readonly string[]): Promise<void> {
+    await inTurns(
+      keys,
+      DELETES_AT_ONCE,
+      (key) => retrying(job, () => this.store.delete(key)),
+    );
+  }
+
+  #open(blob: Blob, bytes: Uint8Array): Uint8Array | null {
+    if (bytes.length !== blob.sizeBytes) return null;
+    // Decryption authenticates the bytes, which makes the checksum redundant.
+    if (this.key !== null) return this.key.decrypt(placeOf(blob), bytes);
+    return crc32c(bytes) === blob.crc ? bytes : null;
+  }
+
+  /** Any error of `parse` means that the object is not what a backup writes. */
+  #checked<T>(key: string, parse: () => T): T {
+    try {
+      return parse();
+    } catch (error) {
+      throw this.#corrupt(
+        key,
+        `is malformed or too large (${(error as Error).message})`,
+      );
+    }
   }
 
   async #names(folder: string): Promise<string[]> {
@@ -168,14 +328,13 @@ export class Repository {
     }
     const [, , keyId, checksum] = HEADER.exec(line) ?? [];
     const body = bytes.subarray(end + 1);
-    if (version !== FORMAT_VERSION || checksum !== checksumText(body)) {
+    if (!(version >= 1) || checksum !== checksumText(body)) {
       throw this.#corrupt(key, "is truncated or altered");
     }
     this.#checkKey(keyId);
     const packed = this.key === null ? body : this.key.decrypt(key, body);
     if (packed === null) throw this.#corrupt(key, "was altered or renamed");
-    const maxBytes = DOCUMENT_MAX_BYTES;
-    return JSON.parse(decodeUtf8(decompress("gzip", packed, { maxBytes })));
+    return this.#checked(key, () => unpackJson(packed) ?? {});
   }
 
   /** A key never accepts an unencrypted manifest, which anyone could have written. */
@@ -192,11 +351,6 @@ export class Repository {
   #corrupt(key: string, problem: string): CorruptBackupError {
     return new CorruptBackupError(`${key} in ${this.url} ${problem}`);
   }
-}
-
-/** What a blob's encryption key is derived from. */
-export function placeOf(blob: Pick<Blob, "pack" | "position">): string {
-  return `${PACKS}${blob.pack}@${blob.position}`;
 }
 
 function checksumText(bytes: Uint8Array): string {

@@ -19,7 +19,11 @@ import {
   setMark,
 } from "../../mirror/sink/mirror_calls.ts";
 import { splitBatches } from "../../../client/batches/batch_views.ts";
-import { orThrow, readSettings } from "../../mirror/topic_settings.ts";
+import {
+  changeSettings,
+  orThrow,
+  readSettings,
+} from "../../mirror/topic_settings.ts";
 import { batchLastOffset } from "../../../platform/record/batch_header.ts";
 import { FrameMemory } from "../../../platform/rpc/frame_memory.ts";
 import { hasName } from "../create/cluster_settings.ts";
@@ -43,6 +47,8 @@ import type {
 } from "./target.ts";
 import { partitionsOf } from "../../../client/topic_lookups.ts";
 import { valuesOf } from "../../../client/results.ts";
+import { sum } from "../../../platform/base/sum.ts";
+import { DRAINING_SETTINGS, isCopiedToTier, TierPacer } from "./tier_pacer.ts";
 
 /** Smaller runs of batches are joined, because every append waits for the replicas. */
 const APPEND_MIN_BYTES = MIB / 2;
@@ -52,6 +58,9 @@ export class ExactTarget implements RestoreTarget {
   /** Topics that an earlier run has written completely. */
   readonly #closed = new Set<string>();
   readonly #memory = new FrameMemory();
+  /** By tiered topic: undoes `DRAINING_SETTINGS`; `null` deletes a setting. */
+  readonly #finalSettings = new Map<string, Map<string, string | null>>();
+  #pacer: TierPacer | null = null;
 
   constructor(private readonly job: Job, private readonly admin: Admin) {}
 
@@ -80,8 +89,26 @@ export class ExactTarget implements RestoreTarget {
     return { "mirror.state": "copy", "mirror.source": label };
   }
 
-  prepare(): Promise<void> {
-    return Promise.resolve();
+  async planTiering(topics: readonly RestoredTopic[]): Promise<void> {
+    const sizes = topics.flatMap(({ source }) => source.partitions).map((
+      { sizeBytes },
+    ) => sizeBytes);
+    this.#pacer = await TierPacer.open(this.job, this.admin, sum(sizes));
+  }
+
+  async prepare({ name }: RestoredTopic, settings: Settings): Promise<void> {
+    if (!isCopiedToTier(settings)) return;
+    const keys = Object.keys(DRAINING_SETTINGS);
+    this.#finalSettings.set(
+      name,
+      new Map(keys.map((key) => [key, settings[key] ?? null])),
+    );
+    if (this.#pacer === null) return;
+    await changeSettings(
+      this.admin,
+      name,
+      new Map(Object.entries(DRAINING_SETTINGS)),
+    );
   }
 
   async write(
@@ -112,6 +139,8 @@ export class ExactTarget implements RestoreTarget {
   seal(topics: readonly RestoredTopic[]): Promise<void> {
     return this.#forEach(topics, async (topic) => {
       const mark = markIn(topic, "closed");
+      const settings = this.#finalSettings.get(topic.name);
+      if (settings) await changeSettings(this.admin, topic.name, settings);
       await setMark(this.admin, topic.name, mark);
       await askMarked(this.admin, "abort", callsOf(topic, mark));
     });
@@ -143,6 +172,9 @@ export class ExactTarget implements RestoreTarget {
       const { startOffset } = source;
       await ask("append", { ...call, offset, startOffset, records });
       offset = batchLastOffset(splitBatches(records).at(-1)!) + 1;
+      if (this.#finalSettings.has(call.topic)) {
+        await this.#pacer?.appended(call, offset, records.length);
+      }
       onOffset(offset);
     };
     if (offset > 0 && log.startOffset < source.startOffset) {

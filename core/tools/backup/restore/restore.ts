@@ -7,7 +7,11 @@
 import { ExitCode } from "../../cli/exit_code.ts";
 import { ExitError } from "../../cli/usage_error.ts";
 import type { Admin } from "../../../client/admin.ts";
-import { partitionKey, type TopicPartition } from "../../../client/metadata.ts";
+import {
+  NO_TOPIC_ID,
+  partitionKey,
+  type TopicPartition,
+} from "../../../client/metadata.ts";
 import { canKeepOffsets } from "../../mirror/sink/mirror_calls.ts";
 import { hasName } from "../create/cluster_settings.ts";
 import {
@@ -17,7 +21,7 @@ import {
   RetryError,
   retrying,
 } from "../errors.ts";
-import type { GroupOffset, Snapshot } from "../snapshot.ts";
+import type { GroupOffset, Snapshot, SnapshotTopic } from "../snapshot.ts";
 import { restoreAccessSettings } from "./access_settings.ts";
 import { ExactTarget } from "./exact_target.ts";
 import { checkGroups, restoreGroupOffsets } from "./group_offsets.ts";
@@ -32,9 +36,17 @@ import {
 import { TranslatingTarget } from "./translating_target.ts";
 import { knownTopic, refresh } from "../../../client/topic_lookups.ts";
 import { sum } from "../../../platform/base/sum.ts";
+import { OffsetAt } from "../../../client/list_offsets.ts";
+import { MIB } from "../../../platform/base/units.ts";
+import { SCHEMAS_TOPIC } from "../../../processing/schemas/registry/registry.ts";
+import type { RateLimit } from "../../mirror/rate_limit.ts";
+import { listOffsetsAt } from "../create/consistent_cut.ts";
+import { isCopiedToTier } from "./tier_pacer.ts";
 
 const PARTITIONS_AT_ONCE = 3;
 const REQUESTS_AT_ONCE = 8;
+/** Larger partitions start first. The others keep the order in which packs hold them. */
+const LARGE_BYTES = 64 * MIB;
 
 interface RestoreOptions extends TopicOptions {
   /** From the name in the snapshot to the name in the cluster. */
@@ -46,6 +58,7 @@ interface RestoreOptions extends TopicOptions {
   readonly overwrites: boolean;
   /** Produces the records as for Apache Kafka, even if the target could keep offsets. */
   readonly translates: boolean;
+  readonly rate?: RateLimit;
 }
 
 interface RestoreProgress {
@@ -74,13 +87,15 @@ export class Restore {
     options: RestoreOptions,
   ): Promise<Restore> {
     const keepsOffsets = !options.translates && await canKeepOffsets(admin);
-    const target = keepsOffsets
+    const target: RestoreTarget = keepsOffsets
       ? new ExactTarget(job, admin)
       : new TranslatingTarget(job, admin);
     const topics = snapshot.topics.flatMap((source) => {
       const name = options.names.get(source.name);
       const label = `backup:${source.name}:${snapshot.id}`;
-      return name === undefined ? [] : [{ name, source, label }];
+      return name === undefined
+        ? []
+        : [{ name, source: paced(source, options.rate), label }];
     });
     const counts = new Map(
       topics.map(({ name, source }) => [name, source.partitions.length]),
@@ -102,6 +117,11 @@ export class Restore {
       const creation = await planCreation(job, admin, target, topic, options);
       creations.set(topic.name, creation);
     });
+    await target.planTiering?.(
+      planned.filter(({ name }) =>
+        isCopiedToTier(creations.get(name)?.settings ?? {})
+      ),
+    );
     return new Restore(
       job,
       admin,
@@ -123,6 +143,7 @@ export class Restore {
       action === "overwrite"
     )
       .flatMap(({ source }) => source.partitions);
+    for (const partition of partitions) await partition.announce?.();
     await forEachSettled(
       partitions,
       PARTITIONS_AT_ONCE,
@@ -143,11 +164,11 @@ export class Restore {
   async run(onProgress: (progress: RestoreProgress) => void): Promise<boolean> {
     const { job, admin, target, options } = this;
     const pending = this.topics.filter(({ action }) => action !== "done");
-    await forEachSettled(pending, REQUESTS_AT_ONCE, async (topic) => {
-      if (topic.action === "overwrite") await this.#delete(topic.name);
-      const creation = this.creations.get(topic.name)!;
-      await createTopic(job, admin, target, topic, creation, options);
-    });
+    await forEachSettled(
+      pending,
+      REQUESTS_AT_ONCE,
+      (topic) => this.#create(topic),
+    );
     const translated = await this.#writeRecords(pending, onProgress);
     await target.seal(pending);
     const hasAllOffsets = await restoreGroupOffsets(job, admin, translated);
@@ -167,16 +188,33 @@ export class Restore {
     return isComplete && hasAllOffsets;
   }
 
-  async #delete(name: string): Promise<void> {
-    const { admin } = this;
-    await retrying(this.job, async () => {
-      const [{ error }] = await admin.deleteTopics([name]);
-      if (error && !hasName(error, "UNKNOWN_TOPIC_OR_PARTITION")) throw error;
-    });
-    await retrying(this.job, async () => {
-      await refresh(admin, [name]);
-      if (knownTopic(admin, name) === null) return;
-      throw new RetryError(`topic ${name} is still being deleted`);
+  /** A running client may auto-create the topic first, so this can take several rounds. */
+  #create(topic: PlannedTopic): Promise<void> {
+    const { job, admin, target, options } = this, { name } = topic;
+    let mustDelete = topic.replacedId !== undefined, lostCount = 0;
+    return retrying(job, async () => {
+      if (mustDelete) {
+        const [{ error }] = await admin.deleteTopics([name]);
+        if (error && !hasName(error, "UNKNOWN_TOPIC_OR_PARTITION")) throw error;
+      }
+      if (
+        await createTopic(job, admin, target, topic, this.creations.get(name)!)
+      ) return;
+      mustDelete ||= options.overwrites;
+      if (!mustDelete) {
+        throw new ExitError(
+          ExitCode.REFUSED,
+          `a client has created topic ${name} during the restore: use --overwrite to replace it`,
+        );
+      }
+      if (lostCount++ === 0) {
+        job.note(
+          `warning: topic ${name} exists again, perhaps auto-created by a client; it is deleted again`,
+        );
+      }
+      throw new RetryError(
+        `clients keep creating topic ${name}: stop them, or set auto.create.topics.enable=false`,
+      );
     });
   }
 
@@ -190,7 +228,11 @@ export class Restore {
       topic.source.partitions.map((source, partition) => (
         { topic, partition, source }
       ))
-    ).sort((a, b) => b.source.sizeBytes - a.source.sizeBytes);
+    ).sort((a, b) =>
+      Math.max(LARGE_BYTES, b.source.sizeBytes) -
+      Math.max(LARGE_BYTES, a.source.sizeBytes)
+    );
+    for (const { source } of partitions) await source.announce?.();
     const totalBytes = sum(partitions.map(({ source }) => source.sizeBytes));
     const translated: GroupOffset[] = [];
     let doneBytes = 0;
@@ -225,6 +267,30 @@ export class Restore {
   }
 }
 
+function paced(
+  topic: SnapshotTopic,
+  rate: RateLimit | undefined,
+): SnapshotTopic {
+  if (rate === undefined) return topic;
+  return {
+    ...topic,
+    partitions: topic.partitions.map((source) => ({
+      startOffset: source.startOffset,
+      endOffset: source.endOffset,
+      sizeBytes: source.sizeBytes,
+      async *read(fromOffset, memory) {
+        for await (const bytes of source.read(fromOffset, memory)) {
+          await rate.pay(bytes.length);
+          yield bytes;
+        }
+      },
+      announce: async () => await source.announce?.(),
+      aborted: () => source.aborted(),
+      seek: (timestampMs) => source.seek(timestampMs),
+    })),
+  };
+}
+
 async function planTopics(
   admin: Admin,
   target: RestoreTarget,
@@ -236,10 +302,26 @@ async function planTopics(
     knownTopic(admin, name) !== null
   );
   const found = await target.inspect(existing);
+  // A registry creates its topic before any restore can.
+  const schemas = found.has(SCHEMAS_TOPIC)
+    ? knownTopic(admin, SCHEMAS_TOPIC)!.partitions
+    : [];
+  const hasNoSchemas = schemas.length > 0 &&
+    (await listOffsetsAt(admin, schemas, OffsetAt.latest)).every((end) =>
+      end === 0
+    );
   const planned = topics.map((topic): PlannedTopic => {
     const state = found.get(topic.name);
     if (state === undefined) return { ...topic, action: "create" };
-    if (state.label !== topic.label) return { ...topic, action: "overwrite" };
+    if (state.label !== topic.label) {
+      const isUnused = topic.name === SCHEMAS_TOPIC && hasNoSchemas;
+      const replacedId = knownTopic(admin, topic.name)?.topicId ?? NO_TOPIC_ID;
+      return {
+        ...topic,
+        action: isUnused ? "create" : "overwrite",
+        replacedId,
+      };
+    }
     return { ...topic, action: state.isDone ? "done" : "resume" };
   });
   const conflicts = planned.filter(({ action }) => action === "overwrite");

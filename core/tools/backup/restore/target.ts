@@ -14,6 +14,8 @@ type TopicAction = "create" | "resume" | "overwrite" | "done";
 
 export interface PlannedTopic extends RestoredTopic {
   readonly action: TopicAction;
+  /** The id of the topic of this name that is deleted first. */
+  readonly replacedId?: string;
 }
 
 export interface FoundTopic {
@@ -32,6 +34,8 @@ export interface PartitionWrite {
 
 /** Every step can be repeated. */
 export interface RestoreTarget {
+  /** Precedes `prepare`. @param topics Those that are tiered in the target. */
+  planTiering?(topics: readonly RestoredTopic[]): Promise<void>;
   /** Examines topics that exist, by name. */
   inspect(topics: readonly RestoredTopic[]): Promise<Map<string, FoundTopic>>;
   /** Settings to create a topic with, in addition to or instead of its own. */

@@ -10,6 +10,7 @@ import { type Job, RetryError, retrying } from "../errors.ts";
 import type { Settings } from "../snapshot.ts";
 import type { PlannedTopic, RestoredTopic, RestoreTarget } from "./target.ts";
 import { knownTopic, refresh } from "../../../client/topic_lookups.ts";
+import { NO_TOPIC_ID } from "../../../client/metadata.ts";
 
 const MIN_ISR = "min.insync.replicas";
 /** Leaves room for a suffix in a topic name. */
@@ -49,8 +50,13 @@ export async function planCreation(
     options.replicationFactor ?? null,
     source.replicationFactor,
   )!;
+  if (replicationFactor !== source.replicationFactor) {
+    job.note(
+      `${name}: the replication factor is ${replicationFactor}, and was ${source.replicationFactor}`,
+    );
+  }
   // Brokers validate nothing for a name that is taken.
-  const exists = topic.action !== "create";
+  const exists = topic.action !== "create" || topic.replacedId !== undefined;
   const checked = exists
     ? `${name.slice(0, CHECKED_NAME_LENGTH_MAX)}-restore-check`
     : name;
@@ -71,6 +77,16 @@ export async function planCreation(
     ...source.configs,
     ...options.configs,
   };
+  for (const [key, value] of Object.entries(settings)) {
+    const old = source.configs[key] ?? source.defaults[key];
+    if (value !== old) {
+      job.note(`${name}: ${key} is ${value}, and was ${old ?? "not set"}`);
+    } else if (!(key in source.configs || key in options.configs)) {
+      job.note(
+        `${name}: ${key}=${value} is set, because the source's brokers had that default`,
+      );
+    }
+  }
   const minIsr = settings[MIN_ISR] ?? targetDefaults.get(MIN_ISR);
   if (Number(minIsr) > replicationFactor) {
     settings[MIN_ISR] = String(replicationFactor);
@@ -104,15 +120,18 @@ export async function planCreation(
   return { replicationFactor, settings, initial };
 }
 
-/** Creates the topic unless it exists, and prepares it for its records. */
+/**
+ * Creates the topic unless this restore has done so, and prepares it for its records.
+ *
+ * @returns False if another topic has the name: a client may have auto-created it.
+ */
 export async function createTopic(
   job: Job,
   admin: Admin,
   target: RestoreTarget,
-  topic: RestoredTopic,
+  topic: PlannedTopic,
   { replicationFactor, settings, initial }: TopicCreation,
-  options: TopicOptions,
-): Promise<void> {
+): Promise<boolean> {
   const { name } = topic;
   const { error } = await requestCreation(job, admin, topic, {
     replicationFactor,
@@ -123,19 +142,28 @@ export async function createTopic(
   if (error !== null && !exists) {
     throw explained(error, `cannot create topic ${name}`);
   }
-  // A resumed restore may have been given other settings.
+  // A resumed restore may have been given other settings, and an unused topic has its own.
   const changes = new Map(
-    Object.keys(exists ? options.configs : {}).map((
-      key,
-    ) => [key, initial[key]]),
+    Object.entries(exists ? initial : {}).filter(([key]) =>
+      !key.startsWith("mirror.")
+    ),
   );
-  await retrying(job, async () => {
+  return await retrying(job, async () => {
     await refresh(admin, [name]);
-    if (knownTopic(admin, name) === null) {
+    const topicId = knownTopic(admin, name)?.topicId;
+    if (
+      topicId === undefined ||
+      topicId === topic.replacedId && topicId !== NO_TOPIC_ID
+    ) {
+      if (exists && topic.replacedId !== undefined) return false;
       throw new RetryError(`topic ${name} is still being created`);
     }
+    if (
+      exists && (await target.inspect([topic])).get(name)!.label !== topic.label
+    ) return false;
     await changeSettings(admin, name, changes);
     await target.prepare(topic, settings);
+    return true;
   });
 }
 

@@ -31,8 +31,8 @@ import type {
 } from "./target.ts";
 import { knownTopic, partitionsOf } from "../../../client/topic_lookups.ts";
 import { throwFirst } from "../../../client/results.ts";
+import { LABEL_GROUP } from "../../admin/unfinished_restores.ts";
 
-const LABEL_GROUP = "kq-restore";
 const INT64_MAX = "9223372036854775807";
 
 /** While these apply, the leader neither rejects nor changes old records. */

@@ -1,0 +1,195 @@
+// Weeks of `kq backup create --follow` with a daily prune, on a cluster whose partitions are
+// all active. The backup's clock jumps between backups, so the brokers need not idle.
+
+import { createAdmin } from "../../../client/admin.ts";
+import { sum } from "../../../platform/base/sum.ts";
+import { DAY_MS, HOUR_MS, MIB } from "../../../platform/base/units.ts";
+import { encodeBatch } from "../../../platform/record/record_batch.ts";
+import { BackupRun } from "../../../tools/backup/create/backup_run.ts";
+import { partitionsOf } from "../../../tools/backup/format/manifest.ts";
+import { Repository } from "../../../tools/backup/format/repository.ts";
+import { openSnapshot } from "../../../tools/backup/open_snapshot.ts";
+import { expiredBackups, prune } from "../../../tools/backup/prune.ts";
+import { Restore } from "../../../tools/backup/restore/restore.ts";
+import { Verifier } from "../../../tools/backup/verify.ts";
+import type { MirrorWorld } from "../../fixtures/mirror_world.ts";
+import { SimObjectStore } from "../../sim/object_store.ts";
+import { check } from "../scenario.ts";
+import { withWallClock } from "./wall_clock.ts";
+
+export interface FollowPlan {
+  readonly days: number;
+  /** A twentieth of them belong to a permanent topic. */
+  readonly partitionCount: number;
+  readonly retentionDays: number;
+  readonly keptDays: number;
+  readonly intervalMs: number;
+  /** Of each partition in each interval. */
+  readonly recordBytes: number;
+  /** Backups at the default interval of 5 seconds, at the end. */
+  readonly finalCount: number;
+  readonly log?: (line: string) => void;
+}
+
+export interface FollowResult {
+  readonly bucket: SimObjectStore;
+  /** The largest ratio, after a prune, of the location to the distinct records of its backups. */
+  readonly worstRatio: number;
+  readonly restoreRequests: number;
+  /** One per MiB, plus ten per partition. */
+  readonly allowedRequests: number;
+}
+
+export async function longFollow(
+  world: MirrorWorld,
+  plan: FollowPlan,
+): Promise<FollowResult> {
+  const { a, b, user } = world, bucket = new SimObjectStore(1);
+  bucket.faults.maxLatencyMs = 1;
+  let skewMs = 0;
+  const clock = withWallClock(user.host.clock, (ms) => ms + skewMs);
+  const host = { ...user.host, clock };
+  const job = {
+    clock,
+    interrupted: new AbortController().signal,
+    retryTimeoutMs: 60_000,
+    note() {},
+  };
+  const open = () => new Repository(bucket.connect(clock), null);
+  const permanentCount = Math.ceil(plan.partitionCount / 20);
+  await a.kq(`topic create audit -p ${permanentCount} -c retention.ms=-1`);
+  await a.kq(
+    `topic create clicks -p ${
+      plan.partitionCount - permanentCount
+    } -c retention.ms=-1`,
+  );
+  await world.sleep(5000);
+  const partitions = [...a.brokers[0].running.broker.partitions].filter((
+    { topic },
+  ) => !topic.startsWith("_"));
+  const run = new BackupRun(
+    job,
+    createAdmin(host, { "bootstrap.servers": a.bootstrap }),
+    open(),
+    {
+      isWanted: () => true,
+      isFull: false,
+      allowsNewCluster: false,
+      allowsTornTransactions: false,
+    },
+  );
+  /** By offset, which is the same in all partitions. */
+  const batchBytes: number[] = [];
+  const perDay = DAY_MS / plan.intervalMs;
+  const step = async (elapsedMs: number) => {
+    skewMs += elapsedMs;
+    const nowMs = user.host.clock.wallMs();
+    const value = new Uint8Array(
+      Math.ceil(plan.recordBytes * elapsedMs / plan.intervalMs),
+    );
+    const batch = encodeBatch({
+      records: [{ key: null, value, timestampMs: nowMs }],
+    });
+    batchBytes.push(batch.length);
+    const expiredCount = Math.min(batchBytes.length, plan.days * perDay) -
+      plan.retentionDays * perDay;
+    for (const partition of partitions) {
+      partition.append(batch.slice(), { nowMs, needsAll: false });
+      if (partition.topic === "clicks" && expiredCount > 0) {
+        partition.deleteRecordsBefore(expiredCount);
+      }
+    }
+    await world.sleep(50);
+    await run.backUp();
+  };
+  const neededBytes = async (repository: Repository) => {
+    const ends = partitions.map(() => 0);
+    let total = 0;
+    for (const id of await repository.listBackups()) {
+      for (
+        const [at, { startOffset, endOffset }] of partitionsOf(
+          await repository.readManifest(id),
+        ).entries()
+      ) {
+        total += sum(
+          batchBytes.slice(Math.max(startOffset, ends[at]), endOffset),
+        );
+        ends[at] = endOffset;
+      }
+    }
+    return total;
+  };
+  let worstRatio = 0;
+  for (let day = 1; day <= plan.days; day++) {
+    for (let count = 0; count < perDay; count++) await step(plan.intervalMs);
+    const repository = open(),
+      policy = {
+        lastCount: 1,
+        withinMs: 24 * HOUR_MS,
+        dailyCount: plan.keptDays,
+      };
+    await prune(
+      job,
+      host,
+      repository,
+      expiredBackups(await repository.listBackups(), policy, clock.wallMs()),
+      false,
+    );
+    const storedBytes = sum(
+      [...bucket.objects.values()].map(({ bytes }) => bytes.length),
+    );
+    const ratio = storedBytes / await neededBytes(repository);
+    // The newest day is stored once for each merge, which needs some days to even out.
+    if (day > plan.retentionDays) worstRatio = Math.max(worstRatio, ratio);
+    plan.log?.(
+      `day ${day}: ${bucket.objects.size} objects, ${storedBytes} bytes, ratio ${
+        ratio.toFixed(2)
+      }`,
+    );
+  }
+  for (let count = 0; count < plan.finalCount; count++) await step(5000);
+  const repository = open(), verifier = new Verifier(job, repository);
+  for (const id of await repository.listBackups()) {
+    const problems = await verifier.verify(await repository.readManifest(id));
+    check(problems.length === 0, `backup ${id}: ${problems[0]}`);
+  }
+  const requests = () =>
+    bucket.counts.get + bucket.counts.list + bucket.counts.stat;
+  const before = requests(), snapshot = await openSnapshot(job, open(), {});
+  const restore = await Restore.plan(
+    job,
+    createAdmin(host, { "bootstrap.servers": b.bootstrap }),
+    snapshot,
+    {
+      names: new Map(snapshot.topics.map(({ name }) => [name, name])),
+      configs: {},
+      restoresGroups: true,
+      restoresAccess: true,
+      overwrites: false,
+      translates: false,
+    },
+  );
+  await restore.run(() => {});
+  for (const { topic, partition, log } of partitions) {
+    const restored = b.brokers[0].running.broker.partitions.get(
+      topic,
+      partition,
+    ).log!;
+    check(
+      restored.logStartOffset === log!.logStartOffset &&
+        restored.logEndOffset === log!.logEndOffset,
+      `${topic}-${partition} was not restored`,
+    );
+  }
+  const restoredBytes = sum(
+    snapshot.topics.flatMap((topic) => topic.partitions).map((each) =>
+      each.sizeBytes
+    ),
+  );
+  return {
+    bucket,
+    worstRatio,
+    restoreRequests: requests() - before,
+    allowedRequests: Math.floor(restoredBytes / MIB) + 10 * partitions.length,
+  };
+}

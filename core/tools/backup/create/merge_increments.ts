@@ -1,0 +1,127 @@
+// Merges the small extents that frequent backups leave: those of a past minute into one,
+// then those of a past quarter of an hour, and so on up to a day. All partitions use the
+// same periods, so their merged extents lie side by side. Earlier backups keep the old ones.
+
+import { concatBytes } from "../../../platform/base/bytes.ts";
+import { sum } from "../../../platform/base/sum.ts";
+import {
+  DAY_MS,
+  HOUR_MS,
+  MIB,
+  MINUTE_MS,
+} from "../../../platform/base/units.ts";
+import { checkInterrupted, CorruptBackupError, type Job } from "../errors.ts";
+import { isIncrement } from "../format/extent_index.ts";
+import {
+  type Extent,
+  EXTENT_BYTES,
+  type IndexEntry,
+  SMALL_BYTES,
+} from "../format/manifest.ts";
+import { ReadAhead } from "../format/read_ahead.ts";
+import type { Repository } from "../format/repository.ts";
+import type { PackWriter } from "./pack_writer.ts";
+import type { PartitionCopy } from "./partition_copy.ts";
+
+const PERIODS_MS = [DAY_MS, 3 * HOUR_MS, 15 * MINUTE_MS, MINUTE_MS];
+/** Days end at 23:00 UTC, so the backup that `--keep-daily` keeps has them merged. */
+const PERIOD_SHIFT_MS = HOUR_MS;
+/** Bounds the delay of one backup. The next ones merge the rest. */
+const MERGE_MAX_BYTES = 256 * MIB;
+
+interface Merge {
+  /** Consecutive. A single one is only marked as final. */
+  readonly extents: Extent[];
+  /** Whether the result is never merged again. */
+  readonly isFinal: boolean;
+}
+
+/** The merges that are due in an index. */
+function dueMerges(index: readonly IndexEntry[], nowMs: number): Merge[] {
+  const numberOf = (timeMs: number, periodMs: number) =>
+    Math.floor((timeMs + PERIOD_SHIFT_MS) / periodMs);
+  // No later increment can join those before a large extent.
+  const closedCount = index.findLastIndex((entry) => !isIncrement(entry));
+  const merges: Merge[] = [];
+  let lastKey: string | null = null, sizeBytes = 0;
+  for (const [at, entry] of index.entries()) {
+    const periodMs = !isIncrement(entry)
+      ? undefined
+      : at < closedCount
+      ? Infinity
+      : PERIODS_MS.find((each) =>
+        numberOf(entry.copiedMs, each) < numberOf(nowMs, each)
+      );
+    if (periodMs === undefined || !isIncrement(entry)) {
+      lastKey = null;
+      continue;
+    }
+    const key = `${periodMs} ${numberOf(entry.copiedMs, periodMs)}`;
+    if (key !== lastKey || sizeBytes + entry.dataBytes > EXTENT_BYTES) {
+      merges.push({ extents: [], isFinal: periodMs >= DAY_MS });
+      [lastKey, sizeBytes] = [key, 0];
+    }
+    merges.at(-1)!.extents.push(entry);
+    sizeBytes += entry.dataBytes;
+  }
+  return merges.filter(({ extents, isFinal }) => extents.length > 1 || isFinal);
+}
+
+/** The increments must be in the store already. */
+export async function mergeIncrements(
+  job: Job,
+  repository: Repository,
+  packs: PackWriter,
+  copies: readonly PartitionCopy[],
+): Promise<void> {
+  const reader = new ReadAhead(repository), nowMs = job.clock.wallMs();
+  const due: [PartitionCopy, Merge[]][] = [];
+  let totalBytes = 0;
+  for (const copy of copies) {
+    if (totalBytes >= MERGE_MAX_BYTES) break;
+    const merges = dueMerges(copy.state.index, nowMs);
+    due.push([copy, merges]);
+    for (
+      const { extents } of merges.filter(({ extents }) => extents.length > 1)
+    ) {
+      for (const { blob } of extents) reader.announce(blob);
+      totalBytes += sum(extents.map(({ dataBytes }) => dataBytes));
+    }
+  }
+  const merge = async ({ extents, isFinal }: Merge): Promise<Extent> => {
+    let { copiedMs, ...extent } = extents.at(-1)!;
+    if (extents.length > 1) {
+      checkInterrupted(job);
+      const bytes = concatBytes(
+        await Promise.all(extents.map(({ blob }) => reader.read(blob))),
+      );
+      await packs.waitForRoom();
+      extent = {
+        ...extent,
+        blob: packs.add(bytes),
+        baseOffset: extents[0].baseOffset,
+        dataBytes: bytes.length,
+        maxTimestampMs: Math.max(...extents.map((each) => each.maxTimestampMs)),
+        aborted: extents.flatMap(({ aborted }) => aborted),
+      };
+    }
+    return isFinal || extent.dataBytes >= SMALL_BYTES
+      ? extent
+      : { ...extent, copiedMs };
+  };
+  for (const [copy, merges] of due) {
+    try {
+      for (const each of merges) {
+        const extent = await merge(each), { index } = copy.state;
+        index.splice(
+          index.indexOf(each.extents[0]),
+          each.extents.length,
+          extent,
+        );
+      }
+    } catch (error) {
+      if (!(error instanceof CorruptBackupError)) throw error;
+      copy.uploadAgain(error.problem);
+    }
+  }
+}

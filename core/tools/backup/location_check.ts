@@ -1,0 +1,115 @@
+// The check of kq doctor for a backup location. It reads no records; `verify.ts` does.
+
+import { HOUR_MS } from "../../platform/base/units.ts";
+import { ObjectStoreError } from "../../platform/objects/object_store.ts";
+import type { Admin } from "../../client/admin.ts";
+import { formatMoment } from "../cli/expressions/time_expression.ts";
+import { ExitError } from "../cli/usage_error.ts";
+import type { CommandContext } from "../cli/command.ts";
+import { withLocation } from "./location.ts";
+import {
+  type Finding,
+  type Findings,
+  type Outcome,
+  outcomesOf,
+} from "../doctor/check.ts";
+import { readLayout } from "./create/cluster_settings.ts";
+import { LocationGuard } from "./create/location_guard.ts";
+import { withoutLostData } from "./create/reused_data.ts";
+import type { Job } from "./errors.ts";
+import type { Manifest } from "./format/manifest.ts";
+import type { Repository } from "./format/repository.ts";
+
+/** A daily backup may be late by two hours. */
+const AGE_MAX_MS = 26 * HOUR_MS;
+
+/** @param admin `null` skips the comparison with the cluster. */
+export function examineLocation(
+  context: CommandContext,
+  flags: {
+    readonly backup: string | undefined;
+    readonly "key-file": string | undefined;
+  },
+  admin: Admin | null,
+): Promise<Outcome[]> {
+  return withLocation(
+    context,
+    ["--backup", flags.backup],
+    flags,
+    async (repository, job) =>
+      outcomesOf("backups", await checkLocation(job, repository, admin)),
+  );
+}
+
+async function checkLocation(
+  job: Job,
+  repository: Repository,
+  admin: Admin | null,
+): Promise<Findings> {
+  const { url } = repository, nowMs = job.clock.wallMs();
+  const findings: Finding[] = [];
+  const attempt = async <T>(fix: string, step: () => Promise<T>) => {
+    try {
+      return await step();
+    } catch (error) {
+      if (!(error instanceof ExitError || error instanceof ObjectStoreError)) {
+        throw error;
+      }
+      findings.push({
+        what: error.message,
+        why: "backups or restores fail",
+        mend: fix,
+      });
+    }
+  };
+  const ids = await attempt(
+    "check the location and its credentials",
+    () => repository.listBackups(),
+  );
+  if (ids === undefined) return findings;
+  const id = ids.at(-1);
+  let manifest: Manifest | undefined;
+  if (id === undefined) {
+    findings.push({
+      what: `${url} has no complete backup`,
+      why: "nothing can be restored",
+      mend: "kq backup create",
+    });
+  } else {manifest = await attempt("kq backup verify --all", () =>
+      repository.readManifest(id));}
+  if (manifest !== undefined) {
+    if (nowMs - manifest.timeMs > AGE_MAX_MS) {
+      findings.push({
+        what: `the newest backup in ${url} is of ${
+          formatMoment(manifest.timeMs)
+        }`,
+        why: "later changes cannot be restored",
+        mend: "check the job that runs kq backup create",
+      });
+    }
+    await withoutLostData(
+      repository,
+      manifest.topics,
+      nowMs,
+      (partition, problem) =>
+        findings.push({
+          what: `${partition}: ${problem}`,
+          why: `backup ${id} cannot be restored`,
+          mend: "kq backup create",
+        }),
+    );
+  }
+  if (admin !== null) {
+    const { topicIds } = await readLayout(admin, () => false);
+    const guard = new LocationGuard(admin, repository, {
+      allowsNewCluster: false,
+    });
+    await attempt(
+      "see docs/backup.md",
+      () => guard.check(manifest ?? { clusterId: null, topics: [] }, topicIds),
+    );
+  }
+  return findings.length > 0
+    ? findings
+    : [{ note: `the newest backup in ${url} is ${id}` }];
+}
