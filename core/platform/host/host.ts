@@ -253,12 +253,19 @@ export interface Listener {
   close(): void;
 }
 
+export interface HttpProxy extends Address {
+  /** The value of the Proxy-Authorization header. */
+  readonly authorization: string | null;
+}
+
 export interface ConnectOptions {
   readonly timeoutMs?: number;
   /** A wish, where the host can tell the system; `null` leaves it to that. */
   readonly receiveBufferBytes?: number | null;
   /** Encrypts the connection; it is there once both sides have agreed. */
   readonly tls?: TlsClient | null;
+  /** With `tls`: the connection is tunneled through it. */
+  readonly proxy?: HttpProxy | null;
 }
 
 /** Connects to others. */

@@ -12,7 +12,7 @@ import {
   NO_BYTES,
 } from "../base/bytes.ts";
 import { KIB } from "../base/units.ts";
-import { type ClientNet, type Connection, HostError } from "../host/host.ts";
+import { type ClientNet, type Connection, type ConnectOptions, HostError } from "../host/host.ts";
 import type { AskHttp, HttpQuestion } from "../host/http.ts";
 import type { TlsClient } from "../host/tls/tls.ts";
 
@@ -60,12 +60,13 @@ export function connectHttp(
   net: ClientNet,
   tls: TlsClient,
   url: URL,
+  { timeoutMs = CONNECT_MS, proxy }: Pick<ConnectOptions, "timeoutMs" | "proxy"> = {},
 ): Promise<Connection> {
   const isHttps = url.protocol === "https:";
-  return net.connect({
+  return net.connect(proxy && !isHttps ? proxy : {
     host: url.hostname.replace(/^\[(.*)\]$/, "$1"),
     port: Number(url.port) || (isHttps ? 443 : 80),
-  }, { timeoutMs: CONNECT_MS, tls: isHttps ? tls : null }).catch((cause) => {
+  }, { timeoutMs, proxy, tls: isHttps ? tls : null }).catch((cause) => {
     if (!(cause instanceof HostError)) throw cause;
     throw new HostError(
       cause.kind,
@@ -75,10 +76,11 @@ export function connectHttp(
   });
 }
 
-/** The request line and the headers. */
+/** The request line and the headers. @param isForProxy The line has the whole URL. */
 export function requestHead(
   { method, url, headers }: Pick<HttpQuestion, "method" | "url" | "headers">,
   content: Uint8Array | null,
+  isForProxy = false,
 ): Uint8Array {
   const user = [url.username, url.password].map(decodeURIComponent).join(":");
   const fields = new Map(Object.entries({
@@ -98,7 +100,7 @@ export function requestHead(
     throw new HostError("other", "an HTTP header contains a line break");
   }
   const head = [
-    `${method} ${url.pathname}${url.search} HTTP/1.1`,
+    `${method} ${isForProxy ? url.origin : ""}${url.pathname}${url.search} HTTP/1.1`,
     ...lines,
     "",
     "",

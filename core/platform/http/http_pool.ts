@@ -3,9 +3,10 @@
 
 import { concatBytes, NO_BYTES } from "../base/bytes.ts";
 import { KIB } from "../base/units.ts";
-import { type ClientHost, type Connection, HostError } from "../host/host.ts";
+import { type ClientHost, type Connection, HostError, type HttpProxy } from "../host/host.ts";
 import type { TlsClient } from "../host/tls/tls.ts";
 import { connectHttp, requestHead, ResponseReader } from "./http_client.ts";
+import { proxyFor } from "./proxy.ts";
 
 export interface PooledRequest {
   readonly method: string;
@@ -16,6 +17,9 @@ export interface PooledRequest {
   readonly stallMs: number;
   /** The request fails if it takes longer in total. */
   readonly timeoutMs: number;
+  readonly connectMs?: number;
+  /** It never goes through a proxy. */
+  readonly isDirect?: boolean;
   /** A larger response fails the request. */
   readonly maxResponseBytes: number;
   /** Receives a response body of a known length that fits. */
@@ -43,11 +47,14 @@ interface IdleConnection {
 export class HttpPool {
   readonly #host: ClientHost;
   readonly #tls: TlsClient;
+  readonly #env: (name: string) => string | undefined;
   readonly #idle = new Set<IdleConnection>();
   readonly #busy = new Set<Connection>();
   #isClosed = false;
 
-  constructor(host: ClientHost, tls: TlsClient) {
+  /** @param env Reads the proxy variables. */
+  constructor(host: ClientHost, tls: TlsClient, env: (name: string) => string | undefined) {
+    this.#env = env;
     this.#host = host;
     this.#tls = tls;
   }
@@ -60,8 +67,9 @@ export class HttpPool {
   async send(request: PooledRequest): Promise<PooledResponse> {
     const { clock, net } = this.#host;
     const { url, stallMs, timeoutMs } = request;
+    const proxy = request.isDirect ? null : proxyFor(url, this.#env);
     const connection = this.#takeIdle(url.origin) ??
-      await connectHttp(net, this.#tls, url);
+      await connectHttp(net, this.#tls, url, { proxy, timeoutMs: request.connectMs });
     if (this.#isClosed) connection.close();
     this.#busy.add(connection);
     const startMs = clock.monotonicMs();
@@ -82,7 +90,7 @@ export class HttpPool {
     try {
       const { response, isReusable } = await exchange(
         connection,
-        request,
+        { ...request, proxy: url.protocol === "http:" ? proxy : null },
         () => progressMs = clock.monotonicMs(),
       );
       if (isReusable && !this.#isClosed) this.#keep(url.origin, connection);
@@ -128,9 +136,14 @@ export class HttpPool {
   }
 }
 
+interface SentRequest extends PooledRequest {
+  /** Reads the request, which is not in a tunnel. */
+  readonly proxy: HttpProxy | null;
+}
+
 async function exchange(
   connection: Connection,
-  request: PooledRequest,
+  request: SentRequest,
   onProgress: () => void,
 ): Promise<{ response: PooledResponse; isReusable: boolean }> {
   const reader = new ResponseReader({
@@ -184,11 +197,15 @@ async function exchange(
 
 async function write(
   connection: Connection,
-  request: PooledRequest,
+  request: SentRequest,
   onProgress: () => void,
 ): Promise<void> {
   const body = request.body ?? NO_BYTES;
-  await connection.write(requestHead(request, request.body));
+  const { proxy } = request;
+  const headers = proxy?.authorization
+    ? { ...request.headers, "proxy-authorization": proxy.authorization }
+    : request.headers;
+  await connection.write(requestHead({ ...request, headers }, request.body, proxy !== null));
   for (let position = 0; position < body.length; position += WRITE_BYTES) {
     await connection.write(body.subarray(position, position + WRITE_BYTES));
     onProgress();

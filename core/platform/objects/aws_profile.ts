@@ -1,4 +1,4 @@
-// Reads one profile from the shared AWS files, `~/.aws/config` and `~/.aws/credentials`.
+// Reads the shared AWS files, `~/.aws/config` and `~/.aws/credentials`.
 //
 // Source: AWS SDKs and Tools Reference Guide, "Shared config and credentials files".
 
@@ -13,56 +13,111 @@ export interface AwsContext {
   env(name: string): string | undefined;
 }
 
-/**
- * The settings of a profile; those in the credentials file win.
- *
- * @param name If `null`: `AWS_PROFILE`, or `default`.
- * @throws {ObjectStoreError} `misconfigured` if a named profile does not exist.
- */
-export function readProfile(
-  context: AwsContext,
-  name: string | null,
-): ReadonlyMap<string, string> {
-  const { env } = context;
-  const profile = name ?? (env("AWS_PROFILE") || "default");
-  const home = env("HOME") ?? env("USERPROFILE");
-  const sections = [
-    ["AWS_CONFIG_FILE", "config"],
-    ["AWS_SHARED_CREDENTIALS_FILE", "credentials"],
-  ].flatMap(([variable, file]) => {
-    const path = env(variable) || (home && `${home}/.aws/${file}`);
-    return path ? sectionsOf(readOptional(context, path), profile) : [];
-  });
-  if (sections.length === 0 && profile !== "default") {
+/** A nested setting has a key such as `s3.addressing_style`. */
+export type AwsSettings = ReadonlyMap<string, string>;
+
+export class AwsFiles {
+  /** Why a file at its default path was skipped; `null` if none was. */
+  unreadable: string | null = null;
+  readonly #context: AwsContext;
+  /** By `KIND NAME`. */
+  readonly #sections = new Map<string, Map<string, string>>();
+
+  /** @throws {ObjectStoreError} `misconfigured` if a file that a variable names cannot be read. */
+  constructor(context: AwsContext) {
+    this.#context = context;
+    // The credentials file is read last, so its settings win.
+    this.#parse(this.#read("AWS_CONFIG_FILE", "config"));
+    this.#parse(this.#read("AWS_SHARED_CREDENTIALS_FILE", "credentials"));
+  }
+
+  /**
+   * @param name If `null`: `AWS_PROFILE`, or `default`.
+   * @throws {ObjectStoreError} `misconfigured` if a named profile does not exist.
+   */
+  profile(name: string | null): AwsSettings {
+    const { env } = this.#context;
+    name ??= env("AWS_PROFILE") || env("AWS_DEFAULT_PROFILE") || "default";
+    return name === "default"
+      ? this.#sections.get("profile default") ?? new Map()
+      : this.section("profile", name);
+  }
+
+  /** @throws {ObjectStoreError} `misconfigured` if it does not exist. */
+  section(kind: "profile" | "services" | "sso-session", name: string): AwsSettings {
+    const settings = this.#sections.get(`${kind} ${name}`);
+    if (settings !== undefined) return settings;
     throw new ObjectStoreError(
       "misconfigured",
-      `the AWS profile "${profile}" is in neither the config file nor the credentials file`,
+      `the AWS ${kind} "${name}" is in neither the config file nor the credentials file` +
+        (this.unreadable === null ? "" : ` (${this.unreadable})`),
     );
   }
-  return new Map(sections.flat());
-}
 
-function readOptional({ host }: AwsContext, path: string): string {
-  try {
-    return decodeUtf8Lossy(host.readFile(path));
-  } catch (cause) {
-    if (!(cause instanceof HostError)) throw cause;
-    if (cause.kind === "notFound") return "";
-    throw new ObjectStoreError("misconfigured", cause.message, { cause });
+  /** The configured endpoint of a service, such as `s3`; `undefined` for Amazon's. */
+  endpointOf(service: string, profile: AwsSettings): string | undefined {
+    const { env } = this.#context;
+    if (isEnabled(this.#context, profile, "ignore_configured_endpoint_urls")) return undefined;
+    const services = profile.get("services");
+    return env(`AWS_ENDPOINT_URL_${service.toUpperCase()}`) || env("AWS_ENDPOINT_URL") ||
+      services && this.section("services", services).get(`${service}.endpoint_url`) ||
+      profile.get("endpoint_url");
   }
-}
 
-function sectionsOf(text: string, profile: string): [string, string][][] {
-  const sections: [string, string][][] = [];
-  let current: [string, string][] | null = null;
-  for (const line of text.split(/\r?\n/)) {
-    const title = /^\s*\[\s*(?:profile\s+)?(.*?)\s*\]/.exec(line)?.[1];
-    if (title !== undefined) {
-      current = title === profile ? [] : null;
-      if (current !== null) sections.push(current);
+  #read(variable: string, file: string): string {
+    const named = this.#context.env(variable);
+    const path = expandHome(this.#context, named || `~/.aws/${file}`);
+    if (path === null) return "";
+    try {
+      return decodeUtf8Lossy(this.#context.host.readFile(path));
+    } catch (cause) {
+      if (!(cause instanceof HostError)) throw cause;
+      if (cause.kind === "notFound") return "";
+      if (named) throw new ObjectStoreError("misconfigured", cause.message, { cause });
+      this.unreadable = cause.message;
+      return "";
     }
-    const [, key, value] = /^(\w+)\s*=\s*(.*?)\s*$/.exec(line) ?? [];
-    if (value) current?.push([key.toLowerCase(), value]);
   }
-  return sections;
+
+  #parse(text: string): void {
+    let section = new Map<string, string>();
+    /** The last setting. Lines that are indented further belong to it. */
+    let parent = { key: "", indent: Infinity };
+    for (const line of text.split(/\r?\n/)) {
+      const [, kind = "profile", name] =
+        /^\s*\[\s*(?:(profile|services|sso-session)\s+)?["']?(.*?)["']?\s*\]/.exec(line) ?? [];
+      if (name !== undefined) {
+        section = this.#sections.get(`${kind} ${name}`) ?? new Map();
+        this.#sections.set(`${kind} ${name}`, section);
+        parent = { key: "", indent: Infinity };
+        continue;
+      }
+      const [, indent, word, rest] = /^(\s*)([\w-]+)\s*[=:](.*)$/.exec(line) ?? [];
+      if (word === undefined) continue;
+      let key = word.toLowerCase();
+      if (indent.length > parent.indent) key = `${parent.key}.${key}`;
+      else parent = { key, indent: indent.length };
+      if (rest.trim() !== "") section.set(key, rest.trim());
+    }
+  }
+}
+
+/** A setting such as `ca_bundle`, from the variable `AWS_CA_BUNDLE` or else from the profile. */
+export function settingOf({ env }: AwsContext, profile: AwsSettings, key: string): string | undefined {
+  return env(variableOf(key)) || profile.get(key);
+}
+
+export function isEnabled(context: AwsContext, profile: AwsSettings, key: string): boolean {
+  return settingOf(context, profile, key)?.toLowerCase() === "true";
+}
+
+export function variableOf(key: string): string {
+  return (key.startsWith("aws_") ? key : `aws_${key}`).toUpperCase();
+}
+
+/** `null` for a path in the home directory if there is none. */
+export function expandHome({ env }: AwsContext, path: string): string | null {
+  if (!path.startsWith("~/")) return path;
+  const home = env("HOME") ?? env("USERPROFILE");
+  return home ? home + path.slice(1) : null;
 }

@@ -1,7 +1,7 @@
 // Resolves `s3://BUCKET/PREFIX?endpoint=URL&region=NAME&profile=NAME&addressing=path|virtual`
 // with the usual AWS variables and files.
 
-import { type AwsContext, readProfile } from "./aws_profile.ts";
+import { type AwsContext, AwsFiles, isEnabled, settingOf } from "./aws_profile.ts";
 import { isKey, ObjectStoreError } from "./object_store.ts";
 
 export interface S3Location {
@@ -18,6 +18,8 @@ export interface S3Location {
   readonly profile: string | null;
   /** The PEM file of trusted CAs; `null` for the well-known ones. */
   readonly caFile: string | null;
+  /** Per operation; `null` for the default. */
+  readonly attempts: number | null;
 }
 
 const PARAMETERS = ["endpoint", "region", "profile", "addressing"];
@@ -56,21 +58,25 @@ export function resolveS3Location(
   }
   const { env } = context;
   const profile = parameters.get("profile");
-  const settings = readProfile(context, profile);
+  const files = new AwsFiles(context), settings = files.profile(profile);
   const region = parameters.get("region") || env("AWS_REGION") ||
     env("AWS_DEFAULT_REGION") || settings.get("region") || "us-east-1";
   if (!/^[\w-]+$/.test(region)) {
     throw invalid(`${JSON.stringify(region)} is not a valid region`);
   }
-  const custom = parameters.get("endpoint") ?? (env("AWS_ENDPOINT_URL_S3") ||
-    env("AWS_ENDPOINT_URL") || settings.get("endpoint_url"));
+  const custom = parameters.get("endpoint") ?? files.endpointOf("s3", settings);
   const customEndpoint = custom === undefined
     ? null
     : parseEndpoint(custom, "The S3 endpoint");
+  const service = [
+    isEnabled(context, settings, "use_fips_endpoint") ? "s3-fips" : "s3",
+    ...isEnabled(context, settings, "use_dualstack_endpoint") || settings.get("s3.use_dualstack_endpoint") === "true" ? ["dualstack"] : [],
+  ].join(".");
+  const style = settings.get("s3.addressing_style");
   const { protocol, host, pathname } = customEndpoint ??
-    new URL(`https://s3.${region}.${awsDomain(region)}`);
+    new URL(`https://${service}.${region}.${awsDomain(region)}`);
   // Amazon's wildcard certificate does not match a bucket name with dots.
-  const addressing = parameters.get("addressing") ??
+  const addressing = parameters.get("addressing") ?? (style === "auto" ? null : style) ??
     (customEndpoint === null && /^[a-z\d-]+$/.test(bucket)
       ? "virtual"
       : "path");
@@ -87,7 +93,8 @@ export function resolveS3Location(
     region,
     customEndpoint,
     profile,
-    caFile: env("AWS_CA_BUNDLE") || settings.get("ca_bundle") || null,
+    caFile: settingOf(context, settings, "ca_bundle") ?? null,
+    attempts: Number(settingOf(context, settings, "max_attempts")) || null,
   };
 }
 

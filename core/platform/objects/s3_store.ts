@@ -1,18 +1,23 @@
 // An object store in an S3 bucket. aws4fetch signs each request, and the host sends it.
 //
 // Bodies are not hashed for the signature: not all servers check that hash, and callers
-// verify their own checksums.
+// verify their own checksums. Object Lock needs a checksum header: Amazon S3 always gets a
+// CRC-32C, and other servers get the slower Content-MD5 once they have asked for it.
 //
 // Source: Amazon S3 API Reference (PutObject, GetObject, HeadObject, ListObjectsV2,
 // DeleteObject, "Error responses").
 
 import { AwsV4Signer } from "aws4fetch";
 import { type Backoff, backoffMs } from "../base/backoff.ts";
-import { decodeUtf8Lossy, NO_BYTES } from "../base/bytes.ts";
+import { decodeUtf8Lossy, encodeBase64, NO_BYTES } from "../base/bytes.ts";
 import { MIB, MINUTE_MS } from "../base/units.ts";
 import { HostError } from "../host/host.ts";
 import { HttpPool, type PooledResponse } from "../http/http_pool.ts";
-import { CredentialSource, describeResponse } from "./aws_credentials.ts";
+import { crc32c } from "../base/crc32c.ts";
+import { hash } from "../base/hash.ts";
+import { CredentialSource } from "./aws_credentials.ts";
+import { describeResponse, isRetried } from "./aws_errors.ts";
+import { signingTime } from "./aws_issuers.ts";
 import type { AwsContext } from "./aws_profile.ts";
 import {
   type ByteRange,
@@ -69,6 +74,9 @@ export class S3Store implements ObjectStore {
   readonly #signingKeys = new Map<string, ArrayBuffer>();
   /** Each ends one backoff early. */
   readonly #sleepers = new Set<() => void>();
+  #needsMd5 = false;
+  /** How far the server's clock is ahead, once it has rejected this one. */
+  #skewMs = 0;
   #isClosed = false;
 
   /** @throws {ObjectStoreError} `misconfigured`. */
@@ -76,13 +84,13 @@ export class S3Store implements ObjectStore {
     this.#context = context;
     this.#location = resolveS3Location(url, context);
     this.url = this.#location.url;
-    this.#limits = { ...DEFAULT_LIMITS, ...limits };
+    this.#limits = { ...DEFAULT_LIMITS, attempts: this.#location.attempts ?? DEFAULT_LIMITS.attempts, ...limits };
     this.#http = new HttpPool(context.host, {
       identity: null,
       authorities: this.#readAuthorities(),
       checksHost: true,
       versions: ["TLSv1.2", "TLSv1.3"],
-    });
+    }, context.env);
     this.#credentials = new CredentialSource(
       context,
       this.#location,
@@ -230,16 +238,17 @@ export class S3Store implements ObjectStore {
       ? (prefix + request.key).split("/").map(encodeURIComponent).join("/")
       : `?${new URLSearchParams(query)}`;
     const nowMs = this.#context.host.clock.wallMs();
+    const hasMd5 = this.#needsMd5;
     if (this.#signingKeys.size > 8) this.#signingKeys.clear();
     const { url, headers } = await new AwsV4Signer({
       ...await this.#credentials.get(),
       method,
       url: `${bucketUrl}/${path}`,
-      headers: request.headers,
+      headers: body === null ? request.headers : this.#checksumOf(body),
       service: "s3",
       region,
       cache: this.#signingKeys,
-      datetime: new Date(nowMs).toISOString().replace(/[:-]|\.\d+/g, ""),
+      datetime: signingTime(nowMs + this.#skewMs),
     }).sign();
     const response = await this.#http.send({
       ...this.#limits,
@@ -254,9 +263,24 @@ export class S3Store implements ObjectStore {
     if (status < 300 || (status === 416 && request.headers?.range)) {
       return response;
     }
-    const error = errorOf(response, region);
+    const xml = decodeUtf8Lossy(response.body.subarray(0, 8192));
+    if (status === 400 && body !== null && !hasMd5 && /Content-MD5/i.test(xml)) {
+      this.#needsMd5 = true;
+      return await this.#attempt(request);
+    }
+    if (/^Request(TimeTooSkewed|Expired)$/.test(xmlText(xml, "Code") ?? "")) {
+      this.#skewMs = Date.parse(response.header("date") ?? "") - nowMs || 0;
+    }
     if (status === 400 || status === 403) this.#credentials.invalidate();
-    throw error;
+    throw errorOf(response, xml, region);
+  }
+
+  #checksumOf(body: Uint8Array): Record<string, string> {
+    if (this.#needsMd5) return { "content-md5": encodeBase64(hash("MD5", body)) };
+    if (this.#location.customEndpoint !== null) return {};
+    const bytes = new Uint8Array(4);
+    new DataView(bytes.buffer).setUint32(0, crc32c(body));
+    return { "x-amz-checksum-crc32c": encodeBase64(bytes) };
   }
 
   #sleep(delayMs: number): Promise<void> {
@@ -297,12 +321,8 @@ export class S3Store implements ObjectStore {
   }
 }
 
-const RETRIED_CODES =
-  /^(RequestTimeout|ExpiredToken|TokenRefreshRequired|IncompleteBody|SlowDown|OperationAborted)$/;
-
-function errorOf(response: PooledResponse, region: string): ObjectStoreError {
+function errorOf(response: PooledResponse, xml: string, region: string): ObjectStoreError {
   const { status } = response;
-  const xml = decodeUtf8Lossy(response.body.subarray(0, 8192));
   const code = xmlText(xml, "Code") ?? "";
   if (code === "NoSuchKey") {
     return new ObjectStoreError("notFound", "no such object");
@@ -318,8 +338,7 @@ function errorOf(response: PooledResponse, region: string): ObjectStoreError {
   }
   const kind = status === 507 || /quota|StorageFull/i.test(text)
     ? "full"
-    : status >= 500 || status === 408 || status === 429 ||
-        RETRIED_CODES.test(code)
+    : isRetried(status, xml)
     ? "unavailable"
     : status === 401 || status === 403 || code === "InvalidToken"
     ? "denied"

@@ -274,9 +274,9 @@ export class DenoNet implements Net {
 
   async connect(
     address: Address,
-    { timeoutMs, tls, receiveBufferBytes }: ConnectOptions = {},
+    { timeoutMs, tls, receiveBufferBytes, proxy }: ConnectOptions = {},
   ): Promise<Connection> {
-    if (tls) return await connectTls(address, tls, timeoutMs);
+    if (tls) return await connectTls(address, tls, timeoutMs, proxy);
     const action = `connect to ${joinHostPort(address.host, address.port)}`;
     const abort = new AbortController();
     const timer = timeoutMs === undefined

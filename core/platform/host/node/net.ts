@@ -13,9 +13,9 @@ import { connectTls } from "../tls/client.ts";
 export class NodeNet implements ClientNet {
   connect(
     { host, port }: Address,
-    { timeoutMs, tls }: ConnectOptions = {},
+    { timeoutMs, tls, proxy }: ConnectOptions = {},
   ): Promise<Connection> {
-    if (tls) return connectTls({ host, port }, tls, timeoutMs);
+    if (tls) return connectTls({ host, port }, tls, timeoutMs, proxy);
     const { createConnection } = process.getBuiltinModule("node:net");
     const socket = createConnection({
       host: host === "" ? "localhost" : host,

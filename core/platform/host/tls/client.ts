@@ -1,11 +1,14 @@
 // The client side of TLS. node:tls is loaded for the first such connection: it takes 40 ms.
 
-import { type Address, type Connection, HostError } from "../host.ts";
+import { type Address, type Connection, HostError, type HttpProxy } from "../host.ts";
 import { isAddress } from "../name_service.ts";
 import { connected, joinHostPort } from "../node/connection.ts";
 import { chainProblem } from "./chain.ts";
 import { peerChain, suiteProblem, versionRange } from "./peer.ts";
 import type { TlsClient } from "./tls.ts";
+import { openTunnel } from "./tunnel.ts";
+
+const TUNNEL_TIMEOUT_MS = 10_000;
 
 /**
  * Connects, and verifies the server before any data is sent.
@@ -16,12 +19,14 @@ export async function connectTls(
   address: Address,
   tls: TlsClient,
   timeoutMs: number | undefined,
+  proxy?: HttpProxy | null,
 ): Promise<Connection> {
   const host = address.host || "localhost";
   const { port } = address;
   const socket = process.getBuiltinModule("node:tls").connect({
     host,
     port,
+    ...(proxy ? { socket: await openTunnel(proxy, address, timeoutMs ?? TUNNEL_TIMEOUT_MS) } : {}),
     ...(isAddress(host) ? {} : { servername: host }),
     cert: tls.identity?.chain,
     key: tls.identity?.privateKey,
