@@ -867,3 +867,39 @@ test("a registry's unused topic does not stop a restore", async ({ a, b }) => {
   await b.kq(RESTORE);
   deepEqual(await b.read("_schemas"), ["schema"]);
 });
+
+test(
+  "a tiered topic that is larger than the disk is restored as it is tiered",
+  async (world) => {
+    const { a, b } = world;
+    const lines = values("x".repeat(100_000), 30);
+    for (const line of lines) await a.write("t", [line]);
+    await a.kq(CREATE);
+    const { broker } = b.brokers[0].running, { disk } = b.machines[0].host;
+    const { space } = disk;
+    // The store is on the same simulated disk, so only the reported size can be small.
+    disk.space = (path) => ({
+      ...space.call(disk, path),
+      freeBytes: 1_000_000,
+      totalBytes: 2_000_000,
+    });
+    await fails(
+      b.attempt(`${RESTORE} -c remote.storage.enable=true`),
+      0,
+      /as fast as they are copied/,
+    );
+    equal(broker.partitions.get("t", 0).log!.logStartOffset, 30);
+    equal(
+      broker.cluster.image.topics.get("t")!.config.has("local.retention.ms"),
+      false,
+    );
+    deepEqual(await b.read("t"), lines);
+  },
+  {
+    b: {
+      "log.dirs.min.free.bytes": 0,
+      "remote.log.storage.url": "/remote",
+      "remote.log.manager.task.interval.ms": 500,
+    },
+  },
+);

@@ -96,7 +96,7 @@ export default command({
     const ofBackups = async (admin: Admin | null) => {
       if (flags.backup === undefined) return [];
       const { examineLocation } = await import(
-        "../../core/tools/backup/location_check.ts"
+        "../../core/tools/backup/doctor_check.ts"
       );
       return await examineLocation(context, flags, admin);
     };

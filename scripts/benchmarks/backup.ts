@@ -185,7 +185,7 @@ async function measureSize(work: string, sizeGb: number): Promise<void> {
       const location = minio.url("backup") + key;
       print(
         `backup${name}`,
-        await run(`backup create --to ${location}`),
+        await run(`backup create --to ${location} --new-location`),
         upload,
       );
       const first = new Set((await listAll()).map(({ key }) => key));

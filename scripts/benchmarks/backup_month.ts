@@ -1,16 +1,16 @@
 // Simulates 30 days of `kq backup create --follow` on 1,000 partitions with a daily prune,
 // and reports the size of the location and the requests of a restore.
 //
-//   scripts/deno run -A scripts/benchmarks/backup_month.ts [DIR]
+//   scripts/deno run -A scripts/benchmarks/backup_month.ts [HOURS [DIR]]
 //
-// With DIR, the location is written there, to measure real commands on it.
+// HOURS is the time between backups, 1 by default. With DIR, the location is written there, to measure real commands on it.
 
 import { dirname } from "node:path";
 import { HOUR_MS } from "../../core/platform/base/units.ts";
 import { withSites } from "../../core/testing/fixtures/mirror_world.ts";
 import { longFollow } from "../../core/testing/scenarios/backup/long_follow.ts";
 
-const [directory] = Deno.args;
+const [hours = "1", directory] = Deno.args;
 
 await withSites({}, async (world) => {
   const { bucket, worstRatio, restoreRequests, allowedRequests } =
@@ -19,9 +19,9 @@ await withSites({}, async (world) => {
       partitionCount: 1000,
       retentionDays: 7,
       keptDays: 7,
-      intervalMs: HOUR_MS,
+      intervalMs: Number(hours) * HOUR_MS,
       recordBytes: 1000,
-      finalCount: 200,
+      finalCount: 30,
       log: console.log,
     });
   console.log(

@@ -45,7 +45,8 @@ export class ObjectServer implements AsyncDisposable {
   open(prefix: string): Promise<ObjectStore> {
     return openObjectStore(this.url(prefix), {
       host: denoHost(),
-      env: (name) => this.env[name],
+      env: (name) =>
+        name === "AWS_EC2_METADATA_DISABLED" ? "true" : this.env[name],
     });
   }
 

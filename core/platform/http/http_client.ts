@@ -12,7 +12,12 @@ import {
   NO_BYTES,
 } from "../base/bytes.ts";
 import { KIB } from "../base/units.ts";
-import { type ClientNet, type Connection, type ConnectOptions, HostError } from "../host/host.ts";
+import {
+  type ClientNet,
+  type Connection,
+  type ConnectOptions,
+  HostError,
+} from "../host/host.ts";
 import type { AskHttp, HttpQuestion } from "../host/http.ts";
 import type { TlsClient } from "../host/tls/tls.ts";
 
@@ -60,13 +65,19 @@ export function connectHttp(
   net: ClientNet,
   tls: TlsClient,
   url: URL,
-  { timeoutMs = CONNECT_MS, proxy }: Pick<ConnectOptions, "timeoutMs" | "proxy"> = {},
+  { timeoutMs = CONNECT_MS, proxy }: Pick<
+    ConnectOptions,
+    "timeoutMs" | "proxy"
+  > = {},
 ): Promise<Connection> {
   const isHttps = url.protocol === "https:";
-  return net.connect(proxy && !isHttps ? proxy : {
-    host: url.hostname.replace(/^\[(.*)\]$/, "$1"),
-    port: Number(url.port) || (isHttps ? 443 : 80),
-  }, { timeoutMs, proxy, tls: isHttps ? tls : null }).catch((cause) => {
+  return net.connect(
+    proxy && !isHttps ? proxy : {
+      host: url.hostname.replace(/^\[(.*)\]$/, "$1"),
+      port: Number(url.port) || (isHttps ? 443 : 80),
+    },
+    { timeoutMs, proxy, tls: isHttps ? tls : null },
+  ).catch((cause) => {
     if (!(cause instanceof HostError)) throw cause;
     throw new HostError(
       cause.kind,
@@ -100,7 +111,9 @@ export function requestHead(
     throw new HostError("other", "an HTTP header contains a line break");
   }
   const head = [
-    `${method} ${isForProxy ? url.origin : ""}${url.pathname}${url.search} HTTP/1.1`,
+    `${method} ${
+      isForProxy ? url.origin : ""
+    }${url.pathname}${url.search} HTTP/1.1`,
     ...lines,
     "",
     "",

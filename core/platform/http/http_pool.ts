@@ -3,7 +3,12 @@
 
 import { concatBytes, NO_BYTES } from "../base/bytes.ts";
 import { KIB } from "../base/units.ts";
-import { type ClientHost, type Connection, HostError, type HttpProxy } from "../host/host.ts";
+import {
+  type ClientHost,
+  type Connection,
+  HostError,
+  type HttpProxy,
+} from "../host/host.ts";
 import type { TlsClient } from "../host/tls/tls.ts";
 import { connectHttp, requestHead, ResponseReader } from "./http_client.ts";
 import { proxyFor } from "./proxy.ts";
@@ -53,7 +58,11 @@ export class HttpPool {
   #isClosed = false;
 
   /** @param env Reads the proxy variables. */
-  constructor(host: ClientHost, tls: TlsClient, env: (name: string) => string | undefined) {
+  constructor(
+    host: ClientHost,
+    tls: TlsClient,
+    env: (name: string) => string | undefined,
+  ) {
     this.#env = env;
     this.#host = host;
     this.#tls = tls;
@@ -69,7 +78,10 @@ export class HttpPool {
     const { url, stallMs, timeoutMs } = request;
     const proxy = request.isDirect ? null : proxyFor(url, this.#env);
     const connection = this.#takeIdle(url.origin) ??
-      await connectHttp(net, this.#tls, url, { proxy, timeoutMs: request.connectMs });
+      await connectHttp(net, this.#tls, url, {
+        proxy,
+        timeoutMs: request.connectMs,
+      });
     if (this.#isClosed) connection.close();
     this.#busy.add(connection);
     const startMs = clock.monotonicMs();
@@ -205,7 +217,9 @@ async function write(
   const headers = proxy?.authorization
     ? { ...request.headers, "proxy-authorization": proxy.authorization }
     : request.headers;
-  await connection.write(requestHead({ ...request, headers }, request.body, proxy !== null));
+  await connection.write(
+    requestHead({ ...request, headers }, request.body, proxy !== null),
+  );
   for (let position = 0; position < body.length; position += WRITE_BYTES) {
     await connection.write(body.subarray(position, position + WRITE_BYTES));
     onProgress();

@@ -14,7 +14,12 @@
 import { MINUTE_MS } from "../base/units.ts";
 import type { HttpPool } from "../http/http_pool.ts";
 import { type AwsCredentials, denied, Issuers } from "./aws_issuers.ts";
-import { type AwsContext, AwsFiles, type AwsSettings, variableOf } from "./aws_profile.ts";
+import {
+  type AwsContext,
+  AwsFiles,
+  type AwsSettings,
+  variableOf,
+} from "./aws_profile.ts";
 import type { S3Location } from "./s3_location.ts";
 
 /** Temporary credentials are renewed this long before they expire. */
@@ -70,18 +75,35 @@ export class CredentialSource {
   async #load(): Promise<AwsCredentials> {
     const { env } = this.#context, { profile: name } = this.#location;
     const files = new AwsFiles(this.#context);
-    const issuers = new Issuers(this.#context, this.#location, this.#http, files);
+    const issuers = new Issuers(
+      this.#context,
+      this.#location,
+      this.#http,
+      files,
+    );
     const variable = (key: string) => env(variableOf(key)) || undefined;
-    const fromProfile = async (profile: AwsSettings, chain: readonly AwsSettings[]): Promise<AwsCredentials | null> => {
+    const fromProfile = async (
+      profile: AwsSettings,
+      chain: readonly AwsSettings[],
+    ): Promise<AwsCredentials | null> => {
       const setting = (key: string) => profile.get(key);
       // A profile that is the source of a role gives its keys, if it has some.
       const keys = chain.length > 0 ? keysOf(setting) : null;
       if (keys !== null) return keys;
-      const [parent, kind] = [setting("source_profile"), setting("credential_source")];
+      const [parent, kind] = [
+        setting("source_profile"),
+        setting("credential_source"),
+      ];
       if (profile.has("role_arn") && (parent ?? kind) !== undefined) {
-        if (chain.includes(profile)) throw denied("the source_profile settings of the AWS profiles form a loop");
+        if (chain.includes(profile)) {
+          throw denied(
+            "the source_profile settings of the AWS profiles form a loop",
+          );
+        }
         if (profile.has("mfa_serial")) {
-          throw denied('the AWS profile needs an MFA code, which kq cannot ask for; run "aws configure export-credentials"');
+          throw denied(
+            'the AWS profile needs an MFA code, which kq cannot ask for; run "aws configure export-credentials"',
+          );
         }
         const source = parent !== undefined
           ? await fromProfile(files.profile(parent), [...chain, profile])
@@ -92,21 +114,41 @@ export class CredentialSource {
           : kind === "Ec2InstanceMetadata"
           ? await issuers.fromInstance(profile)
           : null;
-        if (source === null) throw denied(`the source of the AWS role, "${parent ?? kind}", has no credentials`);
+        if (source === null) {
+          throw denied(
+            `the source of the AWS role, "${
+              parent ?? kind
+            }", has no credentials`,
+          );
+        }
         return await issuers.assumeRole(setting, source);
       }
-      if (profile.has("sso_account_id")) return await issuers.singleSignOn(profile);
+      if (profile.has("sso_account_id")) {
+        return await issuers.singleSignOn(profile);
+      }
       const command = setting("credential_process");
-      const found = await fromSettings(setting) ?? (command ? await issuers.fromProcess(command) : null);
+      const found = await fromSettings(setting) ??
+        (command ? await issuers.fromProcess(command) : null);
       // The instance's own role must not stand in for the one that the profile means.
-      const incomplete = found === null && ["role_arn", "sso_session", "sso_start_url"].find((key) => profile.has(key));
-      if (incomplete) throw denied(`the AWS profile has ${incomplete}, but not the settings that go with it`);
+      const incomplete = found === null &&
+        ["role_arn", "sso_session", "sso_start_url"].find((key) =>
+          profile.has(key)
+        );
+      if (incomplete) {
+        throw denied(
+          `the AWS profile has ${incomplete}, but not the settings that go with it`,
+        );
+      }
       return found;
     };
-    const fromSettings = async (setting: (key: string) => string | undefined) => {
+    const fromSettings = async (
+      setting: (key: string) => string | undefined,
+    ) => {
       const keys = keysOf(setting);
       if (keys !== null || !setting("web_identity_token_file")) return keys;
-      if (!setting("role_arn")) throw denied("a web identity token is set without AWS_ROLE_ARN");
+      if (!setting("role_arn")) {
+        throw denied("a web identity token is set without AWS_ROLE_ARN");
+      }
       return await issuers.assumeRole(setting, null);
     };
     const found = (name === null ? await fromSettings(variable) : null) ??
@@ -115,17 +157,25 @@ export class CredentialSource {
       await issuers.fromInstance(files.profile(name));
     if (found !== null) return found;
     throw denied(
-      `no credentials found${files.unreadable === null ? "" : ` (${files.unreadable})`}; set ` +
+      `no credentials found${
+        files.unreadable === null ? "" : ` (${files.unreadable})`
+      }; set ` +
         "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY or AWS_PROFILE, or give the instance, task or pod a role",
     );
   }
 }
 
-function keysOf(setting: (key: string) => string | undefined): AwsCredentials | null {
+function keysOf(
+  setting: (key: string) => string | undefined,
+): AwsCredentials | null {
   const accessKeyId = setting("aws_access_key_id");
   const secretAccessKey = setting("aws_secret_access_key");
   if (accessKeyId && secretAccessKey) {
-    return { accessKeyId, secretAccessKey, sessionToken: setting("aws_session_token") };
+    return {
+      accessKeyId,
+      secretAccessKey,
+      sessionToken: setting("aws_session_token"),
+    };
   }
   if (!accessKeyId && !secretAccessKey) return null;
   throw denied("only one of the access key id and the secret key is set");

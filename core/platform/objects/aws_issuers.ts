@@ -11,7 +11,14 @@ import { MIB, SECOND_MS } from "../base/units.ts";
 import { HostError } from "../host/host.ts";
 import type { HttpPool, PooledRequest } from "../http/http_pool.ts";
 import { describeResponse, isRetried } from "./aws_errors.ts";
-import { type AwsContext, type AwsFiles, type AwsSettings, expandHome, isEnabled, settingOf } from "./aws_profile.ts";
+import {
+  type AwsContext,
+  type AwsFiles,
+  type AwsSettings,
+  expandHome,
+  isEnabled,
+  settingOf,
+} from "./aws_profile.ts";
 import { ObjectStoreError } from "./object_store.ts";
 import { awsDomain, parseEndpoint, type S3Location } from "./s3_location.ts";
 import { xmlText } from "./xml.ts";
@@ -29,7 +36,10 @@ const TIMEOUT_MS = 10 * SECOND_MS;
 const METADATA_TIMEOUT_MS = SECOND_MS;
 const PROCESS_TIMEOUT_MS = 60 * SECOND_MS;
 const CONTAINER_AGENT = "http://169.254.170.2";
-const METADATA_SERVICE = { ipv4: "http://169.254.169.254", ipv6: "http://[fd00:ec2::254]" };
+const METADATA_SERVICE = {
+  ipv4: "http://169.254.169.254",
+  ipv6: "http://[fd00:ec2::254]",
+};
 
 type Fields = Record<string, unknown>;
 type Request = Pick<PooledRequest, "url"> & Partial<PooledRequest>;
@@ -44,7 +54,10 @@ export class Issuers {
   ) {}
 
   /** @param source Signs the request; `null` sends the web identity token instead. */
-  async assumeRole(setting: (key: string) => string | undefined, source: AwsCredentials | null): Promise<AwsCredentials> {
+  async assumeRole(
+    setting: (key: string) => string | undefined,
+    source: AwsCredentials | null,
+  ): Promise<AwsCredentials> {
     const { region, customEndpoint, profile } = this.location;
     const body = `${new URLSearchParams(
       Object.entries({
@@ -54,8 +67,12 @@ export class Issuers {
         RoleSessionName: setting("role_session_name") ?? "kq",
         DurationSeconds: setting("duration_seconds"),
         ExternalId: source && setting("external_id"),
-        WebIdentityToken: source ? null : this.#readText(setting("web_identity_token_file")!),
-      }).filter((entry): entry is [string, string] => typeof entry[1] === "string"),
+        WebIdentityToken: source
+          ? null
+          : this.#readText(setting("web_identity_token_file")!),
+      }).filter((entry): entry is [string, string] =>
+        typeof entry[1] === "string"
+      ),
     )}`;
     // A store with its own endpoint gets the token; it is never sent to AWS by default.
     const url = parseEndpoint(
@@ -63,14 +80,35 @@ export class Issuers {
         customEndpoint?.href ?? `https://sts.${region}.${awsDomain(region)}`,
       "The STS endpoint",
     );
-    let headers: Record<string, string> = { "content-type": "application/x-www-form-urlencoded" };
+    let headers: Record<string, string> = {
+      "content-type": "application/x-www-form-urlencoded",
+    };
     if (source !== null) {
       const datetime = signingTime(this.context.host.clock.wallMs());
-      const signer = new AwsV4Signer({ ...source, method: "POST", url: url.href, headers, body, service: "sts", region, datetime });
+      const signer = new AwsV4Signer({
+        ...source,
+        method: "POST",
+        url: url.href,
+        headers,
+        body,
+        service: "sts",
+        region,
+        datetime,
+      });
       headers = Object.fromEntries((await signer.sign()).headers);
     }
-    const xml = await this.#text({ method: "POST", url, headers, body: encodeUtf8(body) });
-    const [id, secret, token, expiration] = ["AccessKeyId", "SecretAccessKey", "SessionToken", "Expiration"]
+    const xml = await this.#text({
+      method: "POST",
+      url,
+      headers,
+      body: encodeUtf8(body),
+    });
+    const [id, secret, token, expiration] = [
+      "AccessKeyId",
+      "SecretAccessKey",
+      "SessionToken",
+      "Expiration",
+    ]
       .map((name) => xmlText(xml, name));
     return credentialsOf(url.origin, [id, secret, token, expiration]);
   }
@@ -79,88 +117,174 @@ export class Issuers {
   async singleSignOn(profile: AwsSettings): Promise<AwsCredentials> {
     const name = profile.get("sso_session");
     const session = name ? this.files.section("sso-session", name) : profile;
-    const [region, account_id, role_name] = [session.get("sso_region"), profile.get("sso_account_id"), profile.get("sso_role_name")];
+    const [region, account_id, role_name] = [
+      session.get("sso_region"),
+      profile.get("sso_account_id"),
+      profile.get("sso_role_name"),
+    ];
     if (!region || !account_id || !role_name) {
-      throw denied("the AWS profile needs sso_region, sso_account_id and sso_role_name");
+      throw denied(
+        "the AWS profile needs sso_region, sso_account_id and sso_role_name",
+      );
     }
-    const file = encodeHex(hash("SHA-1", encodeUtf8(name ?? profile.get("sso_start_url")!)));
+    const file = encodeHex(
+      hash("SHA-1", encodeUtf8(name ?? profile.get("sso_start_url")!)),
+    );
     const advice = "; run aws sso login";
-    const { accessToken, expiresAt } = jsonOf(this.#readText(`~/.aws/sso/cache/${file}.json`, advice));
-    if (!(Date.parse(`${expiresAt}`.replace("UTC", "Z")) > this.context.host.clock.wallMs())) {
+    const { accessToken, expiresAt } = jsonOf(
+      this.#readText(`~/.aws/sso/cache/${file}.json`, advice),
+    );
+    if (
+      !(Date.parse(`${expiresAt}`.replace("UTC", "Z")) >
+        this.context.host.clock.wallMs())
+    ) {
       throw denied(`the SSO session has expired${advice}`);
     }
     const url = parseEndpoint(
-      this.files.endpointOf("sso", profile) ?? `https://portal.sso.${region}.${awsDomain(region)}`,
+      this.files.endpointOf("sso", profile) ??
+        `https://portal.sso.${region}.${awsDomain(region)}`,
       "The SSO endpoint",
     );
-    const found = jsonOf(await this.#text({
-      url: new URL(`/federation/credentials?${new URLSearchParams({ account_id, role_name })}`, url),
-      headers: { "x-amz-sso_bearer_token": `${accessToken}` },
-    })).roleCredentials as Fields | undefined;
-    return credentialsOf(url.origin, [found?.accessKeyId, found?.secretAccessKey, found?.sessionToken, found?.expiration]);
+    const found = jsonOf(
+      await this.#text({
+        url: new URL(
+          `/federation/credentials?${new URLSearchParams({
+            account_id,
+            role_name,
+          })}`,
+          url,
+        ),
+        headers: { "x-amz-sso_bearer_token": `${accessToken}` },
+      }),
+    ).roleCredentials as Fields | undefined;
+    return credentialsOf(url.origin, [
+      found?.accessKeyId,
+      found?.secretAccessKey,
+      found?.sessionToken,
+      found?.expiration,
+    ]);
   }
 
   async fromProcess(command: string): Promise<AwsCredentials> {
     const { outputOf } = await import("../host/deno/commands.ts");
     const text = await outputOf(command, PROCESS_TIMEOUT_MS).catch((error) => {
-      throw error instanceof HostError ? denied(`credential_process: ${error.message}`) : error;
+      throw error instanceof HostError
+        ? denied(`credential_process: ${error.message}`)
+        : error;
     });
-    const { Version, AccessKeyId, SecretAccessKey, SessionToken, Expiration } = jsonOf(text);
-    if (Version !== 1) throw denied("credential_process did not print JSON with Version 1");
-    return credentialsOf("credential_process", [AccessKeyId, SecretAccessKey, SessionToken, Expiration]);
+    const { Version, AccessKeyId, SecretAccessKey, SessionToken, Expiration } =
+      jsonOf(text);
+    if (Version !== 1) {
+      throw denied("credential_process did not print JSON with Version 1");
+    }
+    return credentialsOf("credential_process", [
+      AccessKeyId,
+      SecretAccessKey,
+      SessionToken,
+      Expiration,
+    ]);
   }
 
   /** ECS task roles and EKS Pod Identity; `null` outside them. */
   async fromContainer(): Promise<AwsCredentials | null> {
-    const { env } = this.context, path = env("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI");
-    const uri = path ? `${CONTAINER_AGENT}/${path.replace(/^\//, "")}` : env("AWS_CONTAINER_CREDENTIALS_FULL_URI");
+    const { env } = this.context,
+      path = env("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI");
+    const uri = path
+      ? `${CONTAINER_AGENT}/${path.replace(/^\//, "")}`
+      : env("AWS_CONTAINER_CREDENTIALS_FULL_URI");
     if (!uri) return null;
     const url = parseEndpoint(uri, "AWS_CONTAINER_CREDENTIALS_FULL_URI");
-    const isLocal = /^(127\.[\d.]+|localhost|\[::1\]|169\.254\.170\.23?|\[fd00:ec2::23\])$/.test(url.hostname);
+    const isLocal =
+      /^(127\.[\d.]+|localhost|\[::1\]|169\.254\.170\.23?|\[fd00:ec2::23\])$/
+        .test(url.hostname);
     if (url.protocol === "http:" && !isLocal) {
-      throw denied("AWS_CONTAINER_CREDENTIALS_FULL_URI must use https, loopback, or the address of the container agent");
+      throw denied(
+        "AWS_CONTAINER_CREDENTIALS_FULL_URI must use https, loopback, or the address of the container agent",
+      );
     }
     const tokenFile = env("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE");
-    const token = tokenFile ? this.#readText(tokenFile) : env("AWS_CONTAINER_AUTHORIZATION_TOKEN");
-    return await this.#fromAgent({ url, headers: token ? { authorization: token } : {}, isDirect: isLocal });
+    const token = tokenFile
+      ? this.#readText(tokenFile)
+      : env("AWS_CONTAINER_AUTHORIZATION_TOKEN");
+    return await this.#fromAgent({
+      url,
+      headers: token ? { authorization: token } : {},
+      isDirect: isLocal,
+    });
   }
 
   /** The EC2 instance profile; `null` if the lookup is off, or finds no service or no role. */
   async fromInstance(profile: AwsSettings): Promise<AwsCredentials | null> {
     const { context } = this;
-    if (context.env("AWS_EC2_METADATA_DISABLED")?.toLowerCase() === "true") return null;
+    if (context.env("AWS_EC2_METADATA_DISABLED")?.toLowerCase() === "true") {
+      return null;
+    }
     const setting = (key: string) => settingOf(context, profile, key);
-    const isIpv6 = setting("ec2_metadata_service_endpoint_mode")?.toLowerCase() === "ipv6";
+    const isIpv6 =
+      setting("ec2_metadata_service_endpoint_mode")?.toLowerCase() === "ipv6";
     const origin = parseEndpoint(
-      setting("ec2_metadata_service_endpoint") ?? METADATA_SERVICE[isIpv6 ? "ipv6" : "ipv4"],
+      setting("ec2_metadata_service_endpoint") ??
+        METADATA_SERVICE[isIpv6 ? "ipv6" : "ipv4"],
       "AWS_EC2_METADATA_SERVICE_ENDPOINT",
     );
-    const timeoutMs = Number(setting("metadata_service_timeout")) * SECOND_MS || METADATA_TIMEOUT_MS;
-    const request = (path: string, headers: Record<string, string>) =>
-      ({ url: new URL(`/latest/${path}`, origin), headers, timeoutMs, connectMs: timeoutMs, isDirect: true });
+    const timeoutMs = Number(setting("metadata_service_timeout")) * SECOND_MS ||
+      METADATA_TIMEOUT_MS;
+    const request = (path: string, headers: Record<string, string>) => ({
+      url: new URL(`/latest/${path}`, origin),
+      headers,
+      timeoutMs,
+      connectMs: timeoutMs,
+      isDirect: true,
+    });
     const send = (each: Request) =>
-      this.#send(each).catch((error) => error instanceof HostError ? null : Promise.reject(error));
-    const token = await send({ ...request("api/token", { "x-aws-ec2-metadata-token-ttl-seconds": "21600" }), method: "PUT" });
-    if (token !== null && isRetried(token.status, "")) throw failure(origin, token);
+      this.#send(each).catch((error) =>
+        error instanceof HostError ? null : Promise.reject(error)
+      );
+    const token = await send({
+      ...request("api/token", {
+        "x-aws-ec2-metadata-token-ttl-seconds": "21600",
+      }),
+      method: "PUT",
+    });
+    if (token !== null && isRetried(token.status, "")) {
+      throw failure(origin, token);
+    }
     // Without a token, version 1 of the service may still respond.
     const hasToken = token?.status === 200;
-    if (!hasToken && isEnabled(context, profile, "ec2_metadata_v1_disabled")) return null;
-    const headers: Record<string, string> = hasToken ? { "x-aws-ec2-metadata-token": token.text } : {};
+    if (!hasToken && isEnabled(context, profile, "ec2_metadata_v1_disabled")) {
+      return null;
+    }
+    const headers: Record<string, string> = hasToken
+      ? { "x-aws-ec2-metadata-token": token.text }
+      : {};
     const folder = "meta-data/iam/security-credentials/";
     const role = await send(request(folder, headers));
-    if (role !== null && isRetried(role.status, "")) throw failure(origin, role);
+    if (role !== null && isRetried(role.status, "")) {
+      throw failure(origin, role);
+    }
     if (role?.status !== 200) return null;
-    return await this.#fromAgent(request(folder + encodeURIComponent(role.text.trim()), headers));
+    return await this.#fromAgent(
+      request(folder + encodeURIComponent(role.text.trim()), headers),
+    );
   }
 
   async #fromAgent(request: Request): Promise<AwsCredentials> {
-    const { AccessKeyId, SecretAccessKey, Token, Expiration } = jsonOf(await this.#text(request));
-    return credentialsOf(request.url.origin, [AccessKeyId, SecretAccessKey, Token, Expiration]);
+    const { AccessKeyId, SecretAccessKey, Token, Expiration } = jsonOf(
+      await this.#text(request),
+    );
+    return credentialsOf(request.url.origin, [
+      AccessKeyId,
+      SecretAccessKey,
+      Token,
+      Expiration,
+    ]);
   }
 
   #readText(path: string, advice = ""): string {
     try {
-      return decodeUtf8Lossy(this.context.host.readFile(expandHome(this.context, path) ?? path)).trim();
+      return decodeUtf8Lossy(
+        this.context.host.readFile(expandHome(this.context, path) ?? path),
+      ).trim();
     } catch (error) {
       throw error instanceof HostError ? denied(error.message + advice) : error;
     }
@@ -186,7 +310,10 @@ export class Issuers {
   }
 }
 
-function failure({ origin }: URL, { status, text }: { status: number; text: string }): ObjectStoreError {
+function failure(
+  { origin }: URL,
+  { status, text }: { status: number; text: string },
+): ObjectStoreError {
   return new ObjectStoreError(
     isRetried(status, text) ? "unavailable" : "denied",
     `${origin} issued no credentials: ${describeResponse(status, text)}`,
@@ -202,7 +329,10 @@ function jsonOf(text: string): Fields {
   }
 }
 
-function credentialsOf(issuer: string, [id, secret, token, expiration]: readonly unknown[]): AwsCredentials {
+function credentialsOf(
+  issuer: string,
+  [id, secret, token, expiration]: readonly unknown[],
+): AwsCredentials {
   if (typeof id !== "string" || typeof secret !== "string" || !id || !secret) {
     throw denied(`the response of ${issuer} has no access key`);
   }
@@ -210,7 +340,9 @@ function credentialsOf(issuer: string, [id, secret, token, expiration]: readonly
     accessKeyId: id,
     secretAccessKey: secret,
     sessionToken: typeof token === "string" && token || undefined,
-    expiresMs: typeof expiration === "number" ? expiration : Date.parse(`${expiration}`) || undefined,
+    expiresMs: typeof expiration === "number"
+      ? expiration
+      : Date.parse(`${expiration}`) || undefined,
   };
 }
 

@@ -44,7 +44,10 @@ export class AwsFiles {
   }
 
   /** @throws {ObjectStoreError} `misconfigured` if it does not exist. */
-  section(kind: "profile" | "services" | "sso-session", name: string): AwsSettings {
+  section(
+    kind: "profile" | "services" | "sso-session",
+    name: string,
+  ): AwsSettings {
     const settings = this.#sections.get(`${kind} ${name}`);
     if (settings !== undefined) return settings;
     throw new ObjectStoreError(
@@ -57,10 +60,14 @@ export class AwsFiles {
   /** The configured endpoint of a service, such as `s3`; `undefined` for Amazon's. */
   endpointOf(service: string, profile: AwsSettings): string | undefined {
     const { env } = this.#context;
-    if (isEnabled(this.#context, profile, "ignore_configured_endpoint_urls")) return undefined;
+    if (isEnabled(this.#context, profile, "ignore_configured_endpoint_urls")) {
+      return undefined;
+    }
     const services = profile.get("services");
-    return env(`AWS_ENDPOINT_URL_${service.toUpperCase()}`) || env("AWS_ENDPOINT_URL") ||
-      services && this.section("services", services).get(`${service}.endpoint_url`) ||
+    return env(`AWS_ENDPOINT_URL_${service.toUpperCase()}`) ||
+      env("AWS_ENDPOINT_URL") ||
+      services &&
+        this.section("services", services).get(`${service}.endpoint_url`) ||
       profile.get("endpoint_url");
   }
 
@@ -73,7 +80,9 @@ export class AwsFiles {
     } catch (cause) {
       if (!(cause instanceof HostError)) throw cause;
       if (cause.kind === "notFound") return "";
-      if (named) throw new ObjectStoreError("misconfigured", cause.message, { cause });
+      if (named) {
+        throw new ObjectStoreError("misconfigured", cause.message, { cause });
+      }
       this.unreadable = cause.message;
       return "";
     }
@@ -85,14 +94,16 @@ export class AwsFiles {
     let parent = { key: "", indent: Infinity };
     for (const line of text.split(/\r?\n/)) {
       const [, kind = "profile", name] =
-        /^\s*\[\s*(?:(profile|services|sso-session)\s+)?["']?(.*?)["']?\s*\]/.exec(line) ?? [];
+        /^\s*\[\s*(?:(profile|services|sso-session)\s+)?["']?(.*?)["']?\s*\]/
+          .exec(line) ?? [];
       if (name !== undefined) {
         section = this.#sections.get(`${kind} ${name}`) ?? new Map();
         this.#sections.set(`${kind} ${name}`, section);
         parent = { key: "", indent: Infinity };
         continue;
       }
-      const [, indent, word, rest] = /^(\s*)([\w-]+)\s*[=:](.*)$/.exec(line) ?? [];
+      const [, indent, word, rest] = /^(\s*)([\w-]+)\s*[=:](.*)$/.exec(line) ??
+        [];
       if (word === undefined) continue;
       let key = word.toLowerCase();
       if (indent.length > parent.indent) key = `${parent.key}.${key}`;
@@ -103,11 +114,19 @@ export class AwsFiles {
 }
 
 /** A setting such as `ca_bundle`, from the variable `AWS_CA_BUNDLE` or else from the profile. */
-export function settingOf({ env }: AwsContext, profile: AwsSettings, key: string): string | undefined {
+export function settingOf(
+  { env }: AwsContext,
+  profile: AwsSettings,
+  key: string,
+): string | undefined {
   return env(variableOf(key)) || profile.get(key);
 }
 
-export function isEnabled(context: AwsContext, profile: AwsSettings, key: string): boolean {
+export function isEnabled(
+  context: AwsContext,
+  profile: AwsSettings,
+  key: string,
+): boolean {
   return settingOf(context, profile, key)?.toLowerCase() === "true";
 }
 

@@ -26,10 +26,15 @@ export async function openObjectStore(
     const { S3Store } = await import("./s3_store.ts");
     return new S3Store(url, context);
   }
-  if (/^(s3a?|gs|file|https?):(?!\/\/)|^S3:|^s3\/\//.test(url) || /^~|^\s|\s$/.test(url)) {
+  if (
+    /^(s3a?|gs|file|https?):(?!\/\/)|^S3:|^s3\/\//.test(url) ||
+    /^~|^\s|\s$/.test(url)
+  ) {
     throw new ObjectStoreError(
       "misconfigured",
-      `The location that starts with ${JSON.stringify(url.slice(0, 5))} is neither s3://BUCKET/PREFIX ` +
+      `The location that starts with ${
+        JSON.stringify(url.slice(0, 5))
+      } is neither s3://BUCKET/PREFIX ` +
         "nor a plain path: correct it, write out the home directory, or put ./ before a directory of that name",
     );
   }

@@ -1,7 +1,12 @@
 // Resolves `s3://BUCKET/PREFIX?endpoint=URL&region=NAME&profile=NAME&addressing=path|virtual`
 // with the usual AWS variables and files.
 
-import { type AwsContext, AwsFiles, isEnabled, settingOf } from "./aws_profile.ts";
+import {
+  type AwsContext,
+  AwsFiles,
+  isEnabled,
+  settingOf,
+} from "./aws_profile.ts";
 import { isKey, ObjectStoreError } from "./object_store.ts";
 
 export interface S3Location {
@@ -70,13 +75,17 @@ export function resolveS3Location(
     : parseEndpoint(custom, "The S3 endpoint");
   const service = [
     isEnabled(context, settings, "use_fips_endpoint") ? "s3-fips" : "s3",
-    ...isEnabled(context, settings, "use_dualstack_endpoint") || settings.get("s3.use_dualstack_endpoint") === "true" ? ["dualstack"] : [],
+    ...isEnabled(context, settings, "use_dualstack_endpoint") ||
+        settings.get("s3.use_dualstack_endpoint") === "true"
+      ? ["dualstack"]
+      : [],
   ].join(".");
   const style = settings.get("s3.addressing_style");
   const { protocol, host, pathname } = customEndpoint ??
     new URL(`https://${service}.${region}.${awsDomain(region)}`);
   // Amazon's wildcard certificate does not match a bucket name with dots.
-  const addressing = parameters.get("addressing") ?? (style === "auto" ? null : style) ??
+  const addressing = parameters.get("addressing") ??
+    (style === "auto" ? null : style) ??
     (customEndpoint === null && /^[a-z\d-]+$/.test(bucket)
       ? "virtual"
       : "path");

@@ -84,7 +84,11 @@ export class S3Store implements ObjectStore {
     this.#context = context;
     this.#location = resolveS3Location(url, context);
     this.url = this.#location.url;
-    this.#limits = { ...DEFAULT_LIMITS, attempts: this.#location.attempts ?? DEFAULT_LIMITS.attempts, ...limits };
+    this.#limits = {
+      ...DEFAULT_LIMITS,
+      attempts: this.#location.attempts ?? DEFAULT_LIMITS.attempts,
+      ...limits,
+    };
     this.#http = new HttpPool(context.host, {
       identity: null,
       authorities: this.#readAuthorities(),
@@ -264,7 +268,9 @@ export class S3Store implements ObjectStore {
       return response;
     }
     const xml = decodeUtf8Lossy(response.body.subarray(0, 8192));
-    if (status === 400 && body !== null && !hasMd5 && /Content-MD5/i.test(xml)) {
+    if (
+      status === 400 && body !== null && !hasMd5 && /Content-MD5/i.test(xml)
+    ) {
       this.#needsMd5 = true;
       return await this.#attempt(request);
     }
@@ -276,7 +282,9 @@ export class S3Store implements ObjectStore {
   }
 
   #checksumOf(body: Uint8Array): Record<string, string> {
-    if (this.#needsMd5) return { "content-md5": encodeBase64(hash("MD5", body)) };
+    if (this.#needsMd5) {
+      return { "content-md5": encodeBase64(hash("MD5", body)) };
+    }
     if (this.#location.customEndpoint !== null) return {};
     const bytes = new Uint8Array(4);
     new DataView(bytes.buffer).setUint32(0, crc32c(body));
@@ -321,7 +329,11 @@ export class S3Store implements ObjectStore {
   }
 }
 
-function errorOf(response: PooledResponse, xml: string, region: string): ObjectStoreError {
+function errorOf(
+  response: PooledResponse,
+  xml: string,
+  region: string,
+): ObjectStoreError {
   const { status } = response;
   const code = xmlText(xml, "Code") ?? "";
   if (code === "NoSuchKey") {

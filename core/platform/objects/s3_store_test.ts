@@ -34,12 +34,18 @@ function contextOf(env: Texts, files: Texts = {}, clock = { aheadMs: 0 }) {
       },
     }),
     readFile(path) {
-      if (path.startsWith("/denied/")) throw new HostError("permission", `Cannot read "${path}"`);
+      if (path.startsWith("/denied/")) {
+        throw new HostError("permission", `Cannot read "${path}"`);
+      }
       if (path in files) return encodeUtf8(files[path]);
       throw new HostError("notFound", `Cannot read "${path}"`);
     },
   };
-  return { host, env: (name: string) => ({ AWS_EC2_METADATA_DISABLED: "true", ...env } as Texts)[name] };
+  return {
+    host,
+    env: (name: string) =>
+      ({ AWS_EC2_METADATA_DISABLED: "true", ...env } as Texts)[name],
+  };
 }
 
 function mock(handle: Handler, tls?: { cert: string; key: string }) {
@@ -230,8 +236,20 @@ Deno.test("an S3 URL resolves to the address of its bucket", () => {
 });
 
 Deno.test("a misspelled S3 URL is not taken for a directory", async () => {
-  for (const url of ["s3:/bucket/x", "s3:bucket", "S3:/b", "s3a:/b", "~/x", " s3://b", "gs://b"]) {
-    await assert.rejects(openObjectStore(url, contextOf({})), { kind: "misconfigured" }, url);
+  for (
+    const url of [
+      "s3:/bucket/x",
+      "s3:bucket",
+      "S3:/b",
+      "s3a:/b",
+      "~/x",
+      " s3://b",
+      "gs://b",
+    ]
+  ) {
+    await assert.rejects(openObjectStore(url, contextOf({})), {
+      kind: "misconfigured",
+    }, url);
   }
 });
 
@@ -244,7 +262,11 @@ Deno.test("Object Lock gets its checksum, and a wrong clock is corrected", async
     }
     return headers.get("content-md5") === "kAFQmDzST7DWlj99KOF/cg=="
       ? new Response()
-      : s3Error(400, "InvalidRequest", "<Message>Content-MD5 is required</Message>");
+      : s3Error(
+        400,
+        "InvalidRequest",
+        "<Message>Content-MD5 is required</Message>",
+      );
   });
   const store = server.open();
   await store.put("a", encodeUtf8("abc"));
@@ -254,38 +276,74 @@ Deno.test("Object Lock gets its checksum, and a wrong clock is corrected", async
 
 Deno.test("the shared config may have services, nested and indented settings, or be unreadable", () => {
   const resolve = (config: string, env: Texts = {}) =>
-    resolveS3Location("s3://data", contextOf({ HOME: "/h", ...env }, { "/h/.aws/config": config })).bucketUrl;
-  const services = "[default]\nservices = x\n[services x]\nsts =\n  endpoint_url = http://sts\ns3 =\n  endpoint_url = http://minio";
+    resolveS3Location(
+      "s3://data",
+      contextOf({ HOME: "/h", ...env }, { "/h/.aws/config": config }),
+    ).bucketUrl;
+  const services =
+    "[default]\nservices = x\n[services x]\nsts =\n  endpoint_url = http://sts\ns3 =\n  endpoint_url = http://minio";
   assert.equal(resolve(services), "http://minio/data");
-  assert.equal(resolve(services, { AWS_IGNORE_CONFIGURED_ENDPOINT_URLS: "true" }), "https://data.s3.us-east-1.amazonaws.com");
-  assert.equal(resolve("[default]\n  # note\n  region: eu-west-1\n  s3 =\n    addressing_style = path\n    region = x"), "https://s3.eu-west-1.amazonaws.com/data");
-  assert.equal(resolve("", { HOME: "/denied", AWS_USE_FIPS_ENDPOINT: "true" }), "https://data.s3-fips.us-east-1.amazonaws.com");
+  assert.equal(
+    resolve(services, { AWS_IGNORE_CONFIGURED_ENDPOINT_URLS: "true" }),
+    "https://data.s3.us-east-1.amazonaws.com",
+  );
+  assert.equal(
+    resolve(
+      "[default]\n  # note\n  region: eu-west-1\n  s3 =\n    addressing_style = path\n    region = x",
+    ),
+    "https://s3.eu-west-1.amazonaws.com/data",
+  );
+  assert.equal(
+    resolve("", { HOME: "/denied", AWS_USE_FIPS_ENDPOINT: "true" }),
+    "https://data.s3-fips.us-east-1.amazonaws.com",
+  );
 });
 
 Deno.test("credentials come from an instance profile, a chain of roles, SSO or a process", async () => {
   const clock = { aheadMs: 0 };
   let isDown = false, throttledCount = 0;
   await using server = mock(async (request) => {
-    const { pathname, searchParams } = new URL(request.url), { headers } = request;
-    const Expiration = new Date(Date.now() + clock.aheadMs + 3_600_000).toISOString();
+    const { pathname, searchParams } = new URL(request.url),
+      { headers } = request;
+    const Expiration = new Date(Date.now() + clock.aheadMs + 3_600_000)
+      .toISOString();
     if (pathname.startsWith("/bucket")) return new Response(signer(request));
     if (isDown) return new Response("", { status: 503 });
     if (pathname === "/latest/api/token") return new Response("token");
     if (pathname.startsWith("/latest")) {
-      if (headers.get("x-aws-ec2-metadata-token") !== "token") return new Response("", { status: 401 });
+      if (headers.get("x-aws-ec2-metadata-token") !== "token") {
+        return new Response("", { status: 401 });
+      }
       return pathname.endsWith("/role")
-        ? Response.json({ AccessKeyId: "EC2", SecretAccessKey: "s", Token: `t${clock.aheadMs}`, Expiration })
+        ? Response.json({
+          AccessKeyId: "EC2",
+          SecretAccessKey: "s",
+          Token: `t${clock.aheadMs}`,
+          Expiration,
+        })
         : new Response("role\n");
     }
     if (pathname === "/federation/credentials") {
-      const sessionToken = `${headers.get("x-amz-sso_bearer_token")}/${searchParams.get("role_name")}`;
-      return Response.json({ roleCredentials: { accessKeyId: "SSO", secretAccessKey: "s", sessionToken } });
+      const sessionToken = `${headers.get("x-amz-sso_bearer_token")}/${
+        searchParams.get("role_name")
+      }`;
+      return Response.json({
+        roleCredentials: {
+          accessKeyId: "SSO",
+          secretAccessKey: "s",
+          sessionToken,
+        },
+      });
     }
     if (throttledCount++ === 0) return s3Error(400, "IDPCommunicationError");
     const form = new URLSearchParams(await request.text());
     return new Response(
-      `<AccessKeyId>${form.get("RoleArn")}</AccessKeyId><SecretAccessKey>s</SecretAccessKey>` +
-        `<SessionToken>${signer(request)} ${form.get("ExternalId")}</SessionToken>`,
+      `<AccessKeyId>${
+        form.get("RoleArn")
+      }</AccessKeyId><SecretAccessKey>s</SecretAccessKey>` +
+        `<SessionToken>${signer(request)} ${
+          form.get("ExternalId")
+        }</SessionToken>`,
     );
   });
   const files = {
@@ -296,17 +354,22 @@ Deno.test("credentials come from an instance profile, a chain of roles, SSO or a
       "[profile sso]\nsso_session=abc\nsso_account_id=1\nsso_role_name=r\n[sso-session abc]\nsso_region=x",
       `[profile process]\ncredential_process=echo '{"Version":1,"AccessKeyId":"RUN","SecretAccessKey":"s"}'`,
     ].join("\n"),
-    "/h/.aws/sso/cache/a9993e364706816aba3e25717850c26c9cd0d89d.json": '{"accessToken":"bearer","expiresAt":"2999-01-01T00:00:00Z"}',
+    "/h/.aws/sso/cache/a9993e364706816aba3e25717850c26c9cd0d89d.json":
+      '{"accessToken":"bearer","expiresAt":"2999-01-01T00:00:00Z"}',
   };
   const open = (AWS_PROFILE = "") =>
-    server.open(contextOf({
-      HOME: "/h",
-      AWS_PROFILE,
-      AWS_ENDPOINT_URL: server.endpoint,
-      AWS_EC2_METADATA_DISABLED: "false",
-      AWS_EC2_METADATA_SERVICE_ENDPOINT: server.endpoint,
-      AWS_METADATA_SERVICE_TIMEOUT: "60",
-    }, files, clock));
+    server.open(contextOf(
+      {
+        HOME: "/h",
+        AWS_PROFILE,
+        AWS_ENDPOINT_URL: server.endpoint,
+        AWS_EC2_METADATA_DISABLED: "false",
+        AWS_EC2_METADATA_SERVICE_ENDPOINT: server.endpoint,
+        AWS_METADATA_SERVICE_TIMEOUT: "60",
+      },
+      files,
+      clock,
+    ));
   const signerOf = async (store: S3Store) => decodeUtf8(await store.get("k"));
   assert.equal(await signerOf(open("second")), "B A EC2 t0 null e");
   assert.equal(await signerOf(open("sso")), "SSO bearer/r");
@@ -322,28 +385,46 @@ Deno.test("credentials come from an instance profile, a chain of roles, SSO or a
 
 Deno.test("an ECS task's credentials are requested from the agent", async () => {
   await using server = mock((request) =>
-    request.url.endsWith("/v2/id") ? Response.json({ AccessKeyId: "TASK", SecretAccessKey: "s" }) : new Response(signer(request))
+    request.url.endsWith("/v2/id")
+      ? Response.json({ AccessKeyId: "TASK", SecretAccessKey: "s" })
+      : new Response(signer(request))
   );
-  const { host, env } = contextOf({ AWS_CONTAINER_CREDENTIALS_RELATIVE_URI: "/v2/id" });
+  const { host, env } = contextOf({
+    AWS_CONTAINER_CREDENTIALS_RELATIVE_URI: "/v2/id",
+  });
   const hosts: string[] = [], port = Number(new URL(server.endpoint).port);
   // Every connection goes to the mock.
   const net = {
     ...host.net,
-    connect: (address: { host: string }) => (hosts.push(address.host), host.net.connect({ host: "127.0.0.1", port })),
+    connect: (
+      address: { host: string },
+    ) => (hosts.push(address.host),
+      host.net.connect({ host: "127.0.0.1", port })),
   };
-  assert.equal(decodeUtf8(await server.open({ host: { ...host, net }, env }).get("k")), "TASK null");
+  assert.equal(
+    decodeUtf8(await server.open({ host: { ...host, net }, env }).get("k")),
+    "TASK null",
+  );
   assert.deepEqual(hosts, ["169.254.170.2", "127.0.0.1"]);
 });
 
 Deno.test("https goes through a proxy's tunnel, and is verified end to end", async () => {
   const authority = testAuthority();
-  const { chain, privateKey } = identity(authority, "s3", { hosts: ["s3.test"] });
-  await using server = mock(() => new Response("value"), { cert: chain, key: privateKey });
+  const { chain, privateKey } = identity(authority, "s3", {
+    hosts: ["s3.test"],
+  });
+  await using server = mock(() => new Response("value"), {
+    cert: chain,
+    key: privateKey,
+  });
   const port = freePorts(), heads: string[] = [];
   const proxy = createServer((client) => {
     client.once("data", (head) => {
       heads.push(`${head}`);
-      const target = connect(Number(new URL(server.endpoint).port), "127.0.0.1");
+      const target = connect(
+        Number(new URL(server.endpoint).port),
+        "127.0.0.1",
+      );
       client.write("HTTP/1.1 200 OK\r\n\r\n");
       for (const [from, to] of [[client, target], [target, client]]) {
         from.on("error", () => {}).on("close", () => to.destroy()).pipe(to);
@@ -351,19 +432,36 @@ Deno.test("https goes through a proxy's tunnel, and is verified end to end", asy
     });
   });
   await new Promise<void>((done) => proxy.listen(port, "127.0.0.1", done));
-  const env = { ...KEYS, AWS_CA_BUNDLE: "/ca", HTTPS_PROXY: `http://u:p@127.0.0.1:${port}` };
+  const env = {
+    ...KEYS,
+    AWS_CA_BUNDLE: "/ca",
+    HTTPS_PROXY: `http://u:p@127.0.0.1:${port}`,
+  };
   const get = (name: string) => {
-    const store = new S3Store(`s3://bucket?endpoint=https://${name}`, contextOf(env, { "/ca": authority.certificate }));
+    const store = new S3Store(
+      `s3://bucket?endpoint=https://${name}`,
+      contextOf(env, { "/ca": authority.certificate }),
+    );
     return store.get("k").finally(() => store.close());
   };
   try {
     assert.equal(decodeUtf8(await get("s3.test")), "value");
-    assert.match(heads[0], /^CONNECT s3.test:443 .*proxy-authorization: Basic dTpw/s);
+    assert.match(
+      heads[0],
+      /^CONNECT s3.test:443 .*proxy-authorization: Basic dTpw/s,
+    );
     await assert.rejects(get("other.test"), { kind: "misconfigured" });
   } finally {
     await new Promise((done) => proxy.close(done));
   }
-  const variables: Texts = { https_proxy: "proxy:3128", NO_PROXY: "example.com, .internal" };
-  const isProxied = (name: string) => proxyFor(new URL(`https://${name}`), (key) => variables[key]) !== null;
-  assert.deepEqual(["a.example.com", "x.internal", "notexample.com"].map(isProxied), [false, false, true]);
+  const variables: Texts = {
+    https_proxy: "proxy:3128",
+    NO_PROXY: "example.com, .internal",
+  };
+  const isProxied = (name: string) =>
+    proxyFor(new URL(`https://${name}`), (key) => variables[key]) !== null;
+  assert.deepEqual(
+    ["a.example.com", "x.internal", "notexample.com"].map(isProxied),
+    [false, false, true],
+  );
 });

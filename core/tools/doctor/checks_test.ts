@@ -360,6 +360,17 @@ const BREAKAGES: Record<string, Breakage> = {
     await write(configRecord(2, "orders", "remote.storage.enable", "true"));
     match(await found(words), /topic orders uses tiered storage/);
   },
+  schemas: async (scene, found) => {
+    await scene.broker();
+    await scene.kq(`schema register a-value ${scene.file("a.avsc", '"int"')}`);
+    strictEqual(await found(), "");
+    await scene.kq(
+      `produce _schemas -k | ${
+        scene.file("records", '{"keytype":"ASSOC"}|{}')
+      }`,
+    );
+    match(await found(), /ASSOC.* does not support its keytype/);
+  },
   disk: async (scene, found) => {
     const space = { totalBytes: 9e6, freeBytes: 3.5e6 };
     const host = withDisk({ space: () => space });
@@ -385,16 +396,13 @@ const BREAKAGES: Record<string, Breakage> = {
     Deno.removeSync(store);
     await waitUntil(async () => await found() === "", "no finding");
   },
-  schemas: async (scene, found) => {
+  restores: async (scene, found) => {
     await scene.broker();
-    await scene.kq(`schema register a-value ${scene.file("a.avsc", '"int"')}`);
     strictEqual(await found(), "");
     await scene.kq(
-      `produce _schemas -k | ${
-        scene.file("records", '{"keytype":"ASSOC"}|{}')
-      }`,
+      "topic create t --config mirror.source=backup:t:tiered-0123",
     );
-    match(await found(), /ASSOC.* does not support its keytype/);
+    match(await found(), /restore of backup tiered-0123 is unfinished/);
   },
   clocks: async (scene, found) => {
     await scene.broker([], ahead(60_500));

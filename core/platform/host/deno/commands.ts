@@ -159,7 +159,10 @@ export function isExecutable(program: string, searchPath: string): boolean {
 }
 
 /** Runs a shell command, and returns its standard output. @throws {HostError} If it fails. */
-export async function outputOf(command: string, timeoutMs: number): Promise<string> {
+export async function outputOf(
+  command: string,
+  timeoutMs: number,
+): Promise<string> {
   try {
     const { code, stdout } = await new Deno.Command("/bin/sh", {
       args: ["-c", command],

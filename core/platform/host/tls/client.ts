@@ -1,6 +1,11 @@
 // The client side of TLS. node:tls is loaded for the first such connection: it takes 40 ms.
 
-import { type Address, type Connection, HostError, type HttpProxy } from "../host.ts";
+import {
+  type Address,
+  type Connection,
+  HostError,
+  type HttpProxy,
+} from "../host.ts";
 import { isAddress } from "../name_service.ts";
 import { connected, joinHostPort } from "../node/connection.ts";
 import { chainProblem } from "./chain.ts";
@@ -26,7 +31,15 @@ export async function connectTls(
   const socket = process.getBuiltinModule("node:tls").connect({
     host,
     port,
-    ...(proxy ? { socket: await openTunnel(proxy, address, timeoutMs ?? TUNNEL_TIMEOUT_MS) } : {}),
+    ...(proxy
+      ? {
+        socket: await openTunnel(
+          proxy,
+          address,
+          timeoutMs ?? TUNNEL_TIMEOUT_MS,
+        ),
+      }
+      : {}),
     ...(isAddress(host) ? {} : { servername: host }),
     cert: tls.identity?.chain,
     key: tls.identity?.privateKey,
