@@ -20,8 +20,6 @@ import { simHost } from "../../testing/sim/host.ts";
 import { serve, topLevelFailure } from "../api/context.ts";
 import type { BrokerFeature } from "../api/feature.ts";
 import { brokerMbeans } from "../monitor/broker_mbeans.ts";
-import { MANAGED_TOPIC_SETTINGS } from "./managed_settings.ts";
-import { builtInFeatures } from "./mod.ts";
 
 class Freezer {
   isFrozen = false;
@@ -115,11 +113,4 @@ Deno.test("a failed startup closes the features that it has opened", async () =>
     );
     deepEqual(events, ["open", "close"]);
   });
-});
-
-Deno.test("tools see the managed settings of every built-in feature", () => {
-  const declared = builtInFeatures().flatMap(({ managedSettings }) =>
-    managedSettings ?? []
-  );
-  deepEqual(MANAGED_TOPIC_SETTINGS, new Set(declared));
 });

@@ -5,11 +5,9 @@ import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import type { BrokerFeature } from "../../api/feature.ts";
 import type { AppendSource } from "../../append/admission.ts";
 import { mirrorPartitions } from "./mirror_partitions.ts";
-import { MIRROR_SETTINGS } from "./settings.ts";
 
 export const mirrorTopicsFeature: BrokerFeature = {
   apis: [mirrorPartitions],
-  managedSettings: MIRROR_SETTINGS,
   start: () => ({ appendCheck: { name: "Mirroring", check: checkWritable } }),
 };
 
