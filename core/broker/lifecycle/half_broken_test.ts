@@ -1,11 +1,12 @@
 // A broker that is alive, but cannot do its work: others take over, and health says so.
 
-import { deepEqual, equal, match, ok } from "node:assert/strict";
+import { deepEqual, equal, fail, match, ok } from "node:assert/strict";
 import { createAdmin } from "../../client/admin.ts";
 import { MIB } from "../../platform/base/units.ts";
 import { sleep } from "../../platform/host/host.ts";
 import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
-import { batchOf, produceOne } from "../../testing/fixtures/broker_fixture.ts";
+import { offsetFetchRequest, offsetFetchResponse } from "../../platform/wire/kafka/messages/offset_fetch.ts";
+import { batchOf, produceOne, until } from "../../testing/fixtures/broker_fixture.ts";
 import {
   type BrokerWorld,
   withBrokers,
@@ -152,4 +153,41 @@ Deno.test("if all disks are full, the partition keeps its leader and its ISR", (
     await wait(10_000);
     equal(state(), before);
     equal(await write(), ErrorCode.KAFKA_STORAGE_ERROR);
+  }));
+
+for (const end of ["stop", "kill"] as const) {
+  Deno.test(`a broker on a completely full disk starts after a ${end}, and deletes a topic`, () =>
+    withBrokers(3, async (world) => {
+      const { clock } = world.zk.host;
+      const { disk } = world.machines[2];
+      const { cluster } = world.broker(1).broker;
+      await cluster.createTopic({ name: "t", assignments: new Map([[0, [3, 1, 2]], [1, [1, 3, 2]]]) });
+      await sleep(clock, 1000);
+      await produceOne(await world.broker(3).connect(), "t", batchOf(["x".repeat(500_000)]));
+      disk.capacityBytes = disk.usedBytes;
+      await sleep(clock, 10_000);
+      if (end === "stop") await world.broker(3).stop();
+      else world.kill(3);
+      disk.capacityBytes = disk.usedBytes;
+      const { running } = await world.start(3);
+      void running.failed.then((error) => fail(error));
+      await sleep(clock, 5000);
+      await cluster.deleteTopic({ name: "t" });
+      await until(world.zk.host, () => disk.capacityBytes - disk.usedBytes > 400_000);
+    }, { overridesOf: () => ({ "log.dirs.min.free.bytes": 100_000 }) }));
+}
+
+Deno.test("an isolated group coordinator stops returning committed offsets", () =>
+  withBrokers(3, async (world) => {
+    const assignments = new Map([[0, [1, 2, 3]]]);
+    await world.broker(1).broker.cluster.createTopic({ name: "__consumer_offsets", assignments });
+    const client = await world.broker(1).connect();
+    const fetchOffsets = async () =>
+      (await client.call([offsetFetchRequest, offsetFetchResponse], 5, { groupId: "g", topics: null })).errorCode;
+    await sleep(world.zk.host.clock, 1000);
+    equal(await fetchOffsets(), ErrorCode.NONE);
+    for (const name of ["b2", "b3", "zk"]) world.zk.net.partition("b1", name);
+    await sleep(world.zk.host.clock, 5000);
+    equal(await fetchOffsets(), ErrorCode.NOT_COORDINATOR);
+    world.zk.net.heal();
   }));

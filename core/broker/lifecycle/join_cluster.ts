@@ -1,7 +1,7 @@
 // The middle of a broker's startup: it compares the coordinator's metadata with its own copy,
 // recovers its logs, and registers.
 
-import { ERROR } from "../../platform/base/logger.ts";
+import { ERROR, type Logger } from "../../platform/base/logger.ts";
 import type { BoundListener } from "../config/bound_listeners.ts";
 import {
   balanceSettings,
@@ -154,6 +154,7 @@ export async function joinCluster(
     },
   });
   trackRegistration(instance, cluster);
+  warnOfSharedAddress(cluster, logger);
   assert(recovered, "Logs are recovered before the broker registers");
   const keeper = new MetadataKeeper({
     ...recovery,
@@ -237,6 +238,18 @@ function loseDirectory(
   const isAnyOnline = logDirs?.directories.some(({ state }) => state.isOnline);
   if (isAnyOnline === false) {
     instance.fail("the loss of its last log directory", error);
+  }
+}
+
+function warnOfSharedAddress({ image, brokerId }: ClusterMembership, logger: Logger): void {
+  for (const { listener, host, port } of image.brokers.get(brokerId)?.endpoints ?? []) {
+    const other = image.brokers.values().find(({ id, endpoints }) =>
+      id !== brokerId && endpoints.some((each) => each.host === host && each.port === port)
+    );
+    if (other === undefined) continue;
+    logger(
+      `Listener ${listener} advertises ${host}:${port}, as broker ${other.id} does: clients and followers reach only one of them. Correct advertised.listeners`,
+    );
   }
 }
 

@@ -11,6 +11,8 @@ export interface ShardLog {
   /** What this broker leads it with: later leaders have larger ones. */
   readonly leaderEpoch: number;
   readonly log: PartitionLog;
+  /** Whether another broker may lead by now without this one knowing; never if omitted. */
+  mayBeReplaced?(): boolean;
   /**
    * Appends one batch as the leader, with all in-sync replicas. The batch is the
    * coordinator's own work, and is not checked again; its bytes are the caller's once

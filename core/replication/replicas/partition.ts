@@ -300,7 +300,7 @@ export class Partition {
    */
   leaderLog(currentLeaderEpoch: number): PartitionLog {
     const log = this.replicaLog(currentLeaderEpoch);
-    if (!this.isLeader || this.#isFenced() || this.#mayBeReplaced(log)) {
+    if (!this.isLeader || this.#isFenced() || this.mayBeReplaced(log)) {
       throw KafkaError.withoutStack("NOT_LEADER_OR_FOLLOWER");
     }
     const isEmpty = log.logEndOffset === 0 || log.remote.isRestarting;
@@ -340,7 +340,7 @@ export class Partition {
    * Whether another broker may have become leader without this one knowing. Any such
    * broker is in the ISR and no longer fetches from this one.
    */
-  #mayBeReplaced({ config }: PartitionLog): boolean {
+  mayBeReplaced({ config }: PartitionLog): boolean {
     const { isCutOff, isFollowing } = this.#surroundings;
     if (!isCutOff()) return false;
     const isr = new Set(this.#leadership.isr)
