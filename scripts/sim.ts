@@ -30,6 +30,7 @@ import {
   type Scenario,
 } from "../core/testing/scenarios/scenario.ts";
 import { votersScenario } from "../core/testing/scenarios/voters.ts";
+import { badNodesScenario } from "../core/testing/scenarios/cluster/bad_nodes.ts";
 import { badDaysScenario } from "../core/testing/scenarios/cluster/bad_days.ts";
 
 export const scenarios: readonly Scenario[] = [
@@ -44,6 +45,7 @@ export const scenarios: readonly Scenario[] = [
   clusterScenario,
   metadataRecoveryScenario,
   badDaysScenario,
+  badNodesScenario,
   votersScenario,
   tieredScenario,
   backupScenario,

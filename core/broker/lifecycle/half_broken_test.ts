@@ -5,8 +5,15 @@ import { createAdmin } from "../../client/admin.ts";
 import { MIB } from "../../platform/base/units.ts";
 import { sleep } from "../../platform/host/host.ts";
 import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
-import { offsetFetchRequest, offsetFetchResponse } from "../../platform/wire/kafka/messages/offset_fetch.ts";
-import { batchOf, produceOne, until } from "../../testing/fixtures/broker_fixture.ts";
+import {
+  offsetFetchRequest,
+  offsetFetchResponse,
+} from "../../platform/wire/kafka/messages/offset_fetch.ts";
+import {
+  batchOf,
+  produceOne,
+  until,
+} from "../../testing/fixtures/broker_fixture.ts";
 import {
   type BrokerWorld,
   withBrokers,
@@ -161,9 +168,16 @@ for (const end of ["stop", "kill"] as const) {
       const { clock } = world.zk.host;
       const { disk } = world.machines[2];
       const { cluster } = world.broker(1).broker;
-      await cluster.createTopic({ name: "t", assignments: new Map([[0, [3, 1, 2]], [1, [1, 3, 2]]]) });
+      await cluster.createTopic({
+        name: "t",
+        assignments: new Map([[0, [3, 1, 2]], [1, [1, 3, 2]]]),
+      });
       await sleep(clock, 1000);
-      await produceOne(await world.broker(3).connect(), "t", batchOf(["x".repeat(500_000)]));
+      await produceOne(
+        await world.broker(3).connect(),
+        "t",
+        batchOf(["x".repeat(500_000)]),
+      );
       disk.capacityBytes = disk.usedBytes;
       await sleep(clock, 10_000);
       if (end === "stop") await world.broker(3).stop();
@@ -173,17 +187,26 @@ for (const end of ["stop", "kill"] as const) {
       void running.failed.then((error) => fail(error));
       await sleep(clock, 5000);
       await cluster.deleteTopic({ name: "t" });
-      await until(world.zk.host, () => disk.capacityBytes - disk.usedBytes > 400_000);
+      await until(
+        world.zk.host,
+        () => disk.capacityBytes - disk.usedBytes > 400_000,
+      );
     }, { overridesOf: () => ({ "log.dirs.min.free.bytes": 100_000 }) }));
 }
 
 Deno.test("an isolated group coordinator stops returning committed offsets", () =>
   withBrokers(3, async (world) => {
     const assignments = new Map([[0, [1, 2, 3]]]);
-    await world.broker(1).broker.cluster.createTopic({ name: "__consumer_offsets", assignments });
+    await world.broker(1).broker.cluster.createTopic({
+      name: "__consumer_offsets",
+      assignments,
+    });
     const client = await world.broker(1).connect();
     const fetchOffsets = async () =>
-      (await client.call([offsetFetchRequest, offsetFetchResponse], 5, { groupId: "g", topics: null })).errorCode;
+      (await client.call([offsetFetchRequest, offsetFetchResponse], 5, {
+        groupId: "g",
+        topics: null,
+      })).errorCode;
     await sleep(world.zk.host.clock, 1000);
     equal(await fetchOffsets(), ErrorCode.NONE);
     for (const name of ["b2", "b3", "zk"]) world.zk.net.partition("b1", name);

@@ -241,10 +241,17 @@ function loseDirectory(
   }
 }
 
-function warnOfSharedAddress({ image, brokerId }: ClusterMembership, logger: Logger): void {
-  for (const { listener, host, port } of image.brokers.get(brokerId)?.endpoints ?? []) {
+function warnOfSharedAddress(
+  { image, brokerId }: ClusterMembership,
+  logger: Logger,
+): void {
+  for (
+    const { listener, host, port } of image.brokers.get(brokerId)?.endpoints ??
+      []
+  ) {
     const other = image.brokers.values().find(({ id, endpoints }) =>
-      id !== brokerId && endpoints.some((each) => each.host === host && each.port === port)
+      id !== brokerId &&
+      endpoints.some((each) => each.host === host && each.port === port)
     );
     if (other === undefined) continue;
     logger(

@@ -92,7 +92,9 @@ export class TopicShards {
         return partition.leadership.leaderEpoch;
       },
       log,
-      mayBeReplaced: () => partition.leadership.replicas.length > 1 && partition.mayBeReplaced(log),
+      mayBeReplaced: () =>
+        partition.leadership.replicas.length > 1 &&
+        partition.mayBeReplaced(log),
       append: (batch, nowMs, transaction) =>
         this.#committed(
           partition,

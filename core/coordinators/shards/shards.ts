@@ -57,7 +57,9 @@ export class Shards<S, R> {
    */
   shardOf(key: string): Shard<S, R> {
     const shard = this.#shards.get(this.partitionOf(key));
-    if (shard === undefined || shard.log.mayBeReplaced?.()) throw new KafkaError("NOT_COORDINATOR");
+    if (shard === undefined || shard.log.mayBeReplaced?.()) {
+      throw new KafkaError("NOT_COORDINATOR");
+    }
     shard.assertActive();
     return shard;
   }

@@ -11,6 +11,7 @@ import { defaults, defaultValue } from "./table.ts";
 import { type ConfigRow } from "./row.ts";
 import { topicConfig } from "./topic/topic_config.ts";
 import { formatValue } from "./value.ts";
+import { brokerRowsRepair } from "./broker/broker_config_repair.ts";
 import { clientRowsPem } from "./client/client_config_pem.ts";
 
 interface KafkaRow {
@@ -89,6 +90,7 @@ const NOT_SHOWN_THERE = [
   "mirror.source",
   "mirror.state",
   "new.replicas.enable",
+  ...Object.keys(brokerRowsRepair),
   "replica.alter.log.dirs.io.max.bytes.per.second",
   ...Object.keys(clientRowsPem),
   "sasl.mechanisms",

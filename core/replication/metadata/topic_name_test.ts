@@ -38,3 +38,10 @@ Deno.test("isInternalTopic() knows the brokers' own topics", () => {
   equal(isInternalTopic("__transaction_state"), true);
   equal(isInternalTopic("__mine"), false);
 });
+
+Deno.test("names that differ in case collide only where the file system ignores it", () => {
+  deepEqual(collidingNames("Orders", ["orders", "Orders", "other"]), []);
+  deepEqual(collidingNames("Orders", ["orders", "Orders", "other"], true), [
+    "orders",
+  ]);
+});

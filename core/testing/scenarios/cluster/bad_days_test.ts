@@ -1,4 +1,4 @@
-import { match, ok, strictEqual } from "node:assert/strict";
+import { strictEqual } from "node:assert/strict";
 import { decodeUtf8, encodeUtf8 } from "../../../platform/base/bytes.ts";
 import { ZooKeeperClient } from "../../../client/zookeeper/zookeeper_client.ts";
 import { PeerBrokers } from "../../../replication/replicas/peer_brokers.ts";
@@ -8,9 +8,9 @@ import { describeReplicaLogsRequest } from "../../../platform/wire/kafka/message
 import { caseCount } from "../../thoroughness.ts";
 import { runScenario } from "../scenario.ts";
 import { badDaysScenario, type BadDaysShape, runBadDays } from "./bad_days.ts";
+import { expectCaught, replace } from "./safeguards.ts";
 
 const SEED_COUNT = caseCount(30, 3000);
-const REMOVAL_SEEDS_MAX = 150;
 
 Deno.test(`the last copy of an acknowledged record survives bad days (${SEED_COUNT} seeds)`, async () => {
   const failures: string[] = [];
@@ -23,41 +23,18 @@ Deno.test(`the last copy of an acknowledged record survives bad days (${SEED_COU
   strictEqual(failures.length, 0, failures.join("\n"));
 });
 
-/** Replaces a method for all instances; returns how to undo it. */
-function replace<T extends object, K extends keyof T>(
-  { prototype }: { prototype: T },
-  name: K,
-  make: (original: T[K]) => T[K],
-): () => void {
-  const original = prototype[name];
-  prototype[name] = make(original);
-  return () => prototype[name] = original;
-}
-
-/** Removes a safeguard, and tries seeds until one fails for the expected reason. */
 function catches(
   name: string,
   shape: BadDaysShape,
   reason: RegExp,
   remove = () => () => {},
 ): void {
-  Deno.test(`the bad days catch it if ${name}`, async () => {
-    const undo = remove();
-    try {
-      for (let seed = 1; seed <= REMOVAL_SEEDS_MAX; seed++) {
-        const { failure } = await runScenario({
-          ...badDaysScenario,
-          run: (run) => runBadDays(run, shape),
-        }, seed);
-        if (failure !== null) {
-          return match(String(failure), reason, `seed ${seed}: ${failure}`);
-        }
-      }
-    } finally {
-      undo();
-    }
-    ok(false, `${REMOVAL_SEEDS_MAX} seeds did not catch it`);
-  });
+  Deno.test(`the bad days catch it if ${name}`, () =>
+    expectCaught(
+      { ...badDaysScenario, run: (run) => runBadDays(run, shape) },
+      reason,
+      remove,
+    ));
 }
 
 const LOST = /was acknowledged, and/;

@@ -51,7 +51,12 @@ export class LastCopyChecker {
     const hasShrunk = before.entries().some(([path, sizeBytes]) =>
       (this.#sizes.get(path) ?? 0) < sizeBytes
     );
-    if (hasShrunk) this.expectIn(this.#held(), "its last copy was destroyed");
+    if (hasShrunk) this.expectAllHeld();
+  }
+
+  /** @throws {SimFailure} If no disk has an acknowledged value that no fault destroyed. */
+  expectAllHeld(): void {
+    this.expectIn(this.#held(), "its last copy was destroyed");
   }
 
   /** @throws {SimFailure} If an acknowledged value that no fault destroyed is missing. */
@@ -73,6 +78,9 @@ export class LastCopyChecker {
   }
 }
 
+/** Without the internal topics. */
 function segmentsOn(disk: SimDisk): string[] {
-  return disk.paths().filter((path) => path.endsWith(".log"));
+  return disk.paths().filter((path) =>
+    path.endsWith(".log") && !path.includes("/__")
+  );
 }
