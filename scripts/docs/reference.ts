@@ -3,9 +3,11 @@
 import { commandsPage } from "./commands_page.ts";
 import { libraryPage } from "./library_page.ts";
 import { settingsPage } from "./settings_page.ts";
+import { permissionsPage } from "./permissions_page.ts";
 
 const pages: Record<string, string> = {
   "docs/reference/commands.md": await commandsPage(),
+  "docs/reference/permissions.md": permissionsPage(),
   "docs/reference/settings.md": settingsPage(),
   "docs/reference/library.md": await libraryPage({
     kq: "library.ts",

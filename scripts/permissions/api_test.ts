@@ -1,0 +1,168 @@
+import { deepEqual, equal } from "node:assert/strict";
+import { servedApis } from "../../core/broker/features/mod.ts";
+import { NO_BYTES } from "../../core/platform/base/bytes.ts";
+import { apiByKey } from "../../core/platform/wire/kafka/api_keys.ts";
+import { ErrorCode } from "../../core/platform/wire/kafka/errors.ts";
+import { withBrokers } from "../../core/testing/fixtures/broker_world.ts";
+import {
+  type Grant,
+  tenantGrants,
+  TenantWorld,
+} from "../../core/testing/fixtures/tenant_world.ts";
+import { loadLazyModules } from "../../core/testing/lazy_modules.ts";
+import { API_ROWS } from "./api_rows.ts";
+import { checkRow, unmatchedRows } from "./needs.ts";
+import type { ServedApi } from "../../core/broker/api/context.ts";
+
+await loadLazyModules();
+
+const nameOf = ({ key }: { key: number }) => apiByKey(key)!.name;
+
+const DENIALS: readonly unknown[] = [
+  ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+  ErrorCode.GROUP_AUTHORIZATION_FAILED,
+  ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
+  ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
+];
+
+/** Values by the name of their field. */
+const VALUES: readonly [RegExp, unknown][] = [
+  [/^(groupIds?|groups|groupsNames|coordinatorKeys)$/, "@g"],
+  [/transactionalIds?$/i, "@x"],
+  [
+    /^(names?|newName|topic|topicNames?|subscribedTopicNames|resourceName)$/,
+    "@t",
+  ],
+  [/^memberId$/, "m"],
+  [/^resourceType$/, 2],
+];
+
+// deno-lint-ignore no-explicit-any
+type Field = any;
+
+/** A value in which each array has one element, and each name is one of the tenant's. */
+function sample(
+  name: string,
+  field: Field,
+  at: { version: number; topicId: string; prefix: string },
+): unknown {
+  if (name === "acknowledgementBatches") return [];
+  if (field.array) return [sample(name, field.array, at)];
+  const type = field.type ?? field;
+  if (typeof type !== "string") {
+    return Object.fromEntries(
+      Object.entries<Field>(field.struct ?? field)
+        .filter(([, { since = 0, until = Infinity }]) =>
+          at.version >= since && at.version <= until
+        )
+        .map(([key, inner]) => [key, sample(key, inner, at)]),
+    );
+  }
+  if (type === "uuid") return at.topicId;
+  const named = VALUES.find(([pattern]) => pattern.test(name));
+  if (named !== undefined) {
+    return typeof named[1] === "string"
+      ? named[1].replace("@", at.prefix)
+      : named[1];
+  }
+  if (field.default !== undefined) return field.default;
+  return type === "string"
+    ? ""
+    : type === "bool"
+    ? false
+    : /bytes|records/.test(type)
+    ? NO_BYTES
+    : 0;
+}
+
+function isDenied(value: unknown): boolean {
+  if (
+    typeof value !== "object" || value === null || ArrayBuffer.isView(value)
+  ) return false;
+  return Object.entries(value).some(([key, inner]) =>
+    /^(partitionE|acknowledgeE|e)rrorCode$/.test(key)
+      ? DENIALS.includes(inner)
+      : isDenied(inner)
+  );
+}
+
+Deno.test("every API has a row in the permission table", () => {
+  deepEqual(
+    unmatchedRows(
+      servedApis.map(nameOf),
+      API_ROWS,
+      "api_rows.ts",
+      '{ needs: "Describe Cluster" }',
+    ),
+    [],
+  );
+});
+
+Deno.test("every API needs exactly its documented permissions", () =>
+  withBrokers(1, async (cluster) => {
+    const world = new TenantWorld(cluster);
+    const node = cluster.broker(1);
+    await node.broker.offsetsTopic.ensure();
+    await node.broker.transactionsTopic.ensure();
+    await world.settle();
+    const send = async (
+      api: ServedApi,
+      prefix: string,
+      grants: readonly Grant[],
+    ) => {
+      const { version = api.maxVersion, fields } = API_ROWS[nameOf(api)] ?? {};
+      const topicId =
+        node.broker.cluster.image.topics.get(`${prefix}t`)?.topicId ??
+          await node.createTopic(`${prefix}t`);
+      await world.setGrants("ANONYMOUS", grants);
+      const request = {
+        ...sample("", api.request.fields, {
+          version,
+          topicId,
+          prefix,
+        }) as object,
+        ...fields,
+      };
+      const client = await node.connect();
+      return await client.call(
+        [api.request, api.response] as never,
+        version,
+        request as never,
+      ).finally(() => client.io.close());
+    };
+    const problems: string[] = [];
+    for (const api of servedApis) {
+      const row = API_ROWS[nameOf(api)];
+      if (row === undefined) continue;
+      const prefix = `a${api.key}-`;
+      const attempt = async (grants: readonly Grant[]) => {
+        if (row?.after) {
+          await send(
+            servedApis.find((each) => nameOf(each) === row.after)!,
+            prefix,
+            tenantGrants(prefix),
+          );
+        }
+        const response = await send(api, prefix, grants);
+        return isDenied(response) ? JSON.stringify(response) : null;
+      };
+      const found = row === null
+        ? await attempt([...tenantGrants(""), [
+            "All",
+            "Cluster",
+            "kafka-cluster",
+          ]]) === null
+          ? ["works with all ACLs"]
+          : []
+        : await checkRow(row.needs, () => Promise.resolve({ prefix, attempt }))
+          .catch((error) => [String(error)]);
+      problems.push(...found.map((problem) => `${nameOf(api)} ${problem}`));
+    }
+    equal(problems.length, 0, problems.join("\n"));
+  }, {
+    overridesOf: () => ({
+      "authorizer.class.name": "kafka.security.authorizer.AclAuthorizer",
+      "offsets.topic.num.partitions": 1,
+      "transaction.state.log.num.partitions": 1,
+    }),
+  }));
