@@ -38,6 +38,10 @@ import { partitionsOf } from "../../core/tools/admin/topic_partitions.ts";
 import { lookingUp, waitLimits } from "../../core/tools/admin/wait_reporter.ts";
 import { chosenTopics } from "../../core/tools/admin/name_patterns.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import {
+  checkParquetFlags,
+  parquetFlags,
+} from "../../core/tools/cli/args/parquet_flags.ts";
 
 const FLAGS = {
   "from-offset": {
@@ -133,12 +137,13 @@ const FLAGS = {
   output: {
     kind: "choice",
     short: "o",
-    of: ["text", ...OUTPUT_FORMATS],
+    of: ["text", ...OUTPUT_FORMATS, "parquet"],
     default: "text",
     value: "FORMAT",
     hint: "the start offset is -s",
     doc: "Output format",
   },
+  ...parquetFlags,
   decode: {
     kind: "text",
     value: "value|key|both|auto",
@@ -191,11 +196,12 @@ export default withBackupSource(command({
     if (flags.format !== undefined && flags.output !== "text") {
       throw new UsageError("--format and --output are mutually exclusive");
     }
+    checkParquetFlags(flags);
     const from = startText(flags);
     const nowMs = context.host.clock.wallMs();
     const printer = recordPrinter(
       context.out,
-      flags.output,
+      flags.output === "parquet" ? "text" : flags.output,
       flags.format ?? "%v\\n",
     );
     const expressions = {
@@ -231,6 +237,11 @@ export default withBackupSource(command({
     const isByHand = flags.partition.length > 0 ||
       args.some((text) => text.includes(":"));
     const group = flags.group ?? config.get("group.id");
+    if (flags.output === "parquet" && group !== undefined) {
+      throw new UsageError(
+        "-o parquet cannot use a group, because it would commit offsets before the file is complete",
+      );
+    }
     const groupPrinter: typeof printer = decoder === null ? printer : {
       ...printer,
       print: async (record) =>
@@ -279,6 +290,13 @@ export default withBackupSource(command({
         choose: (admin) => chosen(context, admin, args, flags),
       }).finally(() => decoder?.noteSkipped());
     }
+    const parquet = flags.output !== "parquet"
+      ? null
+      : await (await import("./_parquet_printer.ts")).parquetPrinter(
+        context,
+        flags["output-to"],
+        flags.decode ?? (flags.schema && "value"),
+      );
     const consumer = createConsumer(context.host, config);
     const saying = <T>(use: () => Promise<T>) =>
       lookingUp(context, consumer.cluster, use);
@@ -327,7 +345,7 @@ export default withBackupSource(command({
         readings,
         offline: skippedPartitions(all, partitions),
         allowsPartial: flags["allow-partial"],
-        printer,
+        printer: parquet ?? printer,
         search,
         decoder,
         countMax,
@@ -346,6 +364,7 @@ export default withBackupSource(command({
       });
     } finally {
       consumer.close();
+      await parquet?.close();
       decoder?.noteSkipped();
     }
   },

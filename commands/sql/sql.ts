@@ -30,6 +30,10 @@ import { SkippedPartitions } from "../../core/tools/sql_shell/skipped_partitions
 import { SqlTopics } from "../../core/tools/sql_shell/topics.ts";
 import { withBackupSource } from "../shared/backup_source.ts";
 import { functionFlags, loadFunctions } from "./_functions.ts";
+import {
+  checkParquetFlags,
+  parquetFlags,
+} from "../../core/tools/cli/args/parquet_flags.ts";
 
 const FLAGS = {
   "until-end": {
@@ -55,6 +59,7 @@ const FLAGS = {
     value: "FORMAT",
     doc: "Output format",
   },
+  ...parquetFlags,
   file: {
     kind: "text",
     short: "f",
@@ -118,8 +123,7 @@ export default withBackupSource(command({
     "CREATE\n" +
     "TABLE declares them; inferred columns are printed to standard error. " +
     "FROM 'x.csv',\n" +
-    "'x.ndjson' and 'kq-data/orders-0' read files and a stopped broker's " +
-    "log.\n" +
+    "'x.ndjson', 'x.parquet' and 'kq-data/orders-0' read files and a stopped broker's log.\n" +
     "With a URL as the last argument, statements are sent to that SQL server.",
   args: [{
     name: "STATEMENTS",
@@ -145,11 +149,13 @@ export default withBackupSource(command({
       url === undefined ? args : args.slice(0, -1),
     );
     checkFlags(flags, url);
+    checkParquetFlags(flags);
     const addFunctions = await loadFunctions(context, flags.functions);
     const screen = new SqlScreen(
       context,
       flags.output,
       flags["query-row-limit"],
+      flags["output-to"],
     );
     const hasEnd = flags["until-end"] || flags["to-offset"] !== undefined ||
       (script === null ? null : false);

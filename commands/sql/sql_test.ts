@@ -270,7 +270,7 @@ Deno.test("Parquet, subqueries, several equalities, and a part of a file", async
       "--to-offset",
       "2",
     ),
-    '{"ID":1,"ZONE":"z1","FARE":1.1,"DAY":"2024-05-02","SEEN":"2024-05-01T09:30:00.000","STOPS":[1,null],"CAR":{"SEATS":4},"TIPS":{"a":1}}',
+    '{"ID":1,"ZONE":"z1","FARE":1.10,"DAY":"2024-05-02","SEEN":"2024-05-01T09:30:00.000","STOPS":[1,null],"CAR":{"SEATS":4},"TIPS":{"a":1}}',
   );
   equal(
     await printed(

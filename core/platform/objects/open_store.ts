@@ -10,6 +10,8 @@ interface StoreContext {
   env(name: string): string | undefined;
   /** In a directory, only the owner can read new objects. */
   readonly isPrivate?: boolean;
+  /** In a bucket, keys may have any characters, as those that other programs write do. */
+  readonly allowsAnyKey?: boolean;
 }
 
 /**

@@ -78,10 +78,16 @@ export class S3Store implements ObjectStore {
   /** How far the server's clock is ahead, once it has rejected this one. */
   #skewMs = 0;
   #isClosed = false;
+  readonly #allowsAnyKey: boolean;
 
   /** @throws {ObjectStoreError} `misconfigured`. */
-  constructor(url: string, context: AwsContext, limits?: Partial<S3Limits>) {
+  constructor(
+    url: string,
+    context: AwsContext & { readonly allowsAnyKey?: boolean },
+    limits?: Partial<S3Limits>,
+  ) {
     this.#context = context;
+    this.#allowsAnyKey = context.allowsAnyKey === true;
     this.#location = resolveS3Location(url, context);
     this.url = this.#location.url;
     this.#limits = {
@@ -126,7 +132,7 @@ export class S3Store implements ObjectStore {
 
   /** Lists instead of HEAD, whose 404 does not distinguish a missing bucket. */
   async stat(key: string): Promise<ObjectInfo | null> {
-    checkKey(key);
+    checkKey(this.#checked(key));
     for await (const page of this.#pages(key, { "max-keys": "1" })) {
       return this.#objectsIn(page).find((each) => each.key === key) ?? null;
     }
@@ -134,7 +140,7 @@ export class S3Store implements ObjectStore {
   }
 
   async *list(folder: string): AsyncGenerator<ObjectInfo> {
-    checkFolder(folder);
+    checkFolder(this.#checked(folder));
     for await (const page of this.#pages(folder, {})) {
       yield* this.#objectsIn(page);
     }
@@ -166,12 +172,17 @@ export class S3Store implements ObjectStore {
     for (const wake of this.#sleepers) wake();
   }
 
+  /** What must be a valid key. Even with `allowsAnyKey`, no part may be empty, `.` or `..`. */
+  #checked(key: string): string {
+    return this.#allowsAnyKey ? key.replaceAll(/[^\w./]/g, "_") : key;
+  }
+
   #objectsIn(page: string): ObjectInfo[] {
     return xmlElements(page, "Contents").map((entry) => ({
       key: (xmlText(entry, "Key") ?? "").slice(this.#location.prefix.length),
       sizeBytes: Number(xmlText(entry, "Size")),
       modifiedMs: Date.parse(xmlText(entry, "LastModified") ?? ""),
-    })).filter(({ key }) => isKey(key));
+    })).filter(({ key }) => isKey(this.#checked(key)));
   }
 
   async *#pages(
@@ -206,7 +217,7 @@ export class S3Store implements ObjectStore {
   }
 
   async #send(request: S3Request): Promise<PooledResponse> {
-    if (request.query === undefined) checkKey(request.key);
+    if (request.query === undefined) checkKey(this.#checked(request.key));
     const { attempts, backoff } = this.#limits;
     for (let attempt = 1;; attempt++) {
       try {

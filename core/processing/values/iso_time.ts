@@ -10,12 +10,18 @@ export function pad(value: number, width: number): string {
   return String(value).padStart(width, "0");
 }
 
+/** Consecutive values are mostly of one day. */
+let lastDate = { days: 0, text: "1970-01-01" };
+
 /** `2024-05-01` for days since 1970. */
 export function dateText(days: number): string {
+  if (days === lastDate.days) return lastDate.text;
   const date = new Date(days * DAY_MS);
-  return `${pad(date.getUTCFullYear(), 4)}-${pad(date.getUTCMonth() + 1, 2)}-${
-    pad(date.getUTCDate(), 2)
-  }`;
+  const text = `${pad(date.getUTCFullYear(), 4)}-${
+    pad(date.getUTCMonth() + 1, 2)
+  }-${pad(date.getUTCDate(), 2)}`;
+  lastDate = { days, text };
+  return text;
 }
 
 /** `09:30`, `09:30:05`, `09:30:05.007`: no more than there is. */

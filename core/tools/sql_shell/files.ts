@@ -7,42 +7,37 @@ import { UsageError } from "../cli/usage_error.ts";
 import { decompress } from "../../platform/compress/codecs.ts";
 import { type Input, inputOf } from "../../processing/sql/cluster/cluster.ts";
 import type { TopicRecord } from "../../processing/sql/engine/record_reader.ts";
+import { streamOfColumns } from "../../processing/sql/input/derived_records.ts";
 import {
-  recordsOfRows,
-  streamOfColumns,
-} from "../../processing/sql/input/derived_records.ts";
-import {
+  fileRecord,
   type Inference,
   openFile,
 } from "../../processing/sql/input/file_records.ts";
 import type { Source } from "../../processing/sql/plan/source.ts";
 import { occasionalPause } from "./pauses.ts";
 import type { Span } from "./topics.ts";
-
-/** Those of Parquet that its reader does not bring. */
-const INFLATERS = {
-  GZIP: (bytes: Uint8Array, maxBytes: number) =>
-    decompress("gzip", bytes, { maxBytes }),
-  ZSTD: (bytes: Uint8Array, maxBytes: number) =>
-    decompress("zstd", bytes, { maxBytes }),
-};
+import { findParquetFiles, isParquetPath } from "./parquet_location.ts";
+import type { Scan } from "../../processing/sql/batch/table.ts";
+import { NO_BYTES } from "../../platform/base/bytes.ts";
 
 type Lists =
   | Iterable<readonly TopicRecord[]>
   | AsyncIterable<readonly TopicRecord[]>;
 
+/** @param onClose Gets what releases the connections to an object store. */
 export async function fileInput(
   context: CommandContext,
   path: string,
   at: number,
   inference: Inference = {},
+  onClose: (close: () => void) => void = () => {},
 ): Promise<
   {
     readonly source: Source;
     readonly hasMetadata: boolean;
     /** Messages for standard error. */
     readonly notes: readonly string[];
-    open(span: Span): Input;
+    open(span: Span, scan?: Scan): Input;
     /** Reads only the records of `inference.prefix`. */
     openPrefix?(span: Span): Input;
   }
@@ -50,12 +45,12 @@ export async function fileInput(
   const { disk } = context.host;
   const opener = (lists: () => Lists) => (span: Span) =>
     inputOf(within(context, lists(), span));
-  if (!/\.parquet$/i.test(path) || disk.stat(path) === null) {
+  if (!isParquetPath(disk, path)) {
     const file = openFile(
       disk,
       path,
       at,
-      (bytes) => INFLATERS.GZIP(bytes, 2 ** 30),
+      (bytes) => decompress("gzip", bytes, { maxBytes: 2 ** 30 }),
       inference,
     );
     const { prefix } = inference;
@@ -66,24 +61,53 @@ export async function fileInput(
     };
   }
   const { openParquet } = await import(
-    "../../processing/sql/input/parquet_rows.ts"
+    "../../processing/sql/parquet/parquet_table.ts"
   );
-  const { columns, rows } = await openParquet(disk, path, INFLATERS);
-  const source = streamOfColumns(path, columns);
+  const { sources, foldersOf, close } = await findParquetFiles(
+    context,
+    path,
+    at,
+  );
+  onClose(close);
+  const { columns, batches } = await openParquet(sources, foldersOf);
+  // The options of an S3 URL do not belong in messages.
+  const source = {
+    ...streamOfColumns(path, columns),
+    topic: path.replace(/^(s3:.*?)\?.*/, "$1"),
+  };
+  const write = source.value.format.writer(columns, source.value);
+  async function* records(scan?: Scan): AsyncGenerator<TopicRecord[]> {
+    for await (const { offset, rows } of batches(scan)) {
+      yield rows.map((columns, index) =>
+        scan === undefined ? fileRecord(write(columns)!, offset + index) : {
+          key: null,
+          value: NO_BYTES,
+          columns,
+          timestampMs: 0,
+          headers: NO_HEADERS,
+          partition: 0,
+          offset: offset + index,
+        }
+      );
+    }
+  }
   return {
     source,
     hasMetadata: false,
     notes: [],
-    open: opener(() => recordsOfRows(source, rows())),
+    open: (span, scan) => inputOf(within(context, records(scan), span, 0)),
   };
 }
 
+const NO_HEADERS: TopicRecord["headers"] = [];
+
+/** @param first The offset of the source's first record, if that may be filtered out. */
 async function* within(
   context: CommandContext,
   lists: Lists,
   { from, to }: Span,
+  first?: number,
 ): AsyncGenerator<readonly TopicRecord[]> {
-  let first: number | undefined;
   let hasBegun = false;
   const pause = occasionalPause(context.host.clock);
   for await (const list of lists) {

@@ -62,10 +62,11 @@ import { sourcesIn } from "../../processing/sql/batch/sources.ts";
 import { Witnesses } from "../../processing/sql/input/witnesses.ts";
 import { boundedRows } from "./bounded.ts";
 import { runOnPrefix, topicInput } from "./prefix_query.ts";
-import type { Table } from "../../processing/sql/batch/table.ts";
+import type { Scan, Table } from "../../processing/sql/batch/table.ts";
 import type { Prefix } from "../../processing/sql/input/prefix.ts";
 import type { SqlScreen } from "./screen.ts";
 import { runInSinglePass } from "./single_pass.ts";
+import { isParquetPath } from "./parquet_location.ts";
 
 /** What the command line says of the cluster; it is connected to when a statement first needs it. */
 export interface LocalCluster {
@@ -83,7 +84,8 @@ export class SqlInputs {
   readonly surroundings: Surroundings;
   readonly schemas: Schemas;
   /** What opens files and subqueries, by their names. */
-  readonly #others = new Map<string, () => Input | Promise<Input>>();
+  readonly #others = new Map<string, (scan?: Scan) => Input | Promise<Input>>();
+  readonly #closers: (() => void)[] = [];
   /** Sources that no statement has declared, and whether they had records to go by. */
   readonly #inferred = new Map<string, boolean>();
   /** Of the present statement. */
@@ -113,6 +115,10 @@ export class SqlInputs {
       cluster.registry,
       host.clock,
     );
+  }
+
+  close(): void {
+    for (const close of this.#closers.splice(0)) close();
   }
 
   get scope(): Scope {
@@ -174,6 +180,13 @@ export class SqlInputs {
   }
 
   async #runWhileInferring(query: Query, screen: SqlScreen): Promise<boolean> {
+    // Parquet files have a schema, and Parquet output cannot be held back.
+    if (
+      screen.output === "parquet" ||
+      sourcesIn(query).some(({ isFile, name }) =>
+        isFile && isParquetPath(this.context.host.disk, name)
+      )
+    ) return false;
     const result = await runOnPrefix(
       query,
       this.#spanOf(query.from.name),
@@ -234,7 +247,7 @@ export class SqlInputs {
   #table(
     source: Source,
     hasMetadata: boolean,
-    open?: () => Input | Promise<Input>,
+    open?: (scan: Scan) => Input | Promise<Input>,
     times?: StepTimes,
   ): Table {
     const { interrupted, host: { clock } } = this.context;
@@ -244,10 +257,10 @@ export class SqlInputs {
       source,
       hasMetadata,
       isStrict: !hasMetadata && source.value.format.name === "DELIMITED",
-      async *records() {
+      async *records(scan) {
         const arrivals = await openArrivals([source], {
           open: async () =>
-            open?.() ?? (await cluster.topics()).open(source.topic, span),
+            open?.(scan) ?? (await cluster.topics()).open(source.topic, span),
           schemas,
           clock,
           hasEnd: true,
@@ -315,12 +328,14 @@ export class SqlInputs {
       path,
       at,
       { witnesses },
+      (close) => this.#closers.push(close),
     );
     for (const note of notes) this.context.note(printable(note));
     if (!hasMetadata) this.#plainFiles.add(path);
     this.#others.set(
       path,
-      () => open({ ...this.#spanOf(path), from: this.cluster.span.from }),
+      (scan) =>
+        open({ ...this.#spanOf(path), from: this.cluster.span.from }, scan),
     );
     return source;
   }

@@ -96,6 +96,7 @@ export class LocalBackend implements Backend {
 
   async close(): Promise<void> {
     await this.#running?.follow(new Map());
+    this.#inputs.close();
     await this.#options.cluster.close();
   }
 

@@ -101,8 +101,6 @@ function isCandidate(query: Query): boolean {
   if (sources.length !== 1 || sources[0] !== from || from.asOf !== null) {
     return false;
   }
-  // Parquet files have a schema.
-  if (from.isFile && /\.parquet$/i.test(from.name)) return false;
   if (query.groupBy !== null || query.orderBy !== null) return false;
   if (query.joins.length > 0) return false;
   // Whether `/` truncates depends on whether any record has a fraction.

@@ -25,6 +25,7 @@ export const SQL_OUTPUTS = [
   "raw-csv",
   "ndjson",
   "json",
+  "parquet",
   "TABULAR",
   "JSON",
 ] as const;
@@ -50,7 +51,7 @@ interface RowPrinter {
 
 export function rowPrinter(
   out: Paper,
-  output: SqlOutput,
+  output: Exclude<SqlOutput, "parquet">,
   columns: readonly Field[],
 ): RowPrinter {
   switch (output) {

@@ -17,18 +17,24 @@ import {
   rowPrinter,
   type SqlOutput,
 } from "./printer.ts";
+import { UsageError } from "../cli/usage_error.ts";
 
 export class SqlScreen implements Paper {
   columnWidth = 0;
   wraps = true;
   readonly #context: CommandContext;
   #spooled: File | null = null;
+  #hasParquet = false;
 
-  /** @param rowLimit After so many rows, a query is ended. */
+  /**
+   * @param rowLimit A query ends after this many rows.
+   * @param parquetTo See `ParquetOutput.open`.
+   */
   constructor(
     context: CommandContext,
     public output: SqlOutput,
     readonly rowLimit = Infinity,
+    private readonly parquetTo?: string,
   ) {
     this.#context = context;
   }
@@ -63,6 +69,9 @@ export class SqlScreen implements Paper {
   }
 
   async lines(lines: readonly string[]): Promise<void> {
+    if (this.output === "parquet") {
+      return lines.forEach((line) => this.#context.note(printable(line)));
+    }
     await this.text(lines.map((line) => `${printable(line)}\n`).join(""));
     await this.#context.out.flush();
   }
@@ -73,7 +82,10 @@ export class SqlScreen implements Paper {
   }
 
   async list(listing: Listing): Promise<void> {
-    if (this.output === "TABULAR") return await this.lines(dashedList(listing));
+    if (this.output === "TABULAR" || this.output === "parquet") {
+      return await this.lines(dashedList(listing));
+    }
+
     const printer = rowPrinter(
       this,
       this.output,
@@ -88,7 +100,28 @@ export class SqlScreen implements Paper {
     lists: AsyncIterable<readonly Row[]> | Iterable<readonly Row[]>,
     out: Paper = this,
   ): Promise<void> {
-    const printer = rowPrinter(out, this.output, columns);
+    if (this.output !== "parquet") {
+      return await this.#print(rowPrinter(out, this.output, columns), lists);
+    }
+    if (this.#hasParquet) {
+      throw new UsageError(
+        "-o parquet takes the rows of one query; run kq sql once for each",
+      );
+    }
+    this.#hasParquet = true;
+    const { ParquetOutput } = await import("./parquet_output.ts");
+    const output = await ParquetOutput.open(
+      this.#context,
+      this.parquetTo,
+      columns,
+    );
+    await this.#print(output, lists).finally(() => output.close());
+  }
+
+  async #print(
+    printer: ReturnType<typeof rowPrinter>,
+    lists: AsyncIterable<readonly Row[]> | Iterable<readonly Row[]>,
+  ): Promise<void> {
     let leftCount = this.rowLimit;
     for await (const rows of lists) {
       if (rows.length === 0) continue;

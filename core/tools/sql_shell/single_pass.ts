@@ -77,8 +77,8 @@ export async function runInSinglePass(
     const table: Table = {
       ...guess,
       observe: (record, isFamiliar) => witnesses.add(record, isFamiliar),
-      async *records() {
-        yield* guess.records();
+      async *records(scan) {
+        yield* guess.records(scan);
         await confirm(guess.source);
       },
     };
@@ -111,9 +111,9 @@ export async function runInSinglePass(
   return isConfirmed;
 }
 
-/** CSV inference is cheap enough for a pass of its own, and Parquet files have a schema. */
+/** CSV inference is cheap enough for a pass of its own. */
 function isJsonOrLog({ name, isFile }: SourceName): boolean {
-  return !isFile || !isCsvPath(name) && !/\.parquet$/i.test(name);
+  return !isFile || !isCsvPath(name);
 }
 
 /** What the statement of a source does not show: which text holds times, and the reader of each schema. */

@@ -173,9 +173,16 @@ export function schemaBody(
       schema = parseWithReferences(state, stored, false).normalForm();
     }
   }
+  // Clients look for a reference in its schema's context, unless it names the default one.
+  const references = stored.references?.map((each) =>
+    contextOf(stored.subject) !== DEFAULT_CONTEXT &&
+      each.subject === withoutContext(each.subject)
+      ? { ...each, subject: `:.:${each.subject}` }
+      : each
+  );
   return {
     guid: stored.guid ?? guidOf(stored),
-    ...schemaMembers(stored),
+    ...schemaMembers({ ...stored, references }),
     schema,
   };
 }

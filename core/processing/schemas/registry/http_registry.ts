@@ -45,17 +45,17 @@ export class HttpRegistry implements Registry {
     return json && withReferencesIn(json, contextOf(json.subject ?? null));
   }
 
-  version(
+  async version(
     subject: string,
     version: number | "latest",
   ): Promise<SchemaVersion | null> {
-    // Others may refer to a version that is deleted.
-    return this.#find(
+    // Other schemas may refer to a deleted version.
+    const query = version === "latest" ? "" : "?deleted=true";
+    const json = await this.#find<SchemaVersion>(
       "GET",
-      `${pathOf(subject)}/versions/${version}${
-        version === "latest" ? "" : "?deleted=true"
-      }`,
+      `${pathOf(subject)}/versions/${version}${query}`,
     );
+    return json && withReferencesIn(json, contextOf(json.subject ?? subject));
   }
 
   async ids(subject: string): Promise<number[]> {

@@ -63,11 +63,19 @@ type Encode = (value: unknown) => Uint8Array;
 type Decode = (payload: Uint8Array) => unknown;
 
 export function schemaRegistry(registry: Registry): SchemaRegistry {
-  const sources = new Map<number, Promise<RegisteredSchema | null>>();
-  const sourceOf = (id: number) =>
-    cached(sources, id, () => schemaById(registry, id));
+  const sources = new Map<string, Promise<RegisteredSchema | null>>();
   return {
-    serde: (options = {}) => new Serde(registry, sourceOf, checked(options)),
+    serde(options = {}) {
+      // A subject in a context selects that context's ids.
+      const { subject } = checked(options);
+      const sourceOf = (id: number) =>
+        cached(
+          sources,
+          `${id} ${subject}`,
+          () => schemaById(registry, id, subject),
+        );
+      return new Serde(registry, sourceOf, options);
+    },
   };
 }
 

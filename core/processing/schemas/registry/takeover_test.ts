@@ -14,6 +14,7 @@ import { HttpRegistry } from "./http_registry.ts";
 import { type SchemaJson, SCHEMAS_TOPIC } from "./registry.ts";
 import { schemaById } from "./resolve.ts";
 import { takeoverIssues } from "./takeover.ts";
+import { schemaRegistry } from "./serdes.ts";
 
 const { clock } = denoHost();
 type Entry = readonly [key: object, value: object | string | null];
@@ -118,6 +119,11 @@ Deno.test("each context has its own ids and resolves its own references", async 
   }
   deepEqual(ids, [2, 3, 1]);
   deepEqual(await call("GET /contexts"), [".", ".new", ".staging"]);
+  const serde = schemaRegistry(registry).serde({
+    subject: ":.new:x",
+    schema: '"int"',
+  });
+  deepEqual([...(await serde.serialize("t", 1))!], [0, 0, 0, 0, 1, 2]);
   deepEqual(warnings, []);
 });
 

@@ -9,7 +9,13 @@ import type { Expression } from "../text/syntax.ts";
 import { columnsRead } from "../text/walk.ts";
 import type { Row, Value } from "../../values/sql_type.ts";
 import type { Plan, PlanOf } from "./plan.ts";
-import { RECORD_COLUMNS, sourceColumns, type Table } from "./table.ts";
+import {
+  RECORD_COLUMNS,
+  type Scan,
+  sourceColumns,
+  type Table,
+} from "./table.ts";
+import { rangeTest } from "./range_filter.ts";
 
 /** The records that one scan has skipped. */
 export interface Skipped {
@@ -219,7 +225,21 @@ class Pipeline {
       }
     };
     if (this.#isDone) return;
-    for await (const records of table.records()) {
+    let tests: ReturnType<typeof rangeTest>[] | undefined;
+    const rangeTests = () =>
+      tests ??= conditions.map((part) => rangeTest(part, this.context.scope));
+    const scan: Scan = {
+      columns: new Set(places(needed.union(early))),
+      mayMatch: (rangeOf) =>
+        rangeTests().every((test) =>
+          test((id) =>
+            id >= base && id - base < source.values.length
+              ? rangeOf(id - base)
+              : null
+          )
+        ),
+    };
+    for await (const records of table.records(scan)) {
       read(records);
       yield;
       if (this.#isDone) return;

@@ -14,6 +14,17 @@ import {
   type Value,
 } from "../../values/sql_type.ts";
 
+/** The least and the greatest value of a column in a part of a table. */
+export type ValueRange = readonly [min: Value, max: Value];
+
+/** What a query needs of a table. A columnar file leaves out the rest. */
+export interface Scan {
+  /** Indexes among the source's columns. */
+  readonly columns: ReadonlySet<number>;
+  /** False if no row of a part with these ranges passes the filter. `rangeOf` gives `null` if it cannot tell. */
+  mayMatch(rangeOf: (column: number) => ValueRange | null): boolean;
+}
+
 export interface Table {
   readonly source: Source;
   /** False for CSV, JSON and Parquet files, whose rows have no Kafka metadata. */
@@ -21,7 +32,7 @@ export interface Table {
   /** Whether a malformed record fails the query unless a setting says otherwise. */
   readonly isStrict: boolean;
 
-  records(): AsyncIterable<readonly TopicRecord[]>;
+  records(scan: Scan): AsyncIterable<readonly TopicRecord[]>;
   /** Is called for every record of a scan. See `ColumnReader.isFamiliar`. */
   readonly observe?: (record: TopicRecord, isFamiliar: boolean) => void;
 }

@@ -22,6 +22,8 @@ export interface TopicRecord {
   readonly offset: number;
   /** The line number, for a row of a text file. */
   readonly line?: number;
+  /** The value columns of a row that is already decoded. `value` is then empty. */
+  readonly columns?: Row;
 }
 
 type Fill = (row: Row, record: TopicRecord) => void;
@@ -68,6 +70,7 @@ export class RecordReader {
     this.#hasKey = key !== null && this.#source.keys.length > 0;
     if (this.#hasKey) this.#key.open(key!);
     if (record.value === null) return false;
+    if (record.columns !== undefined) return true;
     this.valueReader.open(record.value);
     if (this.#timeAt >= 0) this.#readTime();
     return true;
@@ -105,8 +108,12 @@ export class RecordReader {
     place -= keys.length;
     if (place < values.length) {
       const own = place;
-      return (row, { value }) => {
-        row[base + column] = value === null ? null : this.valueReader.read(own);
+      return (row, { value, columns }) => {
+        row[base + column] = columns !== undefined
+          ? columns[own]
+          : value === null
+          ? null
+          : this.valueReader.read(own);
       };
     }
     place -= values.length;
