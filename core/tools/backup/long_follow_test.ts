@@ -12,7 +12,7 @@ Deno.test("days of --follow keep the location small and the restore cheap", () =
         partitionCount: 10,
         retentionDays: 5,
         keptDays: 3,
-        intervalMs: 3 * HOUR_MS,
+        intervalMs: 4 * HOUR_MS,
         recordBytes: 4000,
         finalCount: 30,
       },

@@ -11,7 +11,7 @@ import {
   MINUTE_MS,
 } from "../../../platform/base/units.ts";
 import { checkInterrupted, CorruptBackupError, type Job } from "../errors.ts";
-import { isIncrement } from "../format/extent_index.ts";
+import { isIncrement, lastExtent } from "../format/extent_index.ts";
 import {
   type Extent,
   EXTENT_BYTES,
@@ -36,8 +36,14 @@ interface Merge {
   readonly isFinal: boolean;
 }
 
-/** The merges that are due in an index. */
-function dueMerges(index: readonly IndexEntry[], nowMs: number): Merge[] {
+/** The merges that are due in an index. @param gapMs The time since the previous backup. */
+function dueMerges(
+  index: readonly IndexEntry[],
+  nowMs: number,
+  gapMs: number,
+): Merge[] {
+  // If backups are rare, the last one before midnight ends the day early.
+  const dayEndMs = nowMs + Math.max(0, gapMs - PERIOD_SHIFT_MS);
   const numberOf = (timeMs: number, periodMs: number) =>
     Math.floor((timeMs + PERIOD_SHIFT_MS) / periodMs);
   // No later increment can join those before a large extent.
@@ -50,7 +56,8 @@ function dueMerges(index: readonly IndexEntry[], nowMs: number): Merge[] {
       : at < closedCount
       ? Infinity
       : PERIODS_MS.find((each) =>
-        numberOf(entry.copiedMs, each) < numberOf(nowMs, each)
+        numberOf(entry.copiedMs, each) <
+          numberOf(each === DAY_MS ? dayEndMs : nowMs, each)
       );
     if (periodMs === undefined || !isIncrement(entry)) {
       lastKey = null;
@@ -76,10 +83,14 @@ export async function mergeIncrements(
 ): Promise<void> {
   const reader = new ReadAhead(repository), nowMs = job.clock.wallMs();
   const due: [PartitionCopy, Merge[]][] = [];
+  const previousMs = copies.reduce(
+    (most, { state }) => Math.max(most, lastExtent(state.index)?.copiedMs ?? 0),
+    0,
+  );
   let totalBytes = 0;
   for (const copy of copies) {
     if (totalBytes >= MERGE_MAX_BYTES) break;
-    const merges = dueMerges(copy.state.index, nowMs);
+    const merges = dueMerges(copy.state.index, nowMs, nowMs - previousMs);
     due.push([copy, merges]);
     for (
       const { extents } of merges.filter(({ extents }) => extents.length > 1)
