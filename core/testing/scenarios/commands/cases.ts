@@ -214,6 +214,7 @@ export const CASES: readonly CommandCase[] = [
     varies: STATE,
   },
 
+  { line: "backup create --to /backups/all --dry-run" },
   { line: "zk ls /cluster" },
   { line: "zk tree /cluster" },
   { line: "zk get /cluster/id", varies: STATE },
@@ -297,5 +298,5 @@ export const EXEMPT: Readonly<Record<string, RegExp>> = {
   "needs a test cluster": /^fault /,
   "another name of kq perf": /-perf-test.sh$/,
   "needs a state that this cluster lacks, and has tests of its own":
-    /^(txn abort|queue redrive|kafka-console-share-consumer.sh|streams state|zk secure|coordinator .*|quorum .*|kafka-metadata-quorum.sh|kafka-features.sh)$/,
+    /^(txn abort|queue redrive|kafka-console-share-consumer.sh|streams state|zk secure|coordinator .*|kraft .*|cluster claim-store|kafka-metadata-quorum.sh|kafka-features.sh)$/,
 };

@@ -62,7 +62,7 @@ export const FAULTS: readonly CommandFault[] = [
     name: "the coordinator ensemble down",
     // A client sees only that a broker does not respond, or no longer acts as leader.
     cause:
-      /coordinator|controller|ensemble|zk:2181|timed? ?out|in time|did not (answer|respond)|not the leader/i,
+      /coordinator|controller|ensemble|zk:2181|timed? ?out|in time|did not (answer|respond|finish)|not the leader/i,
     begin: (cluster) => {
       cluster.brokers.zk.crash("kill");
       cluster.brokers.zk.restart();
