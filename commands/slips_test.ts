@@ -65,7 +65,12 @@ test(
       0,
       /pay.v1:0 ends at 3, before offset 5000/,
     );
-    await cluster.kq("offset seek g pay.v1:0 2 --yes");
+    await expect("wait group g --empty", 0, /group g does not exist/);
+    await expect(
+      "offset seek g pay.v1:0 2 --yes",
+      0,
+      /group g does not exist yet/,
+    );
     await expect("offset seek g pay.v1:0 +1 --execute", 2, /--shift-by 1/);
     equal(await cluster.kq("offset export g"), "pay.v1,0,2\n");
     await expect("offset export g --topic typo", 4, /typo: no offset/);

@@ -17,8 +17,9 @@ import {
   connectionFlags,
   dryRunFlags,
   outputFlags,
+  partialFlags,
 } from "../../core/tools/cli/args/flags.ts";
-import { command } from "../../core/tools/cli/command.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import { formatBytes } from "../../core/tools/cli/expressions/rate_expression.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
@@ -36,6 +37,11 @@ import type { Admin } from "../../core/client/admin.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 import { checkMetricsPort, metricsAddress } from "../shared/metrics_address.ts";
 import type { FollowStatus } from "./_metrics.ts";
+import { chosenTopics } from "../../core/tools/admin/name_patterns.ts";
+import {
+  incompleteIfHidden,
+  warnIfHidden,
+} from "../../core/tools/admin/visibility.ts";
 
 const INTERVAL_MS = 5000;
 
@@ -84,6 +90,7 @@ export default command({
       doc: "Warn instead of failing if no consistent moment is found",
     },
     ...locationFlags,
+    ...partialFlags,
     ...outputFlags,
     ...connectionFlags,
   },
@@ -119,6 +126,11 @@ export default command({
         status.backupCount > 0 && error instanceof ObjectStoreError;
     };
     const backUp = async (admin: Admin, repository: Repository, job: Job) => {
+      await retrying(
+        job,
+        () => checkSelection(context, admin, flags),
+        shouldRetry,
+      );
       const progress = new Progress(context);
       const run = new BackupRun(job, admin, repository, {
         isWanted,
@@ -196,6 +208,30 @@ export default command({
     }
   },
 });
+
+/** A service only warns, because topics and ACLs may still come. */
+async function checkSelection(
+  context: CommandContext,
+  admin: Admin,
+  { topic, follow }: {
+    readonly topic: readonly string[];
+    readonly follow: boolean;
+  },
+): Promise<void> {
+  if (topic.length > 0) {
+    await chosenTopics(
+      context,
+      admin,
+      topic,
+      { regex: true },
+      follow ? "warning" : "error",
+    );
+  } else {await (follow ? warnIfHidden : incompleteIfHidden)(
+      context,
+      admin,
+      "topics",
+    );}
+}
 
 function noteClearPasswords(
   job: Job,

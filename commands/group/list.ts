@@ -110,6 +110,9 @@ export default command({
         ? await withLags(context, admin, groups, flags.topic)
         : groups;
     });
+    if (flags.topic !== undefined && rows.length === 0) {
+      context.note(`warning: no group reads topic ${flags.topic}`);
+    }
     await printRows(context.out, flags.output, {
       columns: [
         { field: "group" },

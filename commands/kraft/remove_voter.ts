@@ -8,9 +8,13 @@ import {
 } from "../../core/platform/wire/kafka/messages/remove_raft_voter.ts";
 import { ZERO_UUID } from "../../core/platform/wire/kafka/schema.ts";
 import { withAdmin } from "../../core/tools/admin/connect.ts";
-import { connectionFlags } from "../../core/tools/cli/args/flags.ts";
+import {
+  connectionFlags,
+  dryRunFlags,
+} from "../../core/tools/cli/args/flags.ts";
 import { command } from "../../core/tools/cli/command.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
+import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 
 const REMOVE_VOTER = exchange(removeRaftVoterRequest, removeRaftVoterResponse);
 
@@ -19,12 +23,13 @@ export default command({
     "Removes a controller from a dynamic quorum. Do this before you stop a node for good.\n" +
     "With controller.quorum.auto.join.enable=true, it becomes a voter again at its next start.",
   args: [{ name: "ID", doc: "The controller's node.id" }],
-  flags: connectionFlags,
+  flags: { ...dryRunFlags, ...connectionFlags },
   examples: ["kq kraft remove-voter 5"],
   run: async (context, { flags, args: [id] }) => {
     if (!/^\d{1,10}$/.test(id) || Number(id) >= 2 ** 31) {
       throw new UsageError(`ID: expected a node id, got ${JSON.stringify(id)}`);
     }
+    if (flags["dry-run"]) return noteDryRun(context, `remove voter ${id}`);
     const { errorCode, errorMessage } = await withAdmin(
       context,
       flags,

@@ -83,7 +83,14 @@ export async function changeOffsets(
     return reportChanges(context, changes);
   }
   const groups = [...new Set(changes.map(({ group }) => group))];
-  const { rejections, shareGroups } = await inspectGroups(admin, groups, flags);
+  const { rejections, shareGroups, newGroups } = await inspectGroups(
+    admin,
+    groups,
+    flags,
+  );
+  for (const group of newGroups) {
+    context.note(`warning: group ${group} does not exist yet`);
+  }
   for (const change of changes) {
     if (change.error !== null || change.wanted === change.new) continue;
     const side = change.new! > change.wanted!
@@ -165,7 +172,10 @@ async function inspectGroups(
       rejections.set(group, activeGroup(value, false));
     }
   }
-  return { rejections, shareGroups };
+  const newGroups = described.filter(({ error }) =>
+    error instanceof KafkaError && error.errorName === "GROUP_ID_NOT_FOUND"
+  ).map(({ group }) => group);
+  return { rejections, shareGroups, newGroups };
 }
 
 /** Groups that have members, and who these are. */

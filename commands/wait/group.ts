@@ -78,6 +78,13 @@ export default command({
         return null;
       });
       if (lag !== undefined) await warnIfHidden(context, admin, "topics");
+      for (
+        const { group, value } of empty ? await admin.describeGroups(args) : []
+      ) {
+        if (value === null) {
+          context.note(`warning: group ${group} does not exist`);
+        }
+      }
     });
   },
 });

@@ -123,7 +123,11 @@ async function groups(tab: Tab, shop: Shop) {
   await tab.sees("All groups", /billing.*300\d+ min/, "analyticsStable");
   await tab.picture("groups");
   await tab.follow(ODD_SHOWN);
-  await tab.sees("Offsets and members", "Lag in records5");
+  await tab.sees(
+    "Offsets and members",
+    "Lag in recordsunknown",
+    "sessions:1 is unknown",
+  );
   match(
     await twin(tab, shop, "Offsets and members"),
     /<b>x<\/b>[^]*topic: attachments/,
@@ -249,7 +253,7 @@ async function schemas(tab: Tab, shop: Shop) {
   await tab.follow("Schemas");
   await tab.sees("Subjects", /invoices-value.*AVRO/);
   await tab.follow("invoices-value");
-  await tab.page.getByText("AVRO").click();
+  await tab.page.getByRole("cell", { name: "AVRO" }).click();
   await tab.sees("Versions", '"name": "Invoice"');
   await tab.follow("Schemas");
   await tab.field("Format").selectOption("PROTOBUF");
