@@ -15,7 +15,7 @@ import { SqlError } from "../sql_error.ts";
 
 const GROUP_ROW_COUNT = 100_000;
 /** The estimated memory of the rows that wait for their row group. */
-const GROUP_MEMORY_BYTES = 12 * 1024 * 1024;
+const GROUP_MEMORY_BYTES = 6 * 1024 * 1024;
 
 interface Encoding {
   readonly elements: readonly SchemaElement[];
@@ -94,6 +94,14 @@ export class ParquetEncoder {
   }
 }
 
+/** Faster than `parseNanos` for the form of a precise timestamp. */
+function preciseNanos(text: string): bigint | null {
+  const ms = text[19] === "." ? Date.parse(`${text.slice(0, 23)}Z`) : NaN;
+  return Number.isNaN(ms)
+    ? parseNanos(text)
+    : BigInt(ms) * 1_000_000n + BigInt(Number(text.slice(23).padEnd(6, "0")));
+}
+
 /** Includes the copies that the library makes. A byte array has a large header. */
 function memoryOf(value: Value): number {
   if (typeof value === "string" || value instanceof Uint8Array) {
@@ -168,7 +176,7 @@ function encodingOf({ name, type }: Field, isUtc: boolean): Encoding {
       return scalar(
         timestamp(digits === 6 ? "MICROS" : "NANOS", type.time!.isUtc),
         (text) => {
-          const nanos = parseNanos(text as string);
+          const nanos = preciseNanos(text as string);
           const count = nanos !== null && digits === 6 ? nanos / 1000n : nanos;
           if (count !== null && BigInt.asIntN(64, count) === count) {
             return count;
