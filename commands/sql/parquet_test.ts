@@ -154,8 +154,12 @@ Deno.test("a topic goes to S3 as Parquet, and precise timestamps stay whole", ()
       await broker.stop();
     }
     equal(
-      await rows(`select min(at), max(year(at)), max(city) from '${url("t")}'`),
-      "1970-01-01T00:00:00.000100,1970,New York:1",
+      await rows(
+        `select min(at), max(year(at)), max(at::time), max(city) from '${
+          url("t")
+        }'`,
+      ),
+      "1970-01-01T00:00:00.000100,1970,00:00,New York:1",
     );
     equal(
       await rows(

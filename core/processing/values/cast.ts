@@ -77,6 +77,9 @@ function isWider(from: SqlType, to: SqlType): boolean {
 
 function castValue(from: SqlType, to: SqlType): Cast | null {
   if (to.kind === "STRING") return from.kind === "BYTES" ? null : textOf(from);
+  if (preciseDigits(from) !== null && to.kind === "TIME") {
+    return (value) => parseTime((value as string).split("T")[1]);
+  }
   if (from.kind === "STRING") return fromText(to);
   if (isNumber(from) && isNumber(to)) return numberCast(from, to);
   switch (`${from.kind} ${to.kind}`) {

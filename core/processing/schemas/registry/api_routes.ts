@@ -429,7 +429,7 @@ function getConfig(request: ApiRequest, subject: string): object {
 }
 
 async function putConfig(
-  { body, state, registry }: ApiRequest,
+  { body, state, registry, authorizeAlias }: ApiRequest,
   subject: string,
 ): Promise<object> {
   const { compatibility = null, normalize = null, alias = null, ...others } =
@@ -458,6 +458,10 @@ async function putConfig(
       42203,
       `this registry does not support the setting ${unknown}`,
     );
+  }
+  // A SQL server registers schemas through an alias with its own permissions.
+  if (alias) {
+    await authorizeAlias?.(unqualified(inContext(alias, contextOf(subject))));
   }
   registry.checkWritable(subject || null);
   const changes = {

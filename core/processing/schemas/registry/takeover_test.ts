@@ -154,6 +154,7 @@ Deno.test("an alias reaches its subject, with that subject's permission", async 
   deepEqual([await call("GET /subjects/a/versions"), authorized], [[1, 2], [
     "a",
     "a",
+    "a",
   ]]);
 });
 
