@@ -1,3 +1,7 @@
+# Objects are named RELEASE, or RELEASE-kq in a subchart. nameOverride gives RELEASE-NAME.
+nameOverride: ""
+fullnameOverride: ""
+
 image:
   # There is no published image: push the result of `scripts/package image` to your registry.
   repository: kq
@@ -8,7 +12,7 @@ image:
 
 # The number of brokers. Drain the last brokers (kq broker drain) before you lower it.
 replicas: 3
-# How many of the first pods are also controllers. Do not change it after the installation.
+# How many of the first pods are also controllers. An upgrade cannot change it.
 controllers: 3
 clusterDomain: cluster.local
 
@@ -44,6 +48,16 @@ resources:
   requests:
     cpu: 500m
     memory: 1Gi
+
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 1000
+  runAsGroup: 1000
+  fsGroup: 1000
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: { type: RuntimeDefault }
+# On OpenShift, leaves out runAsUser, runAsGroup and fsGroup, so that it assigns its own.
+adaptToOpenShift: true
 
 podAnnotations: {}
 nodeSelector: {}

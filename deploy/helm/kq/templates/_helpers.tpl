@@ -1,6 +1,18 @@
-{{/* Short enough for the pods' labels and host names. */}}
+{{/*
+The name of all objects, short enough for the pods' labels and host names. It is that of the release,
+except in a subchart, where the parent chart's objects may have that name.
+*/}}
 {{- define "kq.name" -}}
-{{- .Release.Name | trunc 50 | trimSuffix "-" -}}
+{{- $name := .Release.Name -}}
+{{- if or .Values.nameOverride (contains "/charts/" .Template.BasePath) -}}
+{{- $name = printf "%s-%s" .Release.Name (include "kq.app" .) -}}
+{{- end -}}
+{{- .Values.fullnameOverride | default $name | trunc 50 | trimSuffix "-" -}}
+{{- end -}}
+
+{{/* The chart's name is its alias, if a parent chart gives it one. */}}
+{{- define "kq.app" -}}
+{{- .Values.nameOverride | default .Chart.Name | trunc 63 | trimSuffix "-" -}}
 {{- end -}}
 
 {{/* The domain of the pods' names. */}}
@@ -9,7 +21,7 @@
 {{- end -}}
 
 {{- define "kq.selector" -}}
-app.kubernetes.io/name: kq
+app.kubernetes.io/name: {{ include "kq.app" . }}
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end -}}
 
@@ -34,7 +46,7 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- range until (int .Values.controllers) -}}
 {{- $voters = append $voters (printf "%d@%s-%d.%s:9093" . (include "kq.name" $) . (include "kq.domain" $)) -}}
 {{- end -}}
-cluster.id: {{ printf "%s/%s" .Release.Namespace .Release.Name | sha256sum | trunc 21 | printf "%sA" | quote }}
+cluster.id: {{ printf "%s/%s" .Release.Namespace (include "kq.name" .) | sha256sum | trunc 21 | printf "%sA" | quote }}
 controller.quorum.voters: {{ join "," $voters }}
 controller.listener.names: CONTROLLER
 inter.broker.listener.name: INTERNAL
@@ -80,4 +92,46 @@ httpGet: { path: {{ .path }}, port: http }
 exec: { command: [wget, -qO-, "http://127.0.0.1:9404{{ .path }}"] }
 {{- end }}
 timeoutSeconds: 5
+{{- end -}}
+
+{{/* OpenShift assigns the user and the groups itself, and rejects a pod that names others. */}}
+{{- define "kq.podSecurityContext" -}}
+{{- $context := .Values.podSecurityContext -}}
+{{- if and .Values.adaptToOpenShift (.Capabilities.APIVersions.Has "security.openshift.io/v1") -}}
+{{- $context = omit $context "runAsUser" "runAsGroup" "fsGroup" -}}
+{{- end -}}
+{{- toJson $context -}}
+{{- end -}}
+
+{{/* Fails if an upgrade changes what a running cluster cannot change. Takes the chart's context as `root`, and `settings`. */}}
+{{- define "kq.checkUpgrade" -}}
+{{- $root := .root -}}
+{{- $name := include "kq.name" $root -}}
+{{- $fixed := dict
+  "controller.quorum.voters" "controllers and clusterDomain"
+  "listener.security.protocol.map" "tls.secretName and scram.secretName" -}}
+{{- if $root.Release.IsUpgrade -}}
+{{- range $set := (lookup "apps/v1" "StatefulSet" $root.Release.Namespace "").items -}}
+{{- $labels := $set.metadata.labels | default dict -}}
+{{- $chart := get $labels "kq/chart" | default (get $labels "app.kubernetes.io/name") -}}
+{{- if and (eq (get $labels "app.kubernetes.io/instance") $root.Release.Name) (eq $chart $root.Chart.Name) -}}
+{{- if ne $set.metadata.name $name -}}
+{{- fail (printf "The upgrade would rename the StatefulSet %s to %s, which starts an empty cluster. Set fullnameOverride=%s" $set.metadata.name $name $set.metadata.name) -}}
+{{- end -}}
+{{- range $variable := (first $set.spec.template.spec.containers).env -}}
+{{- range $key, $values := $fixed -}}
+{{- $new := get $.settings $key -}}
+{{- if and (eq $variable.name (include "kq.variable" $key)) (ne $variable.value $new) -}}
+{{- fail (printf "The upgrade would change %s from %s to %s, which a running cluster cannot do. Keep %s as they were installed (see helm get values)" $key $variable.value $new $values) -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{/* The environment variable of a setting. */}}
+{{- define "kq.variable" -}}
+KAFKA_CFG_{{ . | replace "_" "__" | replace "-" "___" | replace "." "_" | upper }}
 {{- end -}}

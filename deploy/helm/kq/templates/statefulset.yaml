@@ -1,11 +1,13 @@
 {{- $name := include "kq.name" . -}}
 {{- $settings := include "kq.settings" . | fromYaml -}}
 {{- range $key, $value := .Values.config }}{{ $_ := set $settings $key $value }}{{ end -}}
+{{- include "kq.checkUpgrade" (dict "root" . "settings" $settings) -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ $name }}
   labels: {{- include "kq.labels" . | nindent 4 }}
+    kq/chart: {{ .Chart.Name }}
 spec:
   serviceName: {{ $name }}-nodes
   replicas: {{ .Values.replicas }}
@@ -42,13 +44,7 @@ spec:
                 labelSelector:
                   matchLabels: {{- include "kq.selector" . | nindent 20 }}
         {{- end }}
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 1000
-        runAsGroup: 1000
-        fsGroup: 1000
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: { type: RuntimeDefault }
+      securityContext: {{ include "kq.podSecurityContext" . }}
       containers:
         - name: kq
           image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
@@ -72,7 +68,7 @@ spec:
               valueFrom:
                 fieldRef: { fieldPath: metadata.name }
             {{- range $key, $value := $settings }}
-            - name: KAFKA_CFG_{{ $key | replace "_" "__" | replace "-" "___" | replace "." "_" | upper }}
+            - name: {{ include "kq.variable" $key }}
               {{- /* toJson writes large numbers without an exponent. */}}
               value: {{ kindIs "string" $value | ternary $value (toJson $value) | quote }}
             {{- end }}
