@@ -38,6 +38,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - run: scripts/build --compile
+      # Also checks the worker threads and the kafka-*.sh links of the compiled file.
       - run: scripts/smoke dist/kq
       - run: tar -czf "kq-$TARGET.tar.gz" LICENSE NOTICE -C dist kq
       - uses: actions/upload-artifact@v4
@@ -45,9 +46,27 @@ jobs:
           name: kq-${{ matrix.target }}
           path: kq-${{ matrix.target }}.tar.gz
 
+  containers:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 22
+      # The image takes its base from the machine's packages.
+      - run: sudo apt-get update
+      - run: scripts/packaging/installed docker
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          environment-name: kubernetes
+          create-args: -c conda-forge kubernetes-helm kubernetes-client kubernetes-server etcd
+      - run: scripts/packaging/installed kubernetes
+        shell: bash -el {0}
+
   release:
     if: startsWith(github.ref, 'refs/tags/v')
-    needs: [gate, build]
+    needs: [gate, build, containers]
     runs-on: ubuntu-24.04
     permissions:
       contents: write

@@ -135,9 +135,11 @@ async function putBase(root: string, debs: string): Promise<void> {
   }
   put(
     `${root}/etc/passwd`,
-    `root:x:0:0::/:/bin/sh\nkq:x:${USER}:${USER}::/data:/bin/sh\n`,
+    `root:x:0:0::/:/bin/sh\nkq:x:${USER}:${USER}::/data:/bin/sh\n` +
+      // The user of apache/kafka and cp-kafka.
+      `appuser:x:${USER}:${USER}::/home/appuser:/bin/sh\n`,
   );
-  put(`${root}/etc/group`, `root:x:0:\nkq:x:${USER}:\n`);
+  put(`${root}/etc/group`, `root:x:0:\nkq:x:${USER}:\nappuser:x:${USER}:\n`);
   put(`${root}/etc/nsswitch.conf`, "hosts: files dns\n");
   for (const name of ["dev", "proc", "tmp"]) Deno.mkdirSync(`${root}/${name}`);
   await Deno.chmod(`${root}/tmp`, 0o1777);

@@ -13,9 +13,11 @@ const ENTRYPOINT = `${IMAGE_SCRIPTS}/entrypoint`;
 
 /** Each link with its target. */
 const LINKS = {
+  "/__cacert_entrypoint.sh": ENTRYPOINT,
   "/usr/bin/cub": `${IMAGE_SCRIPTS}/cub`,
   "/usr/bin/start-kafka.sh": START,
   "/etc/kafka/docker/run": START,
+  "/etc/kafka/docker/launch": START,
   "/opt/kafka/bin": SCRIPTS_FOLDER,
   "/opt/bitnami/kafka/bin": SCRIPTS_FOLDER,
   "/opt/bitnami/scripts/kafka/entrypoint.sh": ENTRYPOINT,
@@ -30,6 +32,7 @@ const LINKS = {
 const FOLDERS = [
   "/bitnami/kafka/data",
   "/etc/kafka/secrets",
+  "/home/appuser",
   "/kafka/data",
   "/mnt/shared/config",
   "/opt/bitnami/kafka/config",
@@ -69,8 +72,19 @@ export function putConventions(root: string): string[] {
   for (const [name, text] of Object.entries(CONFLUENT_STEPS)) {
     put(`${root}${CONFLUENT}/${name}`, `#!/bin/bash -e\n${text}\n`, 0o755);
   }
+  // Kafka's quick start formats and starts with these; the second is its path before 4.0.
+  for (const name of ["server.properties", "kraft/server.properties"]) {
+    put(`${root}/opt/kafka/config/${name}`, ownText("image/server.properties"));
+  }
   return [
-    ...["bitnami", "kafka", "mnt/shared", "opt/bitnami", "opt/kafka"],
+    ...[
+      "bitnami",
+      "home/appuser",
+      "kafka",
+      "mnt/shared",
+      "opt/bitnami",
+      "opt/kafka",
+    ],
     ...["etc/confluent", "etc/kafka", "var/lib/kafka", "var/lib/zookeeper"],
     ...["docker-entrypoint.sh", "entrypoint.sh", "run.sh"],
   ];

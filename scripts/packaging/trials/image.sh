@@ -42,6 +42,18 @@ ended
 expect "SIGTERM stops it cleanly" 0 "$status"
 expect "the data is its user's" 1000 "$(stat -c %u bundle/rootfs/data/orders-0)"
 
+expect "appuser is the image's user" 1000:1000 "$(chroot bundle/rootfs sh -c 'echo "$(id -u appuser):$(id -g appuser)"')"
+# Kafka's quick start, through the entry point of apache/kafka.
+quick_start='cd /opt/kafka && bin/kafka-storage.sh format --standalone -t "$(bin/kafka-storage.sh random-uuid)" -c config/server.properties &&
+  exec bin/kafka-server-start.sh config/server.properties'
+$apart sh -c "$enter" bundle/rootfs $contained /__cacert_entrypoint.sh sh -c "$quick_start" </dev/null >broker.log 2>&1 &
+broker=$!
+await_broker inside kq cluster info
+kill -TERM $(first)
+ended
+expect "Kafka's quick start works" 0 "$status"
+rm -r bundle/rootfs/tmp/kraft-combined-logs
+
 chmod -R a-w bundle/rootfs/tmp bundle/rootfs/cache
 # As files for Docker Compose have it for a single Apache Kafka.
 start KAFKA_PROCESS_ROLES=broker,controller KAFKA_LISTENERS=PLAINTEXT://:19092,CONTROLLER://:9093 \
