@@ -98,6 +98,13 @@ export function mirrorMakerClassPath(): Promise<string | null> {
   return fetchedJars(`mirror-maker-${VERSION}`, "pom_mirror.xml");
 }
 
+/** The class path of Kafka Connect with Debezium. @returns As `kafkaClassPath()`. */
+export function connectClassPath(): Promise<string | null> {
+  return fetchedJars(`kafka-connect-${KAFKA_4}`, "pom_connect.xml", {
+    RELEASE: KAFKA_4,
+  });
+}
+
 /** The class path of Kafka 4's plug-in LocalTieredStorage. @returns As `kafkaClassPath()`. */
 export function tieredPluginClassPath(): Promise<string | null> {
   return fetchedJars(`kafka-tiered-plugin-${KAFKA_4}`, "pom_tiered.xml", {

@@ -1,0 +1,210 @@
+// See scripts/conformance/connect.
+
+import { deepEqual, equal } from "node:assert/strict";
+import { runCommand } from "../../core/testing/fixtures/command_world.ts";
+import { eventually } from "../../core/testing/wait_until.ts";
+import { freePort, startKq } from "../harness/brokers/single_broker.ts";
+import {
+  connectClassPath,
+  SMALL_JVM,
+  toolArgs,
+} from "../harness/java/apache_kafka.ts";
+import { ManagedProcess } from "../harness/process.ts";
+import { writeProperties } from "../harness/properties.ts";
+
+const ROWS_PER_STEP = 100;
+const WAIT = { timeoutMs: 300_000, intervalMs: 500 };
+
+const postgresBin = await output(["pg_config", "--bindir"]).catch(() => null);
+const classPath = postgresBin && await connectClassPath();
+if (!classPath) {
+  console.log(
+    "it takes Java, Maven and PostgreSQL\n0 passed, 0 failed, 1 skipped",
+  );
+  Deno.exit(0);
+}
+const work = await Deno.makeTempDir({ prefix: "kq-connect-" });
+const [kqPort, postgresPort, restPort] = [freePort(), freePort(), freePort()];
+const processes: ManagedProcess[] = [];
+let rowCount = 0;
+
+async function output([program, ...args]: readonly string[]): Promise<string> {
+  const { success, stdout, stderr } = await new Deno.Command(program, { args })
+    .output();
+  if (!success) throw new Error(new TextDecoder().decode(stderr));
+  return new TextDecoder().decode(stdout).trim();
+}
+
+function start(name: string, command: readonly string[]): ManagedProcess {
+  const log = `${work}/${name}.log`;
+  processes.push(new ManagedProcess(command, { out: log, err: log }));
+  return processes.at(-1)!;
+}
+
+async function startBroker(): Promise<ManagedProcess> {
+  const settings = { "group.initial.rebalance.delay.ms": "0" };
+  processes.push((await startKq({ work, port: kqPort, settings })).process);
+  return processes.at(-1)!;
+}
+
+function sql(text: string): Promise<string> {
+  const url = `postgresql://shop@127.0.0.1:${postgresPort}/postgres`;
+  return output([`${postgresBin}/psql`, url, "-c", text]);
+}
+
+async function startPostgres(): Promise<void> {
+  const data = `${work}/postgres`;
+  await Deno.mkdir(data);
+  // PostgreSQL does not run as root.
+  const asUser = Deno.uid() === 0
+    ? ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"]
+    : [];
+  if (asUser.length > 0) {
+    await Deno.chmod(work, 0o755);
+    await Deno.chown(data, 65534, 65534);
+  }
+  await output([
+    ...asUser,
+    `${postgresBin}/initdb`,
+    "-D",
+    data,
+    "-U",
+    "shop",
+    "-A",
+    "trust",
+    "--no-sync",
+  ]);
+  const settings = [
+    "listen_addresses=127.0.0.1",
+    `port=${postgresPort}`,
+    "unix_socket_directories=",
+    "wal_level=logical",
+  ];
+  start("postgres", [
+    ...asUser,
+    `${postgresBin}/postgres`,
+    "-D",
+    data,
+    ...settings.flatMap((each) => ["-c", each]),
+  ]);
+  await eventually(() => sql("CREATE TABLE orders (id int PRIMARY KEY)"), WAIT);
+}
+
+function startWorker(): ManagedProcess {
+  const file = `${work}/worker.properties`;
+  writeProperties(file, {
+    "bootstrap.servers": `127.0.0.1:${kqPort}`,
+    "group.id": "connect",
+    "listeners": `http://127.0.0.1:${restPort}`,
+    "exactly.once.source.support": "enabled",
+    "plugin.discovery": "service_load",
+    "scheduled.rebalance.max.delay.ms": 0,
+    ...Object.fromEntries([
+      ...["config", "offset", "status"].flatMap((name) => [
+        [`${name}.storage.topic`, `connect-${name}`],
+        [`${name}.storage.replication.factor`, 1],
+      ]),
+      ...["key", "value"].flatMap((name) => [
+        [`${name}.converter`, "org.apache.kafka.connect.json.JsonConverter"],
+        [`${name}.converter.schemas.enable`, "false"],
+      ]),
+    ]),
+  });
+  const main = "org.apache.kafka.connect.cli.ConnectDistributed";
+  return start("worker", [
+    "java",
+    ...SMALL_JVM,
+    ...toolArgs(classPath!, main, [file]),
+  ]);
+}
+
+async function createConnector(): Promise<void> {
+  const response = await fetch(
+    `http://127.0.0.1:${restPort}/connectors/shop/config`,
+    {
+      method: "PUT",
+      headers: { "content-type": "application/json" },
+      body: JSON.stringify({
+        "connector.class": "io.debezium.connector.postgresql.PostgresConnector",
+        "database.hostname": "127.0.0.1",
+        "database.port": postgresPort,
+        "database.user": "shop",
+        "database.password": "unused",
+        "database.dbname": "postgres",
+        "plugin.name": "pgoutput",
+        "topic.prefix": "shop",
+        "exactly.once.support": "required",
+      }),
+    },
+  );
+  equal(response.ok, true, await response.text());
+}
+
+async function insertRows(): Promise<void> {
+  const first = rowCount + 1;
+  rowCount += ROWS_PER_STEP;
+  await sql(`INSERT INTO orders SELECT generate_series(${first}, ${rowCount})`);
+}
+
+async function expectEachRowOnce(): Promise<void> {
+  const ids = await eventually(async () => {
+    const { exitCode, stdout, stderr } = await runCommand(
+      `consume shop.public.orders -s earliest --until-end --isolation-level read_committed -b 127.0.0.1:${kqPort}`
+        .split(" "),
+    );
+    equal(exitCode, 0, stderr);
+    const ids = stdout.split("\n").slice(0, -1).map((line): number =>
+      JSON.parse(line).after.id
+    );
+    equal(ids.at(-1), rowCount);
+    return ids;
+  }, WAIT);
+  deepEqual(ids, Array.from({ length: rowCount }, (_, index) => index + 1));
+}
+
+let [broker, worker]: ManagedProcess[] = [];
+const steps: Record<string, () => Promise<void>> = {
+  "the snapshot arrives": async () => {
+    await startPostgres();
+    await insertRows();
+    broker = await startBroker();
+    worker = startWorker();
+    await eventually(createConnector, {
+      ...WAIT,
+      shouldGiveUp: () => worker.hasEnded,
+    });
+  },
+  "changes arrive": insertRows,
+  "changes arrive after the broker is killed": async () => {
+    await insertRows();
+    await broker.end("SIGKILL");
+    await insertRows();
+    broker = await startBroker();
+  },
+  "a killed worker resumes from its offsets in kq": async () => {
+    await insertRows();
+    await worker.end("SIGKILL");
+    await insertRows();
+    worker = startWorker();
+  },
+};
+
+let [passed, failed] = [0, 0];
+for (const [name, step] of Object.entries(steps)) {
+  try {
+    await step();
+    await expectEachRowOnce();
+    passed++;
+  } catch (error) {
+    console.log(`FAIL ${name} (logs in ${work}): ${error}`);
+    failed++;
+    break;
+  }
+}
+// SIGQUIT is PostgreSQL's immediate shutdown, which also ends its children.
+await Promise.all(
+  processes.map((each, index) => each.end(index === 0 ? "SIGQUIT" : "SIGKILL")),
+);
+if (failed === 0) await Deno.remove(work, { recursive: true });
+console.log(`${passed} passed, ${failed} failed, 0 skipped`);
+Deno.exit(failed);
