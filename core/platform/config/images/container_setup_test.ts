@@ -139,7 +139,7 @@ Deno.test("Bitnami's users become JAAS settings and SCRAM credentials", () => {
 
 Deno.test("Bitnami's ZooKeeper security and former names take effect", () => {
   const { config, zookeeperLogin } = setup({
-    KAFKA_ZOOKEEPER_CONNECT: "zk:2181",
+    KAFKA_CFG_ZOOKEEPER_CONNECT: "zk:2181",
     KAFKA_ZOOKEEPER_PROTOCOL: "SASL_SSL",
     KAFKA_ZOOKEEPER_USER: "u",
     KAFKA_ZOOKEEPER_PASSWORD: "p",
@@ -524,4 +524,26 @@ Deno.test("the data of apache/kafka without variables gets that image's KRaft se
     "process.roles": "broker,controller",
   });
   expectSettings({ KQ_IMAGE: "1" }, {}, { "process.roles": undefined });
+});
+
+Deno.test("if two images start with the variables, they must agree on retention", () => {
+  const env = { ...ZOOKEEPER, KAFKA_CFG_LOG_RETENTION_MINUTES: "5" };
+  throws(
+    () => setup(env),
+    /is "5", but confluentinc.cp-kafka ignores it: .* KQ_REPLACES=bitnami or KQ_REPLACES=confluent/,
+  );
+  expectSettings({ ...env, KQ_REPLACES: "bitnami" }, {}, {
+    "log.retention.minutes": "5",
+  });
+  expectSettings({ ...env, KQ_REPLACES: "confluent" }, {}, {
+    "log.retention.minutes": undefined,
+  });
+  expectSettings({ ...env, KAFKA_LOG_RETENTION_MINUTES: "5" }, {}, {
+    "log.retention.minutes": "5",
+  });
+  const mounted = { "/mnt/shared/config/server.properties": "" };
+  throws(
+    () => setup({ KAFKA_CFG_LOG_RETENTION_MINUTES: "5" }, mounted, ""),
+    /apache.kafka ignores it/,
+  );
 });

@@ -5,11 +5,18 @@
 import { brokerConfig } from "../broker/broker_config.ts";
 import type { LoadedBrokerConfig } from "../broker/broker_config_load.ts";
 import { baseKey } from "../broker/listener_keys.ts";
+import { defaultText } from "../broker/release_defaults.ts";
 import type { Setting } from "../coordinator/coordinator_config_load.ts";
 import type { ConfigValue } from "../row.ts";
 import { formatValue } from "../value.ts";
 import type { ContainerSetup } from "./container_setup.ts";
-import { IMAGE_NAMES, REPLACES } from "./replaced_image.ts";
+import { isBitnamiVariable } from "./bitnami.ts";
+import {
+  IMAGE_NAMES,
+  type ImageName,
+  KQ_SETTINGS,
+  REPLACES,
+} from "./replaced_image.ts";
 import { variableError } from "./variables.ts";
 
 const RETENTION =
@@ -20,39 +27,88 @@ const SECURITY =
   /(^|\.)(ssl|sasl|security|authorizer|principal|acl|policy|reauth|delegation|password)(\.|$)|^(super\.users|listeners|inter\.broker\.listener\.name|controller\.listener\.names)$/;
 
 /**
- * @returns A warning for each ignored variable that would change a setting.
+ * @returns A warning for each variable on which the images disagree.
  * @throws {ConfigError} If it is about retention, durability or security, and the image is not stated.
  */
 export function checkIgnoredVariables(
-  { image, ignored, settings }: ContainerSetup,
+  setup: ContainerSetup,
   loaded: LoadedBrokerConfig,
 ): string[] {
-  return ignored.flatMap((variable) => {
-    const { key, text, source } = variable;
-    const effective = effectiveText(key, loaded);
-    if (isSame(variable, effective)) return [];
-    const isSecret = (brokerConfig.row(baseKey(key))?.type ?? "password") ===
-      "password";
-    const shown = (value: string | null) =>
-      value === null ? "not set" : isSecret ? "hidden" : JSON.stringify(value);
+  const { image, ignored, settings } = setup;
+  const ofImage = ignored.flatMap((variable) => {
+    const { key } = variable;
+    const text = effectiveText(key, loaded);
     const winner = settings.findLast((each) => each.key === key);
-    const origin = winner && winner.text === effective
-      ? ` (${winner.source})`
-      : "";
-    const difference = `is ${shown(text)}, but ${
-      IMAGE_NAMES[image.name]
-    } ignores it: there ${key} is ${shown(effective)}${origin}`;
-    const isCritical = [RETENTION, DURABILITY, SECURITY]
-      .some((pattern) => pattern.test(key));
-    if (image.isStated || !isCritical) {
-      return [`${source} ${difference}. kq ignores it too`];
-    }
+    const source = winner?.text === text ? winner.source : undefined;
+    return disagreement(variable, image.name, { text, source });
+  });
+  const found = [
+    ...ofImage.map((each) => ({ ...each, outcome: "kq ignores it too" })),
+    ...ignoredByRival(setup, loaded).map((each) => ({
+      ...each,
+      outcome: `kq applies it, as ${IMAGE_NAMES[image.name]} does`,
+    })),
+  ];
+  return found.map(({ variable: { key, source }, reason, outcome }) => {
+    const isCritical = [RETENTION, DURABILITY, SECURITY].some((pattern) =>
+      pattern.test(key)
+    );
+    if (image.isStated || !isCritical) return `${source} ${reason}. ${outcome}`;
+    const choices = [image.name, ...image.rival ? [image.rival] : []]
+      .map((name) => `${REPLACES}=${name}`).join(" or ");
     throw variableError(
       source,
-      `${difference}. Remove the variable, or state the image that kq replaces, ` +
-        `such as ${REPLACES}=${image.name}`,
+      `${reason}. Remove the variable, or state the image that kq replaces, such as ${choices}`,
     );
   });
+}
+
+interface Disagreement {
+  readonly variable: Setting;
+  readonly reason: string;
+}
+
+/** The settings in effect that only Bitnami's image reads, if another one is a candidate too. */
+function ignoredByRival(
+  { image: { rival }, ignored, settings }: ContainerSetup,
+  { texts }: LoadedBrokerConfig,
+): Disagreement[] {
+  if (rival === undefined) return [];
+  return settings.flatMap((variable) => {
+    const { key, text, source } = variable;
+    const row = brokerConfig.row(baseKey(key));
+    const isApplied = isBitnamiVariable(source) && texts.get(key) === text &&
+      row !== undefined && !KQ_SETTINGS.test(key);
+    if (!isApplied) return [];
+    const plain = [...settings, ...ignored].findLast((each) =>
+      each.key === key && each.source.startsWith("KAFKA_") &&
+      !isBitnamiVariable(each.source)
+    );
+    return disagreement(
+      variable,
+      rival,
+      plain ?? { text: defaultText(baseKey(key), row, texts) },
+    );
+  });
+}
+
+/** @param there The setting's value in an image that ignores the variable. */
+function disagreement(
+  variable: Setting,
+  image: ImageName,
+  there: { readonly text: string | null; readonly source?: string },
+): Disagreement[] {
+  if (isSame(variable, there.text)) return [];
+  const { key, text } = variable;
+  const isSecret =
+    (brokerConfig.row(baseKey(key))?.type ?? "password") === "password";
+  const shown = (value: string | null) =>
+    value === null ? "not set" : isSecret ? "hidden" : JSON.stringify(value);
+  const reason = `is ${shown(text)}, but ${IMAGE_NAMES[image]} ignores it: ` +
+    `there ${key} is ${shown(there.text)}${
+      there.source ? ` (${there.source})` : ""
+    }`;
+  return [{ variable, reason }];
 }
 
 function effectiveText(

@@ -35,6 +35,8 @@ export interface ReplacedImage {
   readonly name: ImageName;
   /** Whether `KQ_REPLACES` names it. */
   readonly isStated: boolean;
+  /** If Bitnami's image was detected: another one that also starts with these variables. */
+  readonly rival?: ImageName;
 }
 
 const OF_CONFLUENT = /^KAFKA_(CONFLUENT_|SSL_\w+_(FILENAME|CREDENTIALS)$)/;
@@ -42,7 +44,7 @@ const OF_WURSTMEISTER =
   /^(KAFKA_(CREATE_TOPICS|ADVERTISED_HOST_NAME)|(HOSTNAME|PORT)_VALUE|CUSTOM_INIT_SCRIPT)$/;
 
 /** No image knows these settings, so a variable for one of them is meant for kq. */
-const KQ_SETTINGS =
+export const KQ_SETTINGS =
   /^(audit\.|cluster\.id|controller\.fast\.|fault\.|http\.|jmx\.|kafka\.defaults\.|listener\.name\.(http|jmx)|log\.(format|level|trash|dir\.stall|dirs\.min)|metadata\.recovery\.|new\.replicas\.|otel\.|remote\.log\.(storage\.url|reader\.cache)|schema\.registry\.|security\.strict|unclean\.recovery\.)/;
 
 /** @throws {ConfigError} If `KQ_REPLACES` names no known image. */
@@ -52,7 +54,7 @@ export function replacedImage(
 ): ReplacedImage {
   const stated = variables.get(REPLACES);
   if (stated === undefined) {
-    return { name: detectImage(variables, hasFile), isStated: false };
+    return { ...detectImage(variables, hasFile), isStated: false };
   }
   if (Object.hasOwn(IMAGE_NAMES, stated)) {
     return { name: stated as ImageName, isStated: true };
@@ -65,36 +67,41 @@ export function replacedImage(
   );
 }
 
-function detectImage(variables: Variables, hasFile: boolean): ImageName {
+function detectImage(
+  variables: Variables,
+  hasFile: boolean,
+): Omit<ReplacedImage, "isStated"> {
   // The chart of kq 0.1.0 mixes both prefixes and does not set KQ_REPLACES.
-  if (variables.get("KAFKA_CFG_LOG_DIRS") === "/data/kq") return "none";
-  if (hasFile && hasBitnamiFile(variables)) return "bitnami";
+  if (variables.get("KAFKA_CFG_LOG_DIRS") === "/data/kq") {
+    return { name: "none" };
+  }
+  if (hasFile && hasBitnamiFile(variables)) return { name: "bitnami" };
   const other = imageWithoutPrefix(variables, hasFile);
   const names = variables.rest.map(([name]) => name);
   const bitnamiCount = names.filter(isBitnamiVariable).length;
-  if (bitnamiCount === 0) return other;
+  if (bitnamiCount === 0) return { name: other };
   // An image is a candidate if it starts a node with these variables.
-  const hasRoles = variables.setting("PROCESS_ROLES") !== undefined;
+  const lacksControllerListener = !hasFile &&
+    variables.get("KAFKA_PROCESS_ROLES") &&
+    !variables.get("KAFKA_CONTROLLER_LISTENER_NAMES");
+  const startsAsOther = other !== "none" && !lacksControllerListener;
   const startsAsBitnami = Boolean(
-    hasRoles
+    variables.setting("PROCESS_ROLES")
       ? variables.get("KAFKA_CFG_CONTROLLER_LISTENER_NAMES")
       : variables.setting("ZOOKEEPER_CONNECT"),
   );
-  const startsAsOther = other === "debezium" || Boolean(
-    variables.get(
-      hasRoles ? "KAFKA_CONTROLLER_LISTENER_NAMES" : "KAFKA_ZOOKEEPER_CONNECT",
-    ),
-  );
   if (startsAsBitnami !== startsAsOther) {
-    return startsAsBitnami ? "bitnami" : other;
+    return { name: startsAsBitnami ? "bitnami" : other };
   }
   // Both or neither: the image that leaves fewer variables unread.
   const plainCount =
     names.filter((name) =>
       isUnreadByBitnami(name) && isKafkaSetting(name) || OF_CONFLUENT.test(name)
     ).length;
-  if (bitnamiCount >= plainCount) return "bitnami";
-  return other === "none" ? "apache" : other;
+  if (bitnamiCount < plainCount) {
+    return { name: startsAsOther ? other : "apache" };
+  }
+  return { name: "bitnami", rival: startsAsOther ? other : undefined };
 }
 
 /** The best match among the images that read `KAFKA_*` without `CFG_`. */
