@@ -6,27 +6,36 @@ import { run } from "./core/tools/cli/run.ts";
 import { RUNNER_WORD } from "./core/broker/features/console/runner_orders.ts";
 import { denoHost } from "./core/platform/host/deno_host.ts";
 import { denoProcess } from "./core/platform/host/deno/process.ts";
+import { tuneAllocator } from "./core/platform/host/linux/allocator.ts";
 import { TEST_CLUSTER_WORD } from "./core/tools/test_cluster/types.ts";
 
+const KAFKA_SCRIPT = /(^|\/)(kafka-|zookeeper-|zkServer)[^/]*$/;
+
+// Called through a link such as kafka-topics.sh, a compiled executable runs that script.
+// A shell cannot pass its own name on, so launch.sh puts it in front of the arguments.
+const args = Deno.build.standalone && KAFKA_SCRIPT.test(process.argv0)
+  ? [process.argv0, ...Deno.args]
+  : Deno.args;
+tuneAllocator(args);
 const world = {
   host: denoHost(),
   process: denoProcess(),
   table: commands,
 };
-if (Deno.args[0] === TEST_CLUSTER_WORD) {
+if (args[0] === TEST_CLUSTER_WORD) {
   const { serveTestCluster } = await import(
     "./core/tools/test_cluster/serve.ts"
   );
   await serveTestCluster(world, Deno.exit);
 }
-if (/(^|\/)(kafka-|zookeeper-|zkServer)[^/]*$/.test(Deno.args[0] ?? "")) {
+if (KAFKA_SCRIPT.test(args[0] ?? "")) {
   const { kafkaScripts } = await import("./commands/kafka_scripts/mod.ts");
   const { runScript } = await import("./core/tools/cli/run_script.ts");
-  Deno.exit(await runScript(Deno.args, world, kafkaScripts));
+  Deno.exit(await runScript(args, world, kafkaScripts));
 }
-const exitCode = Deno.args[0] === RUNNER_WORD
+const exitCode = args[0] === RUNNER_WORD
   ? await (await import("./core/tools/console_runner/runner_jobs.ts")).runJobs(
     world,
   )
-  : await run(Deno.args, world);
+  : await run(args, world);
 Deno.exit(exitCode);

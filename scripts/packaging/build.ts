@@ -15,10 +15,10 @@ const BUNDLE = `${WORK}/kq.js`;
 
 type Kind = "deno compile" | "self-extracting file";
 
-/** The V8 flags that launch.sh gives to brokers and client commands: its last case. */
-async function brokerV8Flags(): Promise<string> {
+/** The V8 flags that launch.sh sets. */
+async function v8Flags(): Promise<string> {
   const launcher = await Deno.readTextFile("scripts/packaging/launch.sh");
-  return [...launcher.matchAll(/export DENO_V8_FLAGS="([^$"]+)/g)].at(-1)![1];
+  return /export DENO_V8_FLAGS="([^$"]+)/.exec(launcher)![1];
 }
 
 /** @returns Why it could not be done, or `null`. */
@@ -27,7 +27,7 @@ async function compile(): Promise<string | null> {
   const flags = ["--quiet", "--no-config", "--no-lock", "-A", "-o", MADE];
   // The sources are checked elsewhere; the JSDoc types of bundled libraries do not resolve.
   flags.push("--no-check");
-  flags.push(`--v8-flags=${await brokerV8Flags()}`);
+  flags.push(`--v8-flags=${await v8Flags()}`);
   try {
     await run(Deno.execPath(), ["compile", ...flags, BUNDLE]);
     return null;

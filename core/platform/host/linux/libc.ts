@@ -42,6 +42,7 @@ const CALLS = {
   },
   getpeername: { parameters: ["i32", "buffer", "buffer"], result: "i32" },
   getsockname: { parameters: ["i32", "buffer", "buffer"], result: "i32" },
+  mallopt: { parameters: ["i32", "i32"], result: "i32" },
   nice: { parameters: ["i32"], result: "i32" },
   sched_getscheduler: { parameters: ["i32"], result: "i32" },
   sched_setscheduler: { parameters: ["i32", "i32", "buffer"], result: "i32" },

@@ -86,7 +86,11 @@ export function heapShare(): number {
   const usedBytes = v8.getHeapSpaceStatistics().filter(({ space_name: name }) =>
     !name.startsWith("new_")
   ).reduce((sum, space) => sum + space.space_used_size, 0);
-  const megabytes = /--max.old.space.size=(\d+)/.exec(
+  // An executable of `deno compile` ignores the variable.
+  const isCompiled =
+    (globalThis as { Deno?: { build: { standalone: boolean } } }).Deno?.build
+      .standalone;
+  const megabytes = isCompiled ? undefined : /--max.old.space.size=(\d+)/.exec(
     process.env.DENO_V8_FLAGS ?? "",
   )?.[1];
   return usedBytes /

@@ -52,7 +52,8 @@ function checkHeap(share: number, shareMax = HEAP_SHARE_MAX): void {
   throw new HostError(
     "other",
     "the query ran out of memory for its groups, lists or join state; filter the " +
-      "input, or raise the limit with DENO_V8_FLAGS=--max-old-space-size=MEGABYTES",
+      "input, or raise the limit with DENO_V8_FLAGS=--max-old-space-size=MEGABYTES " +
+      "(not in a deno compile executable)",
   );
 }
 
