@@ -111,7 +111,7 @@ async function useFeatures(
       ]),
   );
   await step("consume", "dlq.@t -n 1", { needs: "Read Topic dlq.@t" });
-  await step("queue redrive", "dlq.@t --progress-group @p", {
+  await step("queue redrive", "dlq.@t --group @q --progress-group @p", {
     needs:
       "Read Topic dlq.@t, Read Group @p, Describe Group @q, Read Topic, Write Topic",
   });
