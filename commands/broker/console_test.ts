@@ -158,7 +158,9 @@ Deno.test("the console of a broker with TLS, logins and rights", async ({ step }
         /No permission.*\n1$/i,
       );
       match(await printed({ ...ADMIN, "x-kq": "1" }, reset), /"changed":true/);
-      await broker.until(/runs for "admin" at .*: kq offset reset g /);
+      await broker.until(
+        /Audit: console\.run "g" .*kq offset reset g .* by User:admin at /,
+      );
     },
   );
   await step("shows lag to who may not read the records", async () => {

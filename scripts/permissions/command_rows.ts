@@ -181,7 +181,7 @@ export const COMMAND_ROWS: Readonly<
     note: "in a transaction, also Write on its id",
   },
   "queue redrive":
-    "Read on the dead-letter topic and on the group that records its progress; Read and Write on the source topics; Describe on the share groups",
+    "Read on the dead-letter topic and on the group that records its progress; Read and Write on the source topics; Describe on the share groups, and DescribeConfigs on those that --group does not name",
   "queue work": "Read and DescribeConfigs on the group, and Read on the topic",
   "quota list": { needs: "DescribeConfigs Cluster" },
   "quota set": {
