@@ -86,7 +86,8 @@ export class RangeReader {
   readonly #options: RangeReaderOptions;
   readonly #open = new Map<string, OpenRange>();
   readonly #missing: MissingRange[] = [];
-  #hasCheckedMetadata = false;
+  /** Ranges that are paused until a metadata refresh succeeds; `null` before the first poll. */
+  #stale: OpenRange[] | null = null;
 
   constructor(
     consumer: Consumer,
@@ -168,7 +169,7 @@ export class RangeReader {
     signal?.addEventListener("abort", wake);
     let chunks: RecordChunk[] = [];
     try {
-      if (!this.#hasCheckedMetadata) await this.#refreshStaleMetadata();
+      if (this.#stale?.length !== 0) await this.#refreshStaleMetadata();
       const waitMs = Math.min(timeoutMs, POLL_MS, deadlineMs - this.#nowMs());
       chunks = this.#clip(await this.#consumer.poll(Math.max(waitMs, 0)));
     } catch (error) {
@@ -188,19 +189,23 @@ export class RangeReader {
 
   /** A reused consumer may have cached the id of a topic that was recreated since. */
   async #refreshStaleMetadata(): Promise<void> {
-    this.#hasCheckedMetadata = true;
     const { cluster } = this.#consumer;
-    const stale = [...this.#open.values()].filter(({ topic, topicId }) =>
+    const stale = this.#stale ??= [...this.#open.values()].filter((
+      { topic, topicId },
+    ) =>
       topicId !== NO_TOPIC_ID &&
       topicId !== (cluster.metadata.topics.get(topic)?.topicId ?? topicId)
     );
     if (stale.length === 0) return;
     // A paused position does not compare topic ids.
-    this.#consumer.pause(stale);
+    for (const { position } of stale) position.isPaused = true;
     await cluster.fetchMetadata([...new Set(stale.map(({ topic }) => topic))], {
       deadlineMs: cluster.deadline(),
     });
-    this.#consumer.resume(stale);
+    this.#stale = [];
+    this.#consumer.resume(
+      stale.filter((range) => this.#open.has(partitionKey(range))),
+    );
   }
 
   #clip(chunks: readonly RecordChunk[]): RecordChunk[] {
