@@ -80,6 +80,43 @@ export type {
 } from "./core/client/producer/producer_record.ts";
 import { parseHttpUrls } from "./core/platform/base/http_urls.ts";
 
+// The types of arguments.
+export type { TimeoutOption, WithTimeout } from "./core/client/admin.ts";
+export type {
+  AclEntry,
+  AclFilter,
+  QuotaEntityPart,
+} from "./core/client/admin/acls_and_quotas.ts";
+export type { DescribeConfigsOptions } from "./core/client/admin/configs.ts";
+export type { RecordsToDelete } from "./core/client/admin/partitions.ts";
+export type { ChangeOptions } from "./core/client/admin/topics.ts";
+export type { TransactionFilter } from "./core/client/admin/transactions.ts";
+export type { RecordChunk } from "./core/client/consumer/fetched_data.ts";
+export type {
+  CommittedOffset,
+  Committer,
+  GroupOffsetsQuery,
+  OffsetToCommit,
+} from "./core/client/group/group_offsets.ts";
+export type { RebalanceListener } from "./core/client/group_consumer.ts";
+export type {
+  IsolationLevel,
+  OffsetQuery,
+} from "./core/client/list_offsets.ts";
+export type { TopicPartition } from "./core/client/metadata.ts";
+export type { DeliveryCallback } from "./core/client/producer/producer_record.ts";
+export type { ConsumerGroupMetadata } from "./core/client/transactions/transaction_calls.ts";
+export type { Int64 } from "./core/platform/base/int64.ts";
+export type { ConfigPosition } from "./core/platform/config/config_error.ts";
+export type { HostErrorKind } from "./core/platform/host/host.ts";
+export type { ErrorName } from "./core/platform/wire/kafka/errors.ts";
+export type { SchemaReference } from "./core/processing/schemas/registry/registry.ts";
+export type { SchemaKind } from "./core/processing/schemas/schema.ts";
+export type { Decision } from "./core/processing/streams/runtime/hooks.ts";
+export type { RestoreHook } from "./core/processing/streams/runtime/restorer.ts";
+export type { TimestampType } from "./core/platform/record/batch_header.ts";
+export { Secret } from "./core/platform/config/secret.ts";
+
 /** Manages the topics, configs, groups and transactions of a cluster. */
 export type Admin = Omit<admins.Admin, "cluster">;
 /** Reads the partitions that you assign. */

@@ -19,7 +19,10 @@ import {
 } from "./core/tools/test_cluster/types.ts";
 
 export type { ActiveFault, BrokerOptions, FaultRule };
-export type { TestTopic } from "./core/tools/test_cluster/types.ts";
+export type {
+  SettingValue,
+  TestTopic,
+} from "./core/tools/test_cluster/types.ts";
 
 /** An installed fault rule. Disposing it removes it. */
 export interface Fault extends AsyncDisposable {

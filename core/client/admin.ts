@@ -61,6 +61,7 @@ import {
   readClientConfig,
 } from "./client_settings.ts";
 import type { RawGroup } from "./admin/members.ts";
+import type { TimeoutOption } from "./consumer.ts";
 import { Cluster } from "./cluster.ts";
 import type { GroupResult } from "./coordinator_calls.ts";
 import type {
@@ -81,12 +82,9 @@ import type { ReplicaLogDescription } from "./admin/elections.ts";
 export type * from "./admin/types.ts";
 export { ConfigResourceType, ConfigSource } from "./admin/types.ts";
 
-/** The timeout of a call. Default: `default.api.timeout.ms`. */
-export interface TimeoutOption {
-  readonly timeoutMs?: number;
-}
+export type { TimeoutOption };
 
-type WithTimeout<T> = Omit<T, "deadlineMs"> & TimeoutOption;
+export type WithTimeout<T> = Omit<T, "deadlineMs"> & TimeoutOption;
 
 /**
  * Creates an admin client. It connects on its first call.

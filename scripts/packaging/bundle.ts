@@ -203,7 +203,7 @@ function rejectEarlyImports(program: string): void {
  * Takes out the import of `node:module` that the bundler puts first: it costs 10
  * to 20 ms at every start, and the CommonJS packages inside need only built-ins.
  */
-function withoutModuleImport(program: string): string {
+export function withoutModuleImport(program: string): string {
   const parts: [found: RegExp, replacement: string][] = [
     [/^import \{ createRequire as (\w+) \} from "node:module";\n/m, ""],
     [

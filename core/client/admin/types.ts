@@ -360,7 +360,7 @@ export interface ScramUser {
 
 /** A password to set for a user. */
 export interface UserPassword extends ScramUser {
-  readonly password: Secret;
+  readonly password: string | Secret;
 }
 
 /** A topic in the trash. */

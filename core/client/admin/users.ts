@@ -136,11 +136,13 @@ async function alterOnce(
 /** What is made of a password, in the form that is sent and kept. */
 export function saltedPassword(
   { hash }: ScramMechanism,
-  password: Secret,
+  password: string | Secret,
   iterations: number,
   salt: Uint8Array,
 ) {
-  const bytes = encodeUtf8(password.reveal());
+  const bytes = encodeUtf8(
+    typeof password === "string" ? password : password.reveal(),
+  );
   return {
     salt,
     iterations,

@@ -197,7 +197,7 @@ export const ADMIN_ARGUMENTS: Signatures<Admin> = {
   describeMembers: { groupId: aString, options },
   removeMembers: { groupId: aString, members: listOf(anObject), options },
   listGroupOffsets: {
-    queries: listOf(objectOf({ groupId: aString })),
+    queries: listOf(objectOf({ group: aString })),
     options,
   },
   alterGroupOffsets: { groupId: aString, offsets, options },

@@ -174,7 +174,7 @@ export class ProducerBatch implements TopicPartition {
     const { topic, partition } = this;
     for (let i = 0; i < this.recordCount; i++) {
       const callback = this.callbackAt(i);
-      if (callback === undefined) continue;
+      if (callback === undefined || "ignoresSuccess" in callback) continue;
       tell(callback, null, {
         topic,
         partition,

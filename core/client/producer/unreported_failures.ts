@@ -13,12 +13,12 @@ export class UnreportedFailures {
     this.#warn = warn;
   }
 
-  /** The callback of records that have none. */
-  readonly callback: DeliveryCallback = (error) => {
+  /** The callback of records that have none. `ignoresSuccess` saves a result per record. */
+  readonly callback: DeliveryCallback = Object.assign((error: Error | null) => {
     if (error === null || this.#count++ > 0) return;
     this.#first = error;
     this.#warn(`sendNoWait failed to deliver a record: ${error.message}`);
-  };
+  }, { ignoresSuccess: true });
 
   /** @throws {KafkaError} If records have failed since the last call. */
   throwIfAny(): void {

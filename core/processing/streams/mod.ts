@@ -25,3 +25,18 @@ export type {
   VersionedStore,
   WindowStore,
 } from "./stores/store_api.ts";
+// The types of arguments.
+export type {
+  ByteTable,
+  ByteTables,
+  StoreFactory,
+} from "./stores/byte_table.ts";
+export type { InputRecord } from "./task/task_host.ts";
+export type {
+  Changelog,
+  Repartition,
+  StoreKind,
+  StorePlan,
+} from "./topology/plan.ts";
+export type { AnySerde, StoreDraft } from "./topology/store_plans.ts";
+export type { SinkOptions, SourceOptions } from "./topology/topology.ts";

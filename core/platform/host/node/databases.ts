@@ -58,7 +58,10 @@ function installedSqlite(): Sqlite | null {
   const { createRequire } = process.getBuiltinModule("node:module");
   try {
     return withPromptClose(
-      createRequire(import.meta.url)("@photostructure/sqlite"),
+      // A bundle in another module format has no URL.
+      createRequire(import.meta.url ?? `${process.cwd()}/`)(
+        "@photostructure/sqlite",
+      ),
     );
   } catch (error) {
     if ((error as { code?: string }).code === "MODULE_NOT_FOUND") return null;

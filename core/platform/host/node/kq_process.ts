@@ -11,19 +11,17 @@ export interface KqProcess
 
 /** @param entry The URL of `testing.ts`, or of its bundle in the npm package. */
 export function spawnKq(
-  entry: string,
+  entry: string | undefined,
   word: string,
   onLine: (line: string) => void,
 ): KqProcess {
   const { spawn } = process.getBuiltinModule("node:child_process");
-  const { fileURLToPath } = process.getBuiltinModule("node:url");
+
   const { createInterface } = process.getBuiltinModule("node:readline");
   const { constants } = process.getBuiltinModule("node:os");
-  const launcher = entry.endsWith(".ts")
-    ? "scripts/kq"
-    : "../../scripts/packaging/kq";
+
   // Detached: Ctrl-C goes to the parent, which may need the broker for its teardown.
-  const child = spawn("sh", [fileURLToPath(new URL(launcher, entry)), word], {
+  const child = spawn("sh", [launcherOf(entry), word], {
     detached: true,
   });
   child.stdin.on("error", () => {});
@@ -57,6 +55,21 @@ export function spawnKq(
       });
     },
   };
+}
+
+function launcherOf(entry: string | undefined): string {
+  const { fileURLToPath } = process.getBuiltinModule("node:url");
+  if (entry?.endsWith(".ts")) {
+    return fileURLToPath(new URL("scripts/kq", entry));
+  }
+  const inPackage = "scripts/packaging/kq";
+  if (entry?.match(/\/dist\/npm\/testing\.c?js$/)) {
+    return fileURLToPath(new URL(`../../${inPackage}`, entry));
+  }
+  // The application has bundled the module, so look for the installed package.
+  const { createRequire } = process.getBuiltinModule("node:module");
+  return createRequire(`${process.cwd()}/`).resolve("kq/package.json")
+    .replace(/package\.json$/, inPackage);
 }
 
 /** Deletes a directory with its contents, if it exists. */

@@ -12,7 +12,7 @@ const DAY_MS = 86_400_000;
 const REPARTITION_SEGMENT_BYTES = 52_428_800;
 
 // deno-lint-ignore no-explicit-any
-type AnySerde = Serde<any>;
+export type AnySerde = Serde<any>;
 
 /** What differs from a key-value store that outlives the process. */
 export interface StoreDraft extends

@@ -1,0 +1,13 @@
+// Bundles bundled.cjs as CommonJS, and bundled.mjs as an ES module.
+
+module.exports = ["cjs", "mjs"].map((ending) => ({
+  mode: "none",
+  target: "node20",
+  entry: `./bundled.${ending}`,
+  output: {
+    path: `${__dirname}/out`,
+    filename: `webpack.${ending}`,
+    module: ending === "mjs",
+  },
+  experiments: { outputModule: ending === "mjs" },
+}));

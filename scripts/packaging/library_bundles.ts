@@ -1,0 +1,72 @@
+// Builds the npm package's library: `kq` and `kq/testing` as ES modules and as CommonJS,
+// and their type declarations.
+
+import { bundle, run, withoutModuleImport } from "./bundle.ts";
+import { keepDeclarations } from "./declarations.ts";
+
+const ENTRIES = ["library", "testing"];
+
+/** An application's bundler may turn CommonJS into an ES module, which has no `__filename`. */
+const MODULE_URL =
+  '(typeof __filename === "string" ? process.getBuiltinModule("node:url").pathToFileURL(__filename).href : undefined)';
+/** Nor has it `require`. */
+const BUILTIN_REQUIRE = /(?<![.\w])require\((?=\s*(\/\*.*?\*\/\s*)?"node:)/g;
+const NOT_IN_NODE_20 =
+  /\b((Map|Object)\.groupBy|Promise\.(withResolvers|try)|Array\.fromAsync)\(/;
+
+export async function buildLibrary(directory: string): Promise<void> {
+  for (const name of ENTRIES) {
+    const [esm, commonJs] = [
+      `${directory}/${name}.js`,
+      `${directory}/${name}.cjs`,
+    ];
+    await bundle(`${name}.ts`, esm);
+    await rewrite(esm, withoutModuleImport);
+    await bundle(`${name}.ts`, commonJs, ["--format", "cjs"]);
+    await rewrite(
+      commonJs,
+      (text) =>
+        text.replaceAll(/\bimport_meta\d*\.url\b/g, MODULE_URL)
+          .replaceAll(BUILTIN_REQUIRE, "process.getBuiltinModule("),
+    );
+  }
+  await buildDeclarations(directory);
+}
+
+async function rewrite(
+  path: string,
+  change: (text: string) => string,
+): Promise<void> {
+  const text = change(await Deno.readTextFile(path));
+  const newer = NOT_IN_NODE_20.exec(text);
+  if (newer !== null) {
+    throw new Error(
+      `${path} calls ${
+        newer[1]
+      }, which Node 20 lacks: see core/platform/base/older_runtimes.ts`,
+    );
+  }
+  await Deno.writeTextFile(path, text);
+}
+
+/** The declarations are CommonJS, because both module formats can import that. */
+async function buildDeclarations(directory: string): Promise<void> {
+  const types = `${directory}/types`;
+  await run(Deno.execPath(), [
+    ...["transpile", "--quiet", "--declaration", "--outdir", types],
+    ...ENTRIES.map((name) => `${name}.ts`),
+  ]);
+  await keepDeclarations(
+    types,
+    ENTRIES.map((name) => `${name}.d.ts`),
+    Deno.cwd(),
+  );
+  await Deno.writeTextFile(`${types}/package.json`, '{ "type": "commonjs" }\n');
+  for (const name of ENTRIES) {
+    const text =
+      '/// <reference lib="es2022" />\n/// <reference lib="esnext.disposable" />\n' +
+      `export * from "./types/${name}.js";\n`;
+    await Deno.writeTextFile(`${directory}/${name}.d.ts`, text);
+    await Deno.writeTextFile(`${directory}/${name}.d.cts`, text);
+  }
+}
