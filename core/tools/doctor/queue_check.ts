@@ -4,7 +4,7 @@ import { SHARE } from "../admin/group_positions.ts";
 import { type GroupLag, groupLags } from "../admin/groups.ts";
 import { shareCountsOf } from "../admin/share_counts.ts";
 import { commandOn, DAY_MS, type Findings, ofEach } from "./check.ts";
-import type { ExaminedCluster } from "./examined_cluster.ts";
+import { type ExaminedCluster, NotAvailableError } from "./examined_cluster.ts";
 
 /** The totals never fall, so an older loss is only a note. */
 const RECENT_MS = 7 * DAY_MS;
@@ -25,9 +25,16 @@ function findingsOf(
   nowMs: number,
 ): Findings {
   const counts = shareCountsOf(partitions);
-  if (counts === null || Object.values(counts).every((count) => count === 0)) {
-    return [];
+  if (counts === null) {
+    return partitions.some(({ committed }) => committed !== null)
+      ? [
+        new NotAvailableError(
+          "the brokers do not count discarded and expired records",
+        ),
+      ]
+      : [];
   }
+  if (Object.values(counts).every((count) => count === 0)) return [];
   const { inFlight, retried, deadLettered, discarded, expired } = counts;
   const name = `share group ${JSON.stringify(group)}`;
   const recent = shareCountsOf(
