@@ -193,7 +193,11 @@ function stores(): void {
       },
     };
   }, { stores: ["values", "windows", "sessions"] }).to("out");
+  let seen: string | null = null;
+  builder.table("more").toStream().forEach((value) => seen = value);
   const driver = kq.testDriver(builder.build());
+  driver.input("more", text).send("k", "z", 1);
+  equal(seen, "z");
   driver.input("right", text).send("k", "y", 1);
   driver.input("left", text).send("k", "x", 2);
   equal(driver.output("out", text).read()[0].value, "x");
