@@ -2,6 +2,7 @@ import { deepEqual, equal, match } from "node:assert/strict";
 import { createAdmin } from "../../client/admin.ts";
 import type { DescribedPartition } from "../../client/admin/types.ts";
 import { sleep } from "../../platform/host/host.ts";
+import { runCommand } from "../../testing/fixtures/command_world.ts";
 import { withKraftWorld } from "../../testing/fixtures/kraft_world.ts";
 import { loadLazyModules } from "../../testing/lazy_modules.ts";
 import { clusterHealth, toleranceLines } from "./cluster_health.ts";
@@ -61,7 +62,10 @@ Deno.test("health names offline voters that hold no replica, and a quorum withou
       });
       const admin = createAdmin(world.host, { "bootstrap.servers": "n1:9092" });
       deepEqual((await clusterHealth(admin)).problems, []);
-      for (const id of [4, 5]) await world.stop(id);
+      const kq = (line: string) => runCommand([...line.split(" "), "-b", "n1:9092"], { host: world.host });
+    match((await kq("broker drain 5")).stderr, /no replicas left\n.*node 5 is still a voter/);
+    equal((await kq("cluster restart-order")).exitCode, 0);
+    for (const id of [4, 5]) await world.stop(id);
       await sleep(world.host.clock, 1000);
       const health = await clusterHealth(admin);
       match(
@@ -72,7 +76,10 @@ Deno.test("health names offline voters that hold no replica, and a quorum withou
         toleranceLines(health)[0],
         /^survives 0 more node failures \(limit: the metadata quorum\)/,
       );
-      world.kill(3);
+      const order = await kq("cluster restart-order");
+    equal(order.exitCode, 3);
+    match(order.stdout, /no majority of voters/);
+    world.kill(3);
       match(
         (await clusterHealth(admin)).problems.join("\n"),
         /the metadata quorum does not respond/,

@@ -28,6 +28,7 @@ import {
   removeRaftVoterRequest,
   removeRaftVoterResponse,
 } from "../../../platform/wire/kafka/messages/remove_raft_voter.ts";
+import { reportBadReplicaRequest, reportBadReplicaResponse } from "../../../platform/wire/kafka/messages/replica_checks.ts";
 import {
   unregisterBrokerRequest,
   unregisterBrokerResponse,
@@ -148,6 +149,11 @@ export const CLUSTER_ROWS: readonly AuditRow[] = [
     "replicas.reassign",
     [movePartitionsRequest, movePartitionsResponse],
     observeReassignment,
+  ),
+  auditRow(
+    "replicas.rebuild",
+    [reportBadReplicaRequest, reportBadReplicaResponse],
+    ({ topic, partitionIndex, kind, offset }) => single(topic, valuesOf([[partitionIndex, `${kind} at offset ${offset}`]])),
   ),
   auditRow("replicas.logdir", [
     alterReplicaLogDirsRequest,

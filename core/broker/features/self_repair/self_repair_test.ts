@@ -6,6 +6,8 @@ import {
   until,
 } from "../../../testing/fixtures/broker_fixture.ts";
 import { withBrokers } from "../../../testing/fixtures/broker_world.ts";
+import { runCommand } from "../../../testing/fixtures/command_world.ts";
+import { loadLazyModules } from "../../../testing/lazy_modules.ts";
 import {
   decideRepair,
   type LiveBroker,
@@ -13,6 +15,8 @@ import {
   type RepairPartition,
 } from "./decide_repair.ts";
 import { SelfRepair } from "./self_repair.ts";
+
+await loadLazyModules();
 
 const GRACE_MS = 5000;
 
@@ -151,8 +155,9 @@ Deno.test("a cluster recreates a dead broker's replicas, and fills it when it re
     const { controllerId } = world.broker(1).broker.cluster.image;
     const controller = world.broker(controllerId);
     const { cluster, features } = controller.broker;
-    const setMode = (mode: string) =>
-      cluster.setBrokerConfig(null, new Map([["auto.repair.mode", mode]]));
+    const repair = (...args: string[]) =>
+      runCommand(["cluster", "repair", ...args, "-b", `b${controllerId}:9092`], { host });
+    const setMode = async (mode: string) => equal((await repair(mode)).exitCode, 0);
     const partitions = () => cluster.image.topics.get("t")!.partitions;
     const countOn = (id: number) =>
       partitions().filter(({ replicas }) => replicas.includes(id)).length;
@@ -184,6 +189,8 @@ Deno.test("a cluster recreates a dead broker's replicas, and fills it when it re
         mode === "off" ? /^$/ : new RegExp(`^${mode}: would reassign t-`),
       );
     }
+    match((await repair()).stdout, /^paused +\d +0 +paused: would reassign/m);
+    equal((await repair("of")).exitCode, 2);
     cluster.onChange(() =>
       ok(partitions().every(({ isr }) => isr.length >= 2))
     );
