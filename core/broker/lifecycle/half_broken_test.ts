@@ -18,6 +18,7 @@ import {
   type BrokerWorld,
   withBrokers,
 } from "../../testing/fixtures/broker_world.ts";
+import { withKraftWorld } from "../../testing/fixtures/kraft_world.ts";
 import { loadLazyModules } from "../../testing/lazy_modules.ts";
 import { clusterHealth } from "../../tools/admin/cluster_health.ts";
 
@@ -214,3 +215,45 @@ Deno.test("an isolated group coordinator stops returning committed offsets", () 
     equal(await fetchOffsets(), ErrorCode.NOT_COORDINATOR);
     world.zk.net.heal();
   }));
+
+Deno.test("a combined node on a completely full disk starts again without having missed a change, and deletes a topic", () => {
+  const roles = "broker,controller";
+  return withKraftWorld({ 1: roles, 2: roles, 3: roles }, async (world) => {
+    const { clock } = world.host;
+    const { disk } = world.machine(3);
+    const failures: Error[] = [];
+    const watch = () => {
+      const { node, running } = world.nodes.get(3)!;
+      void Promise.race([node.failed, running!.failed]).then((error) =>
+        failures.push(error)
+      );
+    };
+    world.settingsOf = () => ({ "log.dirs.min.free.bytes": 100_000 });
+    await world.start();
+    await world.untilSettled();
+    watch();
+    const { cluster } = world.broker(1);
+    await cluster.createTopic({
+      name: "t",
+      assignments: new Map([[0, [3, 1, 2]]]),
+    });
+    await sleep(clock, 1000);
+    await produceOne(
+      await world.connect(3),
+      "t",
+      batchOf(["x".repeat(500_000)]),
+    );
+    disk.capacityBytes = disk.usedBytes;
+    await sleep(clock, 10_000);
+    world.kill(3);
+    disk.capacityBytes = disk.usedBytes;
+    await world.start([3]);
+    watch();
+    await world.broker(1).cluster.deleteTopic({ name: "t" });
+    await until(
+      world.host,
+      () => disk.capacityBytes - disk.usedBytes > 300_000,
+    );
+    deepEqual(failures, []);
+  });
+});

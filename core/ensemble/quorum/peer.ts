@@ -8,7 +8,7 @@
 //
 // Source: ZooKeeper documentation, "ZooKeeper Internals".
 
-import { type Address, sleep } from "../../platform/host/host.ts";
+import { type Address, HostError, sleep } from "../../platform/host/host.ts";
 import { ReadOnlyReplica } from "../server/read_only_replica.ts";
 import type { ClientService } from "../server/client_service.ts";
 import {
@@ -303,6 +303,8 @@ export class Peer {
     } catch (error) {
       const failure = store.failure ?? epochs.failure;
       if (failure !== null) throw failure;
+      // Joining again would fail in the same way, in a busy loop.
+      if (error instanceof HostError && error.kind === "noSpace") throw error;
       if (error instanceof Handover) this.#agreedLeader = error.leaderId;
       if (!this.#isStopping) {
         const reason = error instanceof Error ? error.message : String(error);

@@ -62,10 +62,14 @@ Deno.test("health names offline voters that hold no replica, and a quorum withou
       });
       const admin = createAdmin(world.host, { "bootstrap.servers": "n1:9092" });
       deepEqual((await clusterHealth(admin)).problems, []);
-      const kq = (line: string) => runCommand([...line.split(" "), "-b", "n1:9092"], { host: world.host });
-    match((await kq("broker drain 5")).stderr, /no replicas left\n.*node 5 is still a voter/);
-    equal((await kq("cluster restart-order")).exitCode, 0);
-    for (const id of [4, 5]) await world.stop(id);
+      const kq = (line: string) =>
+        runCommand([...line.split(" "), "-b", "n1:9092"], { host: world.host });
+      match(
+        (await kq("broker drain 5")).stderr,
+        /no replicas left\n.*node 5 is still a voter/,
+      );
+      equal((await kq("cluster restart-order")).exitCode, 0);
+      for (const id of [4, 5]) await world.stop(id);
       await sleep(world.host.clock, 1000);
       const health = await clusterHealth(admin);
       match(
@@ -77,9 +81,9 @@ Deno.test("health names offline voters that hold no replica, and a quorum withou
         /^survives 0 more node failures \(limit: the metadata quorum\)/,
       );
       const order = await kq("cluster restart-order");
-    equal(order.exitCode, 3);
-    match(order.stdout, /no majority of voters/);
-    world.kill(3);
+      equal(order.exitCode, 3);
+      match(order.stdout, /no majority of voters/);
+      world.kill(3);
       match(
         (await clusterHealth(admin)).problems.join("\n"),
         /the metadata quorum does not respond/,

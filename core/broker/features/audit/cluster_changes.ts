@@ -28,7 +28,10 @@ import {
   removeRaftVoterRequest,
   removeRaftVoterResponse,
 } from "../../../platform/wire/kafka/messages/remove_raft_voter.ts";
-import { reportBadReplicaRequest, reportBadReplicaResponse } from "../../../platform/wire/kafka/messages/replica_checks.ts";
+import {
+  reportBadReplicaRequest,
+  reportBadReplicaResponse,
+} from "../../../platform/wire/kafka/messages/replica_checks.ts";
 import {
   unregisterBrokerRequest,
   unregisterBrokerResponse,
@@ -153,7 +156,11 @@ export const CLUSTER_ROWS: readonly AuditRow[] = [
   auditRow(
     "replicas.rebuild",
     [reportBadReplicaRequest, reportBadReplicaResponse],
-    ({ topic, partitionIndex, kind, offset }) => single(topic, valuesOf([[partitionIndex, `${kind} at offset ${offset}`]])),
+    ({ topic, partitionIndex, kind, offset }) =>
+      single(
+        topic,
+        valuesOf([[partitionIndex, `${kind} at offset ${offset}`]]),
+      ),
   ),
   auditRow("replicas.logdir", [
     alterReplicaLogDirsRequest,

@@ -156,8 +156,12 @@ Deno.test("a cluster recreates a dead broker's replicas, and fills it when it re
     const controller = world.broker(controllerId);
     const { cluster, features } = controller.broker;
     const repair = (...args: string[]) =>
-      runCommand(["cluster", "repair", ...args, "-b", `b${controllerId}:9092`], { host });
-    const setMode = async (mode: string) => equal((await repair(mode)).exitCode, 0);
+      runCommand(
+        ["cluster", "repair", ...args, "-b", `b${controllerId}:9092`],
+        { host },
+      );
+    const setMode = async (mode: string) =>
+      equal((await repair(mode)).exitCode, 0);
     const partitions = () => cluster.image.topics.get("t")!.partitions;
     const countOn = (id: number) =>
       partitions().filter(({ replicas }) => replicas.includes(id)).length;
