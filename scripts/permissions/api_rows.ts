@@ -23,6 +23,7 @@ export const API_ROWS: Readonly<Record<string, ApiRow | null>> = {
   },
   AddRaftVoter: { needs: "Alter Cluster" },
   AllocateProducerIds: { needs: "ClusterAction Cluster" },
+  AlterBackupClaims: { needs: "Alter Cluster" },
   AlterClientQuotas: { needs: "AlterConfigs Cluster" },
   AlterConfigs: {
     needs: "AlterConfigs Topic",
@@ -35,6 +36,7 @@ export const API_ROWS: Readonly<Record<string, ApiRow | null>> = {
   AlterShareGroupOffsets: { needs: "Read Group, Read Topic" },
   AlterUserScramCredentials: { needs: "Alter Cluster" },
   ApiVersions: { needs: "" },
+  ClaimTieredStore: { needs: "Alter Cluster" },
   CompactPartitions: { needs: "Alter Topic" },
   ConsumerGroupDescribe: {
     needs: "Describe Group",
@@ -63,6 +65,7 @@ export const API_ROWS: Readonly<Record<string, ApiRow | null>> = {
   DeleteShareGroupState: { needs: "ClusterAction Cluster" },
   DeleteTopics: { needs: "Delete Topic", version: 5 },
   DescribeAcls: { needs: "Describe Cluster" },
+  DescribeBackupClaims: { needs: "Describe Cluster" },
   DescribeClientQuotas: { needs: "DescribeConfigs Cluster" },
   DescribeCluster: { needs: "" },
   DescribeCompaction: { needs: "Describe Topic" },

@@ -52,6 +52,7 @@ export const COMMAND_ROWS: Readonly<
   "certs create": null,
   "certs reissue": null,
   "client list": { needs: "Describe Cluster" },
+  "cluster claim-store": "Alter on the cluster",
   "cluster health": {
     needs: "",
     note:
