@@ -45,6 +45,8 @@ export class StoreOwnership {
   readonly #turns = new Serial();
   #watched: { readonly token: string | null; readonly sinceMs: number } | null =
     null;
+  /** A verification that has not started yet. All partitions share it. */
+  #queued: Promise<void> | null = null;
   #mayWrite = false;
   #renewedMs = -Infinity;
   /** The last check; `endedMs` is `Infinity` while it is in progress. */
@@ -99,7 +101,10 @@ export class StoreOwnership {
 
   /** Checks now, and changes nothing. @throws As `mayWrite`. */
   verify(): Promise<void> {
-    return this.#turns.run(async () => this.#reject(await this.#mismatch()));
+    return this.#queued ??= this.#turns.run(async () => {
+      this.#queued = null;
+      this.#reject(await this.#mismatch());
+    });
   }
 
   /** Resolves a mismatch in favor of this cluster. Returns what was found. */
