@@ -18,9 +18,16 @@ Deno.test("without a token, a reinstall, a takeover and a lost mount are still r
     callAny: () => Promise.reject(new KafkaError("UNSUPPORTED_VERSION")),
   };
   const open = (allowsNewCluster = false) =>
-    new LocationGuard({ cluster } as unknown as Admin, new Repository(bucket.connect(host.clock), null), { allowsNewCluster });
+    new LocationGuard(
+      { cluster } as unknown as Admin,
+      new Repository(bucket.connect(host.clock), null),
+      { allowsNewCluster },
+    );
   const [oldId, newId] = ["B", "C"].map((letter) => letter.repeat(22));
-  const base = { clusterId: "same", topics: [{ topicId: oldId } as TopicState] };
+  const base = {
+    clusterId: "same",
+    topics: [{ topicId: oldId } as TopicState],
+  };
   await sim.run(async () => {
     const follower = open();
     await follower.check(base, [oldId, newId]);
@@ -29,7 +36,10 @@ Deno.test("without a token, a reinstall, a takeover and a lost mount are still r
     await rejects(follower.beforeWrite(), /is empty, although/);
     bucket.swap(objects);
     await follower.beforeWrite();
-    await rejects(open().check(base, [newId]), /none of which exists.* --new-cluster/);
+    await rejects(
+      open().check(base, [newId]),
+      /none of which exists.* --new-cluster/,
+    );
     const successor = open(true);
     await successor.check(base, [newId]);
     await successor.beforeWrite();
