@@ -23,7 +23,7 @@ import {
   isNotFound,
   type ObjectStore,
 } from "../../../platform/objects/object_store.ts";
-import type { FrameMemory } from "../../../platform/rpc/frame_memory.ts";
+import { FrameMemory } from "../../../platform/rpc/frame_memory.ts";
 import {
   CorruptBackupError,
   type Job,
@@ -71,6 +71,7 @@ const HEADER = /^kq-backup (\d+) ([0-9a-f]{16}|plain) ([0-9a-f]{8})$/;
 
 export class Repository {
   readonly moves: PackMoves;
+  readonly #memory = new FrameMemory();
   /** By the place of the last part, oldest first. */
   readonly #states = new Map<string, Promise<unknown>>();
 
@@ -245,8 +246,9 @@ export class Repository {
     const [position] = positions;
     const sizeBytes = positions.at(-1)! + blobs.at(-1)!.sizeBytes - position;
     if (positions.includes(NaN)) return blobs.map(() => null);
+    const buffer = this.#memory.take(sizeBytes);
     try {
-      const bytes = await this.store.get(key, { position, sizeBytes });
+      const bytes = await this.store.get(key, { position, sizeBytes }, buffer);
       return blobs.map((blob, at) => {
         const start = positions[at] - position;
         return this.#open(blob, bytes.slice(start, start + blob.sizeBytes));
@@ -255,6 +257,8 @@ export class Repository {
       if (isNotFound(error)) await this.moves.load();
       if (this.moves.keyOf(blobs[0].pack) === key) throw error;
       return await this.readTogether(blobs);
+    } finally {
+      this.#memory.give(buffer);
     }
   }
 
