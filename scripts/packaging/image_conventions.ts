@@ -86,7 +86,8 @@ export function putConventions(root: string): string[] {
       "opt/kafka",
     ],
     ...["etc/confluent", "etc/kafka", "var/lib/kafka", "var/lib/zookeeper"],
-    ...["docker-entrypoint.sh", "entrypoint.sh", "run.sh"],
+    ...Object.keys(LINKS).filter((path) => dirname(path) === "/")
+      .map((path) => path.slice(1)),
   ];
 }
 
