@@ -49,7 +49,9 @@ export default command({
     });
     const { voters } = report;
     const problems = [
-      ...voters.some(({ state }) => state === "leader")
+      ...voters.some(({ state }) =>
+          state !== "joining" && state !== "unreachable"
+        )
         ? []
         : ["the quorum has no leader"],
       ...voters.filter(({ state }) =>

@@ -1,4 +1,6 @@
 // The procedures of docs/disaster-recovery.md, one after another on one cluster of each layout.
+//
+// short: scripts/deno run -A scripts/kills/disaster_recovery.ts ensemble
 
 import { match, rejects, strictEqual } from "node:assert/strict";
 import { existsSync } from "node:fs";

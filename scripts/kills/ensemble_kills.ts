@@ -248,7 +248,7 @@ async function checkDigests(servers: readonly ServerProcess[]): Promise<void> {
     const facts = await server.word("mntr") ?? "";
     const mismatches = /^zk_digest_mismatches_count\t(\d+)/m.exec(facts)?.[1];
     if (mismatches !== undefined && mismatches !== "0") {
-      // Not kq's: it sends none. A tree that ZooKeeper sends while changes go on
+      // kq repairs what it counts. A tree that ZooKeeper sends while changes go on
       // does not have the digest that ZooKeeper notes for it.
       console.log(`${server.name} has found ${mismatches} digests that differ`);
     }

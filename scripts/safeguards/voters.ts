@@ -57,8 +57,8 @@ const SAFEGUARDS: Readonly<Record<string, Safeguard>> = {
 };
 
 function copyWithSwitches(target: string): void {
-  for (const folder of ["core", "commands"]) {
-    cpSync(folder, `${target}/${folder}`, { recursive: true });
+  for (const name of ["core", "commands", "library.ts", "package.json"]) {
+    cpSync(name, `${target}/${name}`, { recursive: true });
   }
   for (
     const [name, [file, expression, without]] of Object.entries(SAFEGUARDS)
@@ -109,8 +109,9 @@ try {
     for (const name of [...left]) {
       const failure = await failureOf(name, seed);
       if (failure === null) continue;
-      if (await failureOf(null, seed) !== null) {
-        throw new Error(`Seed ${seed} fails with every safeguard`);
+      const cause = await failureOf(null, seed);
+      if (cause !== null) {
+        throw new Error(`Seed ${seed} fails with every safeguard`, { cause });
       }
       console.log(
         `caught  ${name}, seed ${seed}: ${

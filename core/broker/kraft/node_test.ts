@@ -300,3 +300,22 @@ Deno.test("a combined node on a completely full disk stays up, restarts, and vot
     ok(world.controller(3)!.view!.store.tree.get("/large"));
     equal(failure, null);
   }));
+
+Deno.test("voters do not wait long for an elected leader that never leads", () =>
+  withKraftWorld(THREE, async (world) => {
+    await world.start();
+    await world.untilSettled();
+    const { clock } = world.host;
+    let gone: number | undefined;
+    world.onLine = (line) => {
+      const [, id] = /^(\d): Server \1 is elected/.exec(line) ?? [];
+      if (id === undefined || gone !== undefined) return;
+      gone = Number(id);
+      clock.after(0, () => world.kill(gone!));
+    };
+    world.controller(world.leaderId()!)!.view!.peer!.role!.stop();
+    await until(world.host, () => gone !== undefined);
+    await sleep(clock, 6000);
+    const other = world.controller(gone! % 3 + 1)!.view!;
+    notEqual(other.service.replica(), null);
+  }));

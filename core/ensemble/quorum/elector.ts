@@ -176,10 +176,14 @@ export class Elector {
 
   #receiveLooking(election: Election, id: number, vote: Notification): void {
     const { selfId, configs } = this.#options;
-    const isNews = election.heard.get(id)?.electionEpoch !== vote.electionEpoch;
+    const before = election.heard.get(id);
+    const isNews = before?.electionEpoch !== vote.electionEpoch ||
+      before.zxid !== vote.zxid;
     const isMute = vote.zxid < 0n;
     if (isMute || vote.electionEpoch < this.#electionEpoch) {
       election.heard.set(id, vote);
+      // It has restarted without its disk, and its earlier vote no longer counts.
+      if (isMute && election.votes.delete(id)) this.#count(election);
       // Two servers that do not vote would respond to each other forever.
       if (isNews || (!isMute && this.#isVoter())) this.#tell(id);
       return;
@@ -231,7 +235,8 @@ export class Elector {
     );
     if (!isSupported) return false;
     if (vote.leader === selfId) {
-      return this.#electionEpoch === vote.electionEpoch;
+      return this.#electionEpoch === vote.electionEpoch &&
+        !isBetter(vote, this.#election!.own);
     }
     return votes.get(vote.leader)?.state === "leading";
   }
@@ -313,7 +318,9 @@ export class Elector {
       if (id === selfId) continue;
       const vote = heard.get(id);
       if (vote === undefined) return null;
-      if (configs.isVoter(vote.leader) && isBetter(vote, best)) best = vote;
+      // A vote for this server may be for the history that it has lost.
+      const isForOther = vote.leader !== selfId && configs.isVoter(vote.leader);
+      if (isForOther && isBetter(vote, best)) best = vote;
     }
     return pick(best);
   }

@@ -24,6 +24,7 @@ export class CombinedLayout implements Layout {
   /** Of the controller listeners, by node id minus 1. */
   readonly #ports = [1, 2, 3, 4, 5].map(() => freePorts());
   #user = "node-a";
+  #internalFactor = 3;
 
   constructor(site: Site) {
     this.#site = site;
@@ -101,6 +102,9 @@ export class CombinedLayout implements Layout {
     await this.#site.verify("grow from three nodes to five", 5);
     await this.#remove([5, 4]);
     await this.#site.verify("shrink from five nodes to three");
+    // Otherwise the internal topics would grow back to three replicas.
+    this.#internalFactor = 1;
+    await this.#roll(() => {});
     for (
       const topic of [
         "orders",
@@ -258,6 +262,7 @@ export class CombinedLayout implements Layout {
       "inter.broker.listener.name=SASL_SSL",
       `log.dirs=${this.#site.data(id)}`,
       "offsets.topic.num.partitions=2",
+      `offsets.topic.replication.factor=${this.#internalFactor}`,
       "ssl.keystore.type=PEM",
       `ssl.keystore.location=${root}/certs/server.pem`,
       "ssl.truststore.type=PEM",

@@ -172,7 +172,7 @@ export class EnsembleServer {
   #hear(line: string): void {
     this.#logger(line);
     const isMistake =
-      /undefined|not a function|null|gap between|Two (reads|writes)/
+      /undefined|not a function|null|gap between|has diverged|Two (reads|writes)/
         .test(line);
     this.#options.judge(() => check(!isMistake, `${this.name}: ${line}`));
   }

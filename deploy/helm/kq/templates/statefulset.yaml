@@ -11,7 +11,7 @@ metadata:
 spec:
   serviceName: {{ $name }}-nodes
   replicas: {{ .Values.replicas }}
-  # No pod becomes ready before a majority of the controllers runs.
+  # No pod becomes ready before a majority of the controllers runs; at the first start, all of them.
   podManagementPolicy: Parallel
   # Gives a restarted broker time to rejoin the ISR before the next one stops.
   minReadySeconds: 30
