@@ -119,6 +119,24 @@ Deno.test("brokers with new disks wait for the recovery by the only broker that 
     ok(hasTopic(world, 1));
   }));
 
+Deno.test("the only voter with a new disk waits for the broker of a node without a vote", () =>
+  withKraftWorld(THREE, async (world) => {
+    world.settingsOf = () => DYNAMIC;
+    await startWithTopic(world);
+    for (const id of [2, 3]) await world.removeVoter(1, id);
+    await sleep(world.host.clock, 1000);
+    for (const id of world.ids) world.kill(id);
+    world.wipe(1);
+    const node = await world.open(2);
+    const started = world.start([1]);
+    await node.startController();
+    await sleep(world.host.clock, 10_000);
+    equal(world.nodes.size, 0);
+    await node.close();
+    await Promise.all([started, world.start([2, 3])]);
+    ok(hasTopic(world, 1));
+  }));
+
 Deno.test("new static voters found no second cluster, and their advice grows the first", () =>
   withKraftWorld(THREE, async (world) => {
     world.settingsOf = (id) =>
@@ -250,10 +268,13 @@ Deno.test("an old history that wins the election can still change the voters", (
     await sleep(world.host.clock, 1500);
     for (const id of world.ids) world.kill(id);
     for (const id of [1, 2]) world.restore(id, volumes[id - 1]);
-    await world.start();
-    await world.untilSettled();
-    await world.addVoter(1, 3);
-    await until(world.host, () => world.controller(3)!.voters!.length === 3);
+    const started = world.start([1]);
+    world.start([3]).catch(() => {});
+    await sleep(world.host.clock, 3000);
+    world.kill(3);
+    await Promise.all([started, world.start([2])]);
+    await world.removeVoter(1, 2);
+    await until(world.host, () => world.controller(1)!.voters!.length === 1);
   }));
 
 Deno.test("the only voter loses its disk, and the running brokers rebuild the metadata", () =>
@@ -261,7 +282,7 @@ Deno.test("the only voter loses its disk, and the running brokers rebuild the me
     world.settingsOf = () => DYNAMIC;
     await startWithTopic(world);
     for (const id of [2, 3]) await world.removeVoter(1, id);
-    for (let count = 0; count < 2; count++) {
+    for (let count = 0; count < 5; count++) {
       world.kill(1);
       await world.start([1]);
     }
