@@ -220,10 +220,10 @@ Deno.test("a combined node on a completely full disk starts again without having
   const roles = "broker,controller";
   return withKraftWorld({ 1: roles, 2: roles, 3: roles }, async (world) => {
     const { clock } = world.host;
-    const { disk } = world.machine(3);
+    const { disk } = world.machine(1);
     const failures: Error[] = [];
     const watch = () => {
-      const { node, running } = world.nodes.get(3)!;
+      const { node, running } = world.nodes.get(1)!;
       void Promise.race([node.failed, running!.failed]).then((error) =>
         failures.push(error)
       );
@@ -232,24 +232,25 @@ Deno.test("a combined node on a completely full disk starts again without having
     await world.start();
     await world.untilSettled();
     watch();
-    const { cluster } = world.broker(1);
+    ok(world.leaderId() !== 1, "the quorum keeps its epoch");
+    const { cluster } = world.broker(2);
     await cluster.createTopic({
       name: "t",
-      assignments: new Map([[0, [3, 1, 2]]]),
+      assignments: new Map([[0, [1, 2, 3]]]),
     });
     await sleep(clock, 1000);
     await produceOne(
-      await world.connect(3),
+      await world.connect(1),
       "t",
       batchOf(["x".repeat(500_000)]),
     );
     disk.capacityBytes = disk.usedBytes;
     await sleep(clock, 10_000);
-    world.kill(3);
+    world.kill(1);
     disk.capacityBytes = disk.usedBytes;
-    await world.start([3]);
+    await world.start([1]);
     watch();
-    await world.broker(1).cluster.deleteTopic({ name: "t" });
+    await world.broker(2).cluster.deleteTopic({ name: "t" });
     await until(
       world.host,
       () => disk.capacityBytes - disk.usedBytes > 300_000,
