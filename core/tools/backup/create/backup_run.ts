@@ -92,6 +92,7 @@ export class BackupRun {
   /** Of the newest backup, even if its data is not reused. */
   #baseTopics: readonly TopicState[] = [];
   #hasUnpublishedData = false;
+  #hasMergeFailed = false;
   #cutMs = 0;
   #checkpointDueMs = 0;
   #copiedBytes = 0;
@@ -156,6 +157,8 @@ export class BackupRun {
     await this.#publisher?.discardUnconfirmed();
     if (this.#publisher?.isOrphaned === false) return this.#publisher;
     const { isFull } = this.#options;
+    // A bare mount point must not become the base of a run that has already written.
+    if (this.#publisher !== null) await this.#guard.beforeWrite();
     const publisher = new Publisher(this.#admin.cluster.host, this.#repository);
     const warn = (message: string) => this.#job.note(`warning: ${message}`);
     const base = await publisher.readBase(isFull, warn);
@@ -284,7 +287,13 @@ export class BackupRun {
     if (!copies.some(isBehind)) return;
     await this.#guard.beforeWrite();
     if (!publisher.hasCheckpoint) await this.#writeCheckpoint(publisher);
-    await mergeIncrements(this.#job, this.#repository, publisher.packs, copies);
+    await mergeIncrements(this.#job, this.#repository, publisher.packs, copies, (copy, problem) => {
+      if (this.#hasMergeFailed) return copy.uploadAgain(problem);
+      // A mount may have been missing, so the run first starts again from what the store has.
+      this.#hasMergeFailed = publisher.isOrphaned = true;
+      throw new RetryError(problem);
+    });
+    this.#hasMergeFailed = false;
     const behind = copies.filter(isBehind);
     this.#checkpointDueMs = clock.monotonicMs() + CHECKPOINT_EVERY_MS;
     const totalCount = sum(behind.map(({ remainingCount }) => remainingCount));

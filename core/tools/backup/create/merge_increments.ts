@@ -80,6 +80,7 @@ export async function mergeIncrements(
   repository: Repository,
   packs: PackWriter,
   copies: readonly PartitionCopy[],
+  onCorrupt: (copy: PartitionCopy, problem: string) => void,
 ): Promise<void> {
   const reader = new ReadAhead(repository), nowMs = job.clock.wallMs();
   const due: [PartitionCopy, Merge[]][] = [];
@@ -132,7 +133,7 @@ export async function mergeIncrements(
       }
     } catch (error) {
       if (!(error instanceof CorruptBackupError)) throw error;
-      copy.uploadAgain(error.problem);
+      onCorrupt(copy, error.problem);
     }
   }
 }
