@@ -287,12 +287,18 @@ export class BackupRun {
     if (!copies.some(isBehind)) return;
     await this.#guard.beforeWrite();
     if (!publisher.hasCheckpoint) await this.#writeCheckpoint(publisher);
-    await mergeIncrements(this.#job, this.#repository, publisher.packs, copies, (copy, problem) => {
-      if (this.#hasMergeFailed) return copy.uploadAgain(problem);
-      // A mount may have been missing, so the run first starts again from what the store has.
-      this.#hasMergeFailed = publisher.isOrphaned = true;
-      throw new RetryError(problem);
-    });
+    await mergeIncrements(
+      this.#job,
+      this.#repository,
+      publisher.packs,
+      copies,
+      (copy, problem) => {
+        if (this.#hasMergeFailed) return copy.uploadAgain(problem);
+        // A mount may have been missing, so the run first starts again from what the store has.
+        this.#hasMergeFailed = publisher.isOrphaned = true;
+        throw new RetryError(problem);
+      },
+    );
     this.#hasMergeFailed = false;
     const behind = copies.filter(isBehind);
     this.#checkpointDueMs = clock.monotonicMs() + CHECKPOINT_EVERY_MS;
