@@ -161,12 +161,20 @@ export function buildVersion({ hash, tags, changes }: Checkout): string {
   return `${VERSION}+${hash || "unknown"}${changed}`;
 }
 
+/**
+ * The bundler drops the functions of hyparquet's Node entry, which hyparquet-writer loads,
+ * but keeps its import. This matches only if no function follows that import.
+ */
+const UNUSED_PARQUET_IMPORT =
+  /(?<=\/hyparquet\/[\d.]+\/src\/node\.js\n)import .* from "node:fs";\n(?=var init_)/;
+
 /** Rewrites a bundle for a fast start, with global variables in front. */
 async function finishProgram(
   path: string,
   globals: Record<string, unknown>,
 ): Promise<void> {
-  const program = withoutModuleImport(await Deno.readTextFile(path));
+  const program = withoutModuleImport(await Deno.readTextFile(path))
+    .replace(UNUSED_PARQUET_IMPORT, "");
   rejectEarlyImports(program);
   const head = Object.entries(globals).map(([name, value]) =>
     `globalThis.${name}=${JSON.stringify(value)};\n`
