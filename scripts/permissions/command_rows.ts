@@ -42,7 +42,7 @@ export const COMMAND_ROWS: Readonly<
   "backup restore": "see [backups](../backup.md#permissions)",
   "backup verify": null,
   "broker add": "Alter on the cluster, and Describe on the topics",
-  "broker drain": "Alter on the cluster, and Describe on the topics",
+  "broker drain": "Alter on the cluster, and Describe on the topic `*`",
   "broker list": {
     needs: "",
     note: "load and disks need Describe on the cluster",
@@ -53,11 +53,8 @@ export const COMMAND_ROWS: Readonly<
   "certs reissue": null,
   "client list": { needs: "Describe Cluster" },
   "cluster claim-store": "Alter on the cluster",
-  "cluster health": {
-    needs: "",
-    note:
-      "it checks only what the user may describe; Describe on the cluster and on all topics for the full check",
-  },
+  "cluster health":
+    "Describe on the topic `*`; for the full check, also Describe on the cluster",
   "cluster info": { needs: "" },
   "cluster recover": null,
   "cluster repair":
@@ -264,8 +261,9 @@ export const COMMAND_ROWS: Readonly<
   "topic delete": { needs: "Delete Topic", args: "@t --yes" },
   "topic describe": {
     needs: "Describe Topic",
-    args: "@t",
-    note: "settings need DescribeConfigs",
+    args: "@t --allow-partial",
+    note:
+      "settings need DescribeConfigs; without it, exit code 0 needs `--allow-partial`",
   },
   "topic list": { needs: "Describe Topic", shows: "@t" },
   "topic plan": null,
