@@ -95,8 +95,6 @@ export class KraftController implements ControllerState {
   isReady = false;
   /** Whether the ensemble's directory was unused at the start. */
   readonly isNew: boolean;
-  /** Whether the node's broker had a copy of the metadata at the start. */
-  readonly hasBrokerData: boolean;
   /** Ends the controller: `failed` resolves with the first error. */
   fail: (error: unknown) => void = () => {};
   readonly #formatted: FormattedStorage | null;
@@ -121,7 +119,6 @@ export class KraftController implements ControllerState {
     this.#formatted = formatted;
     this.#directory = quorumDirectory(context.host.disk, context.config);
     this.isNew = !hasQuorumData(context.host.disk, this.#directory);
-    this.hasBrokerData = hasBrokerData(context.host.disk, context.config);
     this.#member = new EnsembleMember(context, () => this.#startEnsemble());
     this.#nodeUser = nodeUser(context);
     net.originMs = () =>
@@ -141,6 +138,11 @@ export class KraftController implements ControllerState {
       findAccount: (user, mechanism) => credentials.find(user, mechanism),
       onFatal: this.fail,
     });
+  }
+
+  /** Whether the node's broker has a copy of the metadata. */
+  get hasBrokerData(): boolean {
+    return hasBrokerData(this.context.host.disk, this.context.config);
   }
 
   /** The ensemble member; `null` until the voters are known. */

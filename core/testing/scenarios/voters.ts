@@ -144,11 +144,14 @@ class VoterDays {
       world.ids.filter((id) => id !== world.leaderId()),
     );
     this.#run.logger(`-- the tree of node ${id} rots`);
-    const before = this.#setAsideCount(id);
+    // If the leader needs this follower, the corrupt tree may win the next election.
+    const count = () =>
+      world.ids.reduce((sum, id) => sum + this.#setAsideCount(id), 0);
+    const before = count();
     world.corruptTree(id);
     await this.#settle();
     check(
-      this.#setAsideCount(id) > before,
+      count() > before,
       `Node ${id} replaced its tree in silence`,
     );
   }

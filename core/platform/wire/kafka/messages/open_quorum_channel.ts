@@ -59,7 +59,7 @@ export const openQuorumChannelResponse = message({
         /** A zxid in decimal, which a number would round. */
         votersVersion: { type: "string", default: "0" },
         hasMetadata: "bool",
-        /** Whether the node's broker had a copy of the metadata at its start. */
+        /** Whether the node's broker has a copy of the metadata. */
         hasBrokerData: "bool",
         /** How often it has compared its digest with a leader's. */
         comparisonCount: "int64",
