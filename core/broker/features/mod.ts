@@ -15,7 +15,7 @@ import { tieredFeature, type TieredOptions } from "./tiered/feature.ts";
 import { trashFeature } from "./trash/feature.ts";
 import { validationFeature } from "./validation/feature.ts";
 import { auditFeature } from "./audit/feature.ts";
-import { backupClaimsFeature } from "./backup_claims.ts";
+import { backupClaimsFeature } from "./backup_claims/feature.ts";
 
 export interface FeatureOptions
   extends ConsoleFeatureOptions, FaultsOptions, TieredOptions {}

@@ -1,16 +1,16 @@
 // Lets `kq backup create` keep the cluster's side of a claim on a backup location.
 
-import { KIB } from "../../platform/base/units.ts";
-import { KafkaError } from "../../platform/wire/kafka/errors.ts";
+import { KIB } from "../../../platform/base/units.ts";
+import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import {
   alterBackupClaimsRequest,
   alterBackupClaimsResponse,
   describeBackupClaimsRequest,
   describeBackupClaimsResponse,
-} from "../../platform/wire/kafka/messages/store_claims.ts";
-import { serve } from "../api/context.ts";
-import type { BrokerFeature } from "../api/feature.ts";
-import { ZnodeClaimRegistry } from "../common/claim_registry.ts";
+} from "../../../platform/wire/kafka/messages/store_claims.ts";
+import { serve } from "../../api/context.ts";
+import type { BrokerFeature } from "../../api/feature.ts";
+import { ZnodeClaimRegistry } from "../../common/claim_registry.ts";
 
 const RECORDS_MAX_BYTES = 256 * KIB;
 
