@@ -463,6 +463,12 @@ export class GroupConsumer extends Consumer {
     isLost: boolean,
   ): Promise<void> {
     if (partitions.length === 0) return;
+    if (isLost) {
+      this.cluster.host.warn?.(
+        `The consumer has lost its partitions in group ${this.#settings.groupId}; ` +
+          "records after the last commit will be delivered again",
+      );
+    }
     const { onLost, onRevoked } = this.#listener;
     const tell = isLost ? onLost ?? onRevoked : onRevoked;
     await tell?.call(this.#listener, partitions);

@@ -11,6 +11,7 @@ const CLIENT_FILES: Readonly<Record<string, string>> = {
   Producer: "core/client/producer.ts",
   Consumer: "core/client/consumer.ts",
   GroupConsumer: "core/client/group_consumer.ts",
+  ShareConsumer: "core/client/share/share_consumer.ts",
   Admin: "core/client/admin.ts",
 };
 

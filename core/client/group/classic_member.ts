@@ -30,6 +30,7 @@ import {
   type AssignmentOutcome,
   isExpulsion,
   type Membership,
+  pollTimeoutText,
 } from "./membership.ts";
 import type { Obstacle } from "../stall_reason.ts";
 
@@ -360,7 +361,8 @@ export class ClassicMember implements Membership {
 
   /** The application has not polled for too long: others go on with its partitions. */
   async #leaveStuck(): Promise<void> {
-    const { cluster } = this.#parts;
+    const { cluster, settings } = this.#parts;
+    cluster.host.warn?.(pollTimeoutText(settings));
     await this.leave(
       "consumer poll timeout has expired.",
       cluster.deadline(cluster.settings.requestTimeoutMs),

@@ -5,6 +5,7 @@
 // Requests run in the background; assignment changes take effect only during a poll.
 
 import type { KafkaError } from "../../platform/wire/kafka/errors.ts";
+import type { GroupSettings } from "../consumer/consumer_settings.ts";
 import type { Committer } from "./group_offsets.ts";
 import type { TopicPartition } from "../metadata.ts";
 import type { Obstacle } from "../stall_reason.ts";
@@ -81,4 +82,10 @@ export function isExpulsion(error: KafkaError): boolean {
     error.errorName === "ILLEGAL_GENERATION" ||
     error.errorName === "FENCED_INSTANCE_ID" ||
     error.errorName === "FENCED_MEMBER_EPOCH";
+}
+
+/** The warning of a member that leaves its group because the application does not poll. */
+export function pollTimeoutText(settings: GroupSettings): string {
+  return `The consumer leaves group ${settings.groupId}: its records were not processed within ` +
+    `max.poll.interval.ms=${settings.pollIntervalMaxMs}. Raise that setting, or give the handler a timeout`;
 }

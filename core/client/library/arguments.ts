@@ -37,6 +37,11 @@ const anOffset = shape(
   "an integer",
   (value) => Number.isInteger(value) || typeof value === "bigint",
 );
+const delivery = objectOf({
+  ...PARTITION,
+  offset: aNumber,
+  deliveryCount: anInteger,
+});
 const offsets = listOf(
   objectOf({ ...PARTITION, offset: anOffset, metadata: optional(aString) }),
 );
@@ -49,6 +54,14 @@ const settings: Shape = (value, name) =>
   Object.fromEntries(configMap(value as ConfigTexts, name));
 const settingValue: Shape = (value, name) =>
   configMap({ value } as ConfigTexts, name).get("value") ?? null;
+
+function oneOf(...choices: string[]): Shape {
+  const quoted = choices.map((choice) => `"${choice}"`);
+  return shape(
+    `${quoted.slice(0, -1).join(", ")} or ${quoted.at(-1)}`,
+    (value) => choices.includes(value as string),
+  );
+}
 
 /** As `objectOf`, but a misspelled field is an error: the default would apply silently. */
 function exactly(
@@ -132,13 +145,12 @@ export const SHARE_CONSUMER_ARGUMENTS: Signatures<ShareConsumer> = {
     options: optional(objectOf({ maxRecords: optional(anInteger) })),
   },
   acknowledge: {
-    // The record is found by identity, so it must not be copied.
-    record: shape("a record", isObject),
-    type: optional(shape(
-      '"accept", "release", "reject" or "renew"',
-      (value) =>
-        ["accept", "release", "reject", "renew"].includes(value as string),
-    )),
+    // The original record is found fastest, so the check must not copy it.
+    record: (value, name) => {
+      delivery(value, name);
+      return value;
+    },
+    type: optional(oneOf("accept", "release", "reject", "renew")),
   },
   close: { options },
 };
@@ -175,7 +187,13 @@ export const ADMIN_ARGUMENTS: Signatures<Admin> = {
   incrementalAlterConfigs: {
     resources: listOf(objectOf({
       resource,
-      changes: listOf(objectOf({ name: aString, value: settingValue })),
+      changes: listOf(
+        objectOf({
+          name: aString,
+          operation: oneOf("set", "delete", "append", "subtract"),
+          value: settingValue,
+        }),
+      ),
     })),
     options,
   },

@@ -2,6 +2,7 @@
 
 import {
   deepStrictEqual,
+  match,
   ok,
   rejects,
   strictEqual,
@@ -197,6 +198,13 @@ Deno.test("methods name the argument that is wrong, and take one item for a list
       admin.createTopics([{ name: "a", numPartitions: 3 } as never]),
       /createTopics: topics\[0\].numPartitions is not a field: use partitionCount/,
     );
+    await rejects(
+      admin.incrementalAlterConfigs([{
+        resource: { type: 2, name: "ab" },
+        changes: [{ name: "retention.ms", value: "1" } as never],
+      }]),
+      /changes\[0\].operation must be "set", "delete", "append" or "subtract"/,
+    );
     const created = await admin.createTopics([
       { name: "a", configs: { "retention.ms": 1000 as never } },
     ]);
@@ -332,4 +340,32 @@ Deno.test("flush and close throw the failures that no callback received", () =>
     });
     producer.sendNoWait(large);
     await rejects(producer.close(), /failed to deliver 1 record:/);
+  }));
+
+Deno.test("a loop body that outlasts max.poll.interval.ms is reported, with both protocols", () =>
+  withScene(async ({ world, producer }) => {
+    await send(producer, 1);
+    for (const protocol of ["classic", "consumer"]) {
+      const warnings: string[] = [];
+      const host = {
+        ...world.zk.host,
+        warn: (line: string) => warnings.push(line),
+      };
+      const consumer = createGroupConsumer(host, {
+        "bootstrap.servers": world.bootstrap,
+        "group.id": protocol,
+        "group.protocol": protocol,
+        "auto.offset.reset": "earliest",
+        "max.poll.interval.ms": 10_000,
+      });
+      consumer.subscribe("ab");
+      for await (const _ of consumer) {
+        if (warnings.length > 0) break;
+        await sleep(host.clock, 20_000);
+        match(warnings.join(), /leaves group .*max.poll.interval.ms=10000/);
+      }
+      await consumer.close();
+      strictEqual(warnings.length, 2);
+      match(warnings[1], /lost its partitions/);
+    }
   }));

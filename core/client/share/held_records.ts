@@ -1,6 +1,6 @@
 // The records that a share consumer has acquired and not acknowledged, and their locks.
 
-import type { Clock } from "../../platform/host/host.ts";
+import type { ClientHost, Clock } from "../../platform/host/host.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { partitionKey } from "../metadata.ts";
 import {
@@ -9,17 +9,21 @@ import {
   type AcknowledgeType,
 } from "./acknowledgements.ts";
 import type { ShareRecord } from "./acquired_records.ts";
+import { deliveryText } from "./record_fates.ts";
 import type { Lease } from "./share_session.ts";
 
 type Outcome = Promise<Error | null>;
 
 export class HeldRecords {
+  readonly #host: ClientHost;
   readonly #clock: Clock;
   readonly #renewForMs: number;
   readonly #onQueued: () => void;
   readonly #leases = new Map<ShareRecord, Lease>();
   /** Acknowledgements that are not settled yet, without automatic renewals. */
   readonly #pending = new Set<AcknowledgementBatch>();
+  /** Leases that are no longer renewed, and were reported. */
+  readonly #overdue = new WeakSet<Lease>();
   #firstFailure: Error | null = null;
   /** Neighbouring records share their outcome. */
   #last:
@@ -29,8 +33,9 @@ export class HeldRecords {
   #isClosed = false;
 
   /** @param onQueued Called when a session has acknowledgements to send. */
-  constructor(clock: Clock, renewForMs: number, onQueued: () => void) {
-    this.#clock = clock;
+  constructor(host: ClientHost, renewForMs: number, onQueued: () => void) {
+    this.#host = host;
+    this.#clock = host.clock;
     this.#renewForMs = renewForMs;
     this.#onQueued = onQueued;
   }
@@ -42,6 +47,19 @@ export class HeldRecords {
 
   has(record: ShareRecord): boolean {
     return this.#leases.has(record);
+  }
+
+  /** The held record that `record` is, or is a copy of; otherwise `record` itself. */
+  originalOf(record: ShareRecord): ShareRecord {
+    if (this.#leases.has(record)) return record;
+    const { topic, partition, offset, deliveryCount } = record;
+    for (const held of this.#leases.keys()) {
+      if (
+        held.offset === offset && held.partition === partition &&
+        held.topic === topic && held.deliveryCount === deliveryCount
+      ) return held;
+    }
+    return record;
   }
 
   /** False if the broker has released the record by now. */
@@ -137,6 +155,17 @@ export class HeldRecords {
     return batch;
   }
 
+  #reportOverdue(record: ShareRecord, lease: Lease): void {
+    if (this.#renewForMs === 0 || this.#overdue.has(lease)) return;
+    this.#overdue.add(lease);
+    this.#host.warn?.(
+      `${
+        deliveryText(record)
+      }: not finished within max.poll.interval.ms=${this.#renewForMs}, ` +
+        "so its lock expires and the attempt fails. Raise that setting, or give the handler a timeout",
+    );
+  }
+
   /** Renews locks after a quarter to a half of their duration, and forgets expired ones. */
   #watchLocks(durationMs: number): void {
     this.#cancelTimer ??= this.#clock.after(durationMs / 4, () => {
@@ -151,10 +180,11 @@ export class HeldRecords {
           continue;
         }
         shortestMs = Math.min(shortestMs, lease.durationMs);
-        if (
-          ageMs < lease.durationMs / 5 ||
-          nowMs - lease.acquiredAtMs >= this.#renewForMs
-        ) continue;
+        if (ageMs < lease.durationMs / 5) continue;
+        if (nowMs - lease.acquiredAtMs >= this.#renewForMs) {
+          this.#reportOverdue(record, lease);
+          continue;
+        }
         if (due.has(lease)) due.get(lease)!.push(record);
         else due.set(lease, [record]);
       }

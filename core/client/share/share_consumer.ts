@@ -100,7 +100,7 @@ export class ShareConsumer {
       },
       onFailure: (error) => this.#fail(error),
     });
-    this.#held = new HeldRecords(clock, settings.renewForMs, () => {
+    this.#held = new HeldRecords(cluster.host, settings.renewForMs, () => {
       this.#cancelLinger ??= clock.after(LINGER_MS, () => {
         this.#cancelLinger = null;
         this.#send();
@@ -165,7 +165,8 @@ export class ShareConsumer {
   }
 
   /**
-   * Acknowledges a record that `poll` returned. It is sent in the background.
+   * Acknowledges a record that `poll` or the loop returned, or a copy of it. It is sent in
+   * the background.
    *
    * @returns `null` once the broker has confirmed it; otherwise the error, and the record
    *   may be delivered again. The promise never rejects, so it need not be awaited.
@@ -175,6 +176,7 @@ export class ShareConsumer {
     record: ShareRecord,
     type: AcknowledgeType = "accept",
   ): Promise<Error | null> {
+    record = this.#held.originalOf(record);
     if (record === this.#current && type !== "renew") {
       this.#current = null;
       if (type === "release") {

@@ -369,3 +369,32 @@ Deno.test("a second member helps with a backlog in one partition", () =>
     }));
     ok(Math.min(...counts) >= 25, `${counts}`);
   }));
+
+Deno.test("a copy of a record can be released, in a loop and after a poll", () =>
+  withQueue(1, async ({ join, produce }) => {
+    await produce(0);
+    const consumer = join();
+    const [first] = await take(consumer, 1);
+    equal(await consumer.acknowledge({ ...first }, "release"), null);
+    const counts: number[] = [];
+    for await (const record of consumer) {
+      counts.push(record.deliveryCount);
+      ok(await consumer.acknowledge({ ...first }) !== null);
+      if (counts.length === 2) break;
+      equal(await consumer.acknowledge({ ...record }, "release"), null);
+    }
+    deepEqual(counts, [2, 3]);
+  }));
+
+Deno.test("a handler that outlasts max.poll.interval.ms is reported once", () =>
+  withQueue(1, async ({ join, produce, wait, warnings }) => {
+    await produce(0);
+    for await (const _ of join({ "max.poll.interval.ms": LOCK_MS })) {
+      await wait(LOCK_MS - 1000);
+      equal(warnings.length, 0);
+      await wait(3 * LOCK_MS);
+      equal(warnings.length, 1);
+      break;
+    }
+    match(warnings[0], /t:0 offset 0, attempt 1: not finished within/);
+  }));

@@ -13,11 +13,15 @@ interface CallSite {
  * cannot tell functions apart. After an `await`, the callers are those that await it.
  */
 export function callStack(): (string | null)[] {
-  const errors = Error as { prepareStackTrace?: unknown };
-  const original = errors.prepareStackTrace;
-  errors.prepareStackTrace = (_: Error, sites: CallSite[]) => sites;
+  const original: unknown = Reflect.get(Error, "prepareStackTrace");
+  // An assignment would throw if `Error` is frozen, as with `node --frozen-intrinsics`.
+  Reflect.set(
+    Error,
+    "prepareStackTrace",
+    (_: Error, sites: CallSite[]) => sites,
+  );
   const sites: unknown = new Error().stack;
-  errors.prepareStackTrace = original;
+  Reflect.set(Error, "prepareStackTrace", original);
   return Array.isArray(sites) ? sites.slice(1).map(idOf) : [];
 }
 
