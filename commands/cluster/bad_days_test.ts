@@ -138,6 +138,19 @@ Deno.test("a SELECT with an offline partition prints the rest and fails; a copy 
     equal((await sql("select n from t")).code, 0);
   }));
 
+Deno.test("a Parquet export with an offline partition fails and leaves no file", () =>
+  withTopic(async (world, id) => {
+    await world.broker(id).stop();
+    const to = "--until-end -o parquet --output-to /lake";
+    const read = () =>
+      kq(world, "sql -o ndjson", "select count(*) as n from '/lake'");
+    ok((await kq(world, `sql ${to}`, "select n from t")).code !== 0);
+    equal((await kq(world, `consume t ${to}`)).code, 1);
+    match((await read()).stderr, /\/lake/);
+    equal((await kq(world, `consume t ${to} --allow-partial`)).code, 0);
+    equal((await read()).stdout, '{"N":1}\n');
+  }));
+
 Deno.test("--query-timeout ends a query that waits for records", () =>
   withTopic(async (world, id) => {
     const sql = (text: string) =>

@@ -36,6 +36,7 @@ export async function parquetPrinter(
     { name: "headers", type: { kind: "ARRAY", item: HEADER } },
   ], true);
   return {
+    isAtomic: true,
     print: ({ topic, partition, offset, timestampMs, key, value, headers }) =>
       output.print([[
         topic,

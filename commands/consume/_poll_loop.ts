@@ -94,12 +94,16 @@ export async function readAll(
       );
     }
   }
-  await printer.end();
-  if (loop.search) context.note(loop.search.summary(countMax));
-  await out.flush();
   // Any partitions may supply the records that --max-messages asks for.
   const offline = leftCount > 0 ? loop.offline : [];
   const incomplete = incompleteRead(reader.missing, offline);
+  // Ctrl-C is the normal end of a read that has no end offsets.
+  const hasFailed = incomplete !== null && !loop.allowsPartial &&
+    loop.readings.every(({ to }) => to < Infinity);
+  if (hasFailed && printer.isAtomic) throw incomplete;
+  await printer.end();
+  if (loop.search) context.note(loop.search.summary(countMax));
+  await out.flush();
   return exitCodeOfRead(context, incomplete, loop.allowsPartial);
 }
 

@@ -18,6 +18,8 @@ import {
 
 /** Prints records one by one; `end` makes the document whole. */
 export interface RecordPrinter {
+  /** Whether the output appears only with `end`, so that a failed read can leave none. */
+  readonly isAtomic?: boolean;
   print(record: PrintedRecord): Promise<void>;
   end(): Promise<void>;
 }

@@ -202,3 +202,108 @@ Deno.test("inferred columns of a topic", async (test) => {
     await Deno.remove(directory, { recursive: true });
   }
 });
+
+Deno.test("a topic with schemas reports removed fields and rounding, and fails on an unknown schema", async () => {
+  const folder = await Deno.makeTempDir();
+  const broker = await startTestBroker(`${folder}/data`);
+  const kq = (...words: string[]) =>
+    runCommand([...words, "-b", broker.address]);
+  const sql = (text: string) => kq("sql", text, "--until-end", "-o", "csv");
+  const write = async (
+    topic: string,
+    file: string,
+    schema: string,
+    value: string,
+    ...flags: string[]
+  ) => {
+    Deno.writeTextFileSync(`${folder}/${file}`, schema);
+    Deno.writeTextFileSync(`${folder}/in`, `${value}\n`);
+    const { exitCode, stderr } = await kq(
+      "produce",
+      topic,
+      `${folder}/in`,
+      "--schema",
+      `${folder}/${file}`,
+      ...flags,
+    );
+    equal(exitCode, 0, stderr);
+  };
+  const avro = (...fields: object[]) =>
+    JSON.stringify({
+      type: "record",
+      name: "R",
+      fields: fields.map((field) => ({ type: "int", ...field })),
+    });
+  try {
+    await write(
+      "a",
+      "s.avsc",
+      avro({ name: "old" }, { name: "gone" }),
+      '{"old":1,"gone":2}',
+    );
+    await write(
+      "a",
+      "s.avsc",
+      avro({ name: "n", aliases: ["old"] }),
+      '{"n":3}',
+    );
+    const proto = (fields: string) =>
+      `syntax = "proto3"; message R { ${fields} }`;
+    await write(
+      "p",
+      "s.proto",
+      proto("int32 old = 1; int32 gone = 2;"),
+      '{"old":1,"gone":2}',
+    );
+    await write("p", "s.proto", proto("int32 n = 1;"), '{"n":3}');
+    for (const [topic, format] of [["a", "AVRO"], ["p", "PROTOBUF"]]) {
+      const { stdout, stderr } = await sql(`select * from ${topic}`);
+      equal(stdout, "N\n1\n3\n");
+      match(stderr, /so they are not read: R.gone; /);
+      const declared = await sql(
+        `create stream s_${topic} (gone int) with (kafka_topic='${topic}', value_format='${format}'); select max(gone) as m from s_${topic}`,
+      );
+      equal(declared.stdout, "M\n2\n", declared.stderr);
+    }
+
+    await write(
+      "j",
+      "s.json",
+      '{"type":"object","properties":{"v":{"type":"number"}}}',
+      '{"v":9007199254740993}\n{"v":0.5}',
+    );
+    match(
+      (await sql("select v from j")).stderr,
+      /column V is read as DOUBLE.*9007199254740993/,
+    );
+
+    await write(
+      "a",
+      "s.avsc",
+      avro({ name: "n" }),
+      '{"n":5}',
+      "--schema-id",
+      "99",
+    );
+    const sum = "select sum(n) as s from a";
+    const failed = await sql(sum);
+    equal(failed.exitCode, 1);
+    match(failed.stderr, /offset 2: the registry has no schema 99; SET/);
+    const skipped = await sql(
+      `set 'ksql.fail.on.deserialization.error'='false'; ${sum}`,
+    );
+    equal(skipped.stdout, "S\n4\n");
+  } finally {
+    await broker.stop();
+    await Deno.remove(folder, { recursive: true });
+  }
+});
+
+Deno.test("a TIMESTAMP literal keeps its microseconds when it is compared with ISO times", async () => {
+  const { stdout } = await queryFile(
+    ".ndjson",
+    '{"at":"2024-05-01T09:30:00.123400Z"}\n{"at":"2024-05-01T11:30:00.123500+02:00"}\n',
+    "select count(*) as n from @ where at > timestamp '2024-05-01 09:30:00.123450'",
+  );
+  equal(stdout, "N\n1\n");
+});

@@ -169,6 +169,19 @@ Deno.test("a topic goes to S3 as Parquet, and precise timestamps stay whole", ()
       ),
       "1",
     );
+    for (
+      const filter of [
+        "at in ('1970-01-01 01:00:00.0001+01:00', '1970-01-02')",
+        "at in (timestamp '1970-01-01 00:00:00.0009')",
+        "at >= timestamp '1970-01-01 00:00:00.0005'",
+      ]
+    ) {
+      equal(
+        await rows(`select count(*) from '${url("t")}' where ${filter}`),
+        "1",
+        filter,
+      );
+    }
     equal(
       await rows(
         `select topic, "OFFSET", value->>'at' from '${
@@ -177,4 +190,20 @@ Deno.test("a topic goes to S3 as Parquet, and precise timestamps stay whole", ()
       ),
       "t,0,1970-01-01T00:00:00.000900Z",
     );
+  }));
+
+Deno.test("a folder reports the files that it leaves out, and a table format's metadata", () =>
+  inFolder(async (folder) => {
+    await write("select 1 as n", `${folder}/_day=1/event-type=a`);
+    await write("select 2 as n", `${folder}/x.parquet`);
+    Deno.renameSync(`${folder}/x.parquet`, `${folder}/000000_0`);
+    const read = () =>
+      runCommand(["sql", `select * from '${folder}'`, "-o", "ndjson"]);
+    const { stdout, stderr } = await read();
+    equal(stdout, '{"N":1,"_DAY":1,"event-type":"a"}\n');
+    match(stderr, /are not read \(first: .*000000_0\)/);
+    equal(await rows(`select sum(n) from '${folder}/**'`), "3");
+    Deno.mkdirSync(`${folder}/_delta_log`);
+    Deno.writeTextFileSync(`${folder}/_delta_log/0.json`, "{}");
+    match((await read()).stderr, /Delta Lake.*including deleted/);
   }));

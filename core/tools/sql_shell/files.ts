@@ -63,7 +63,7 @@ export async function fileInput(
   const { openParquet } = await import(
     "../../processing/sql/parquet/parquet_table.ts"
   );
-  const { sources, foldersOf, close } = await findParquetFiles(
+  const { sources, foldersOf, notes, close } = await findParquetFiles(
     context,
     path,
     at,
@@ -94,7 +94,7 @@ export async function fileInput(
   return {
     source,
     hasMetadata: false,
-    notes: [],
+    notes,
     open: (span, scan) => inputOf(within(context, records(scan), span, 0)),
   };
 }

@@ -101,8 +101,10 @@ export class LocalBackend implements Backend {
   }
 
   run(statement: Statement): Promise<void> {
-    const { cluster } = this.#options;
-    return statement.kind === "select" || statement.kind === "print"
+    const { cluster, screen } = this.#options;
+    // An incomplete Parquet file would look like a complete one, and may replace one.
+    return (statement.kind === "select" || statement.kind === "print") &&
+        screen.output !== "parquet"
       ? cluster.skipped.allowDuring(() => this.#run(statement))
       : this.#run(statement);
   }

@@ -39,8 +39,16 @@ export interface ParquetFiles {
   readonly sources: readonly ByteSource[];
   /** The `NAME=VALUE` folders of a file, below the part of the path that has no wildcard. */
   foldersOf(source: ByteSource): Map<string, string | null>;
+  /** Warnings that the files may not be the rows that the user expects. */
+  readonly notes: readonly string[];
   close(): void;
 }
+
+/** Writers keep markers and unfinished files under names that begin with a dot, or with _ unless they are `NAME=VALUE`. */
+const HIDDEN = /(^|\/)(\.|_[^/=]*(\/|$))/;
+/** The metadata of Delta Lake, Hudi and Iceberg. */
+const TABLE_METADATA =
+  /(^|\/)(_delta_log\/|\.hoodie\/|metadata\/[^/]*\.metadata\.json$)/;
 
 /**
  * The file, the Parquet files below the folder, or the files that match `*` and `**`.
@@ -72,10 +80,11 @@ export async function findParquetFiles(
     const all = bucket === null
       ? [...localFiles(context.host.disk, root, depth)]
       : await objects(bucket.store, root);
-    // Writers keep markers and unfinished files under names that begin with _ or a dot.
-    const sources = all.filter(({ name }) =>
-      name === root ||
-      wanted.test(name) && !/(^|\/)[_.]/.test(name.slice(root.length))
+    const visible = all.filter(({ name }) =>
+      !HIDDEN.test(name.slice(root.length))
+    );
+    const sources = visible.filter(({ name }) =>
+      name === root || wanted.test(name)
     )
       .sort((a, b) => a.name < b.name ? -1 : 1)
       .map((source) =>
@@ -88,10 +97,24 @@ export async function findParquetFiles(
         at,
       );
     }
+    const notes: string[] = [];
+    const other = visible.find(({ name, sizeBytes }) =>
+      star < 0 && name !== root && sizeBytes > 0 && !wanted.test(name)
+    );
+    if (all.some(({ name }) => TABLE_METADATA.test(name.slice(root.length)))) {
+      notes.push(
+        `${shown} holds a Delta Lake, Hudi or Iceberg table; kq ignores its metadata and reads all its Parquet files, including deleted and replaced rows`,
+      );
+    } else if (other !== undefined) {
+      notes.push(
+        `files whose names do not end in .parquet are not read (first: ${other.name}); to read them as Parquet, end the path with /**`,
+      );
+    }
     const skipped = root.length + (bucket ? bucket.name.length + 1 : 0);
     return {
       sources,
       foldersOf: ({ name }) => folderValues(name.slice(skipped)),
+      notes,
       close,
     };
   } catch (error) {
@@ -124,9 +147,12 @@ function folderValues(path: string): Map<string, string | null> {
       (escapes) => Buffer.from(escapes.replaceAll("%", ""), "hex").toString(),
     );
   return new Map(
-    path.matchAll(/(?<=^|\/)(\w+)=([^/]*)\//g).map((
+    path.matchAll(/(?<=^|\/)([^/=]+)=([^/]*)\//g).map((
       [, name, text],
-    ) => [name, text === "__HIVE_DEFAULT_PARTITION__" ? null : decoded(text)]),
+    ) => [
+      decoded(name),
+      text === "__HIVE_DEFAULT_PARTITION__" ? null : decoded(text),
+    ]),
   );
 }
 

@@ -2,7 +2,11 @@
 
 import { placeOf } from "../engine/misfits.ts";
 import { RecordReader, type TopicRecord } from "../engine/record_reader.ts";
-import { RecordError, UnresolvedRecordError } from "../formats/format.ts";
+import {
+  RecordError,
+  UnknownSchemaError,
+  UnresolvedRecordError,
+} from "../formats/format.ts";
 import { compile } from "../plan/compile.ts";
 import type { Faults, Scope } from "../plan/scope.ts";
 import type { Expression } from "../text/syntax.ts";
@@ -257,7 +261,8 @@ class Pipeline {
     misfits.last = `${
       placeOf({ ...record, topic: table.source.topic })
     }: ${error.message}`;
-    const isStrict = table.isStrict || error instanceof UnresolvedRecordError;
+    const isStrict = table.isStrict || error instanceof UnresolvedRecordError ||
+      error instanceof UnknownSchemaError;
     if (!this.context.isStrict({ ...table, isStrict })) return;
     throw new RecordError(
       `${misfits.last}; SET 'ksql.fail.on.deserialization.error'='false' skips such rows`,

@@ -13,6 +13,9 @@ export class RecordError extends Error {
 /** A valid record whose values the inferred columns cannot hold. It fails the query. */
 export class UnresolvedRecordError extends RecordError {}
 
+/** A record of an undeclared topic whose schema is not in the registry. It fails a bounded query. */
+export class UnknownSchemaError extends RecordError {}
+
 export interface FormatOptions {
   /** A single column without an object around it. */
   readonly isBare: boolean;

@@ -24,6 +24,7 @@ import {
   type FormatOptions,
   RecordError,
   type SideSchemas,
+  UnknownSchemaError,
   UnresolvedRecordError,
 } from "./format.ts";
 import { FRAME_BYTES, framed, schemaIdOf } from "../../schemas/framing.ts";
@@ -82,7 +83,10 @@ export function messageReader(
     }
     const schema = schemas?.store.ofRecord(id, schemas.subject) ?? null;
     if (schema === null) {
-      throw new RecordError(`the registry has no schema ${id}`);
+      const message = `the registry has no schema ${id}`;
+      throw isExact && id > 0
+        ? new UnknownSchemaError(message)
+        : new RecordError(message);
     }
     let codec = codecs.get(schema);
     if (codec === undefined) {

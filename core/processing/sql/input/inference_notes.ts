@@ -1,11 +1,16 @@
 // Warns about inferred columns that users would not expect: fractions that a DOUBLE rounds,
-// and numbers or JSON objects that become text because of other values.
+// numbers or JSON objects that become text because of other values, and fields that only older
+// schema versions have.
 
 import { decodeUtf8Lossy } from "../../../platform/base/bytes.ts";
 import { placeOf } from "../engine/misfits.ts";
 import type { TopicRecord } from "../engine/record_reader.ts";
 import { json } from "../formats/json.ts";
 import { kafka } from "../formats/kafka.ts";
+import { schemaIdOf } from "../formats/registry.ts";
+import type { SideSchemas } from "../formats/format.ts";
+import { FRAME_BYTES } from "../../schemas/framing.ts";
+import { removedFields } from "../../schemas/removed_fields.ts";
 import { isJsonObject } from "./infer_columns.ts";
 import type { Source } from "../plan/source.ts";
 import {
@@ -82,6 +87,12 @@ export class ColumnNumbers {
 
   /** The warning, if the column needs one with this type. */
   notes(name: string, { kind }: SqlType): string[] {
+    if (kind === "DOUBLE" && this.#longInteger !== null) {
+      return [
+        `column ${name} is read as DOUBLE, which rounds integers above 2^53 ` +
+        `(first: ${this.#longInteger}); to keep all digits, declare the column as DECIMAL with CREATE STREAM`,
+      ];
+    }
     if (kind === "DOUBLE" && this.#longFraction !== null) {
       return [
         `column ${name} is read as DOUBLE, which rounds numbers with more than ` +
@@ -124,13 +135,51 @@ function unparsedNotes(
   ];
 }
 
+/** The warning for fields that records have, and the newest version of their schema does not. */
+function removedFieldNotes({ store, subject, readers }: SideSchemas): string[] {
+  const names = new Set([...readers ?? []].flatMap(([id, newest]) => {
+    const older = store.ofRecord(id, subject);
+    return older === null || id === newest.id
+      ? []
+      : removedFields(older, newest);
+  }));
+  return names.size === 0 ? [] : [
+    `the newest schema of ${subject} lacks fields that older records have, so they are not read: ` +
+    `${
+      [...names].join(", ")
+    }; to read them, declare them as columns with CREATE STREAM`,
+  ];
+}
+
 /** The warnings for a source whose columns were inferred from `samples`. */
 export function inferenceNotes(
-  { topic, value: { format }, values }: Source,
+  source: Source,
   samples: readonly TopicRecord[],
 ): string[] {
-  if (format === kafka) return unparsedNotes(topic, samples);
-  if (format !== json) return [];
+  const { topic, key, value } = source;
+  const notes = [key, value].flatMap(({ schemas }) =>
+    schemas ? removedFieldNotes(schemas) : []
+  );
+  if (value.format === kafka) {
+    return [...notes, ...unparsedNotes(topic, samples)];
+  }
+  if (value.format === json) return [...notes, ...numberNotes(source, samples)];
+  if (value.format.name !== "JSON_SR") return notes;
+  const unframed = samples.map((record) =>
+    record.value === null || schemaIdOf(record.value) === null
+      ? record
+      : { ...record, value: record.value.subarray(FRAME_BYTES) }
+  );
+  // A schema may allow both text and numbers, so only rounding is reported.
+  return [...notes, ...numberNotes(source, unframed, "DOUBLE")];
+}
+
+/** @param onlyKind If given, columns of other types get no warning. */
+function numberNotes(
+  { topic, values }: Source,
+  samples: readonly TopicRecord[],
+  onlyKind?: SqlType["kind"],
+): string[] {
   const columns = new Map<string, { type: SqlType; numbers: ColumnNumbers }>();
   const addRecord = (record: TopicRecord, bytes: Uint8Array) => {
     const addFields = (fields: readonly Field[], path: string, start: number) =>
@@ -169,7 +218,7 @@ export function inferenceNotes(
     }
   }
   return [...columns].flatMap(([name, { type, numbers }]) =>
-    numbers.notes(name, type)
+    type.kind === (onlyKind ?? type.kind) ? numbers.notes(name, type) : []
   );
 }
 

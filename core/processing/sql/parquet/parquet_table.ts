@@ -51,8 +51,8 @@ const PHYSICAL = {
   stringFromBytes: same,
 };
 
-const named = (fields: readonly Field[]) =>
-  inUpperCase(fields, (name) => /^\w+$/.test(name));
+const isPlain = (name: string) => /^\w+$/.test(name);
+const named = (fields: readonly Field[]) => inUpperCase(fields, isPlain);
 
 /** Adds the file's name to the errors of decoding, and leaves those of the disk or store alone. */
 function failure({ name }: ByteSource, error: unknown): unknown {
@@ -117,7 +117,9 @@ export async function openParquet(
   }
   const folders = sources.map((source) =>
     new Map(
-      [...foldersOf(source)].map(([name, text]) => [name.toUpperCase(), text]),
+      [...foldersOf(source)].map((
+        [name, text],
+      ) => [isPlain(name) ? name.toUpperCase() : name, text]),
     )
   );
   for (const name of new Set(folders.flatMap((own) => [...own.keys()]))) {

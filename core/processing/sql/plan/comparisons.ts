@@ -125,6 +125,11 @@ export function comparesAsTimes(
     sides.some(({ isConstant }) => isConstant);
 }
 
+/** The text of a TIMESTAMP literal with more than three decimal places. */
+export function preciseTextOf(expression: Expression): string | undefined {
+  return expression.kind === "literal" ? expression.preciseText : undefined;
+}
+
 function timeKeyOf(
   { compiled: { type, f, isConstant }, expression }: Side,
   other: SqlType,
@@ -137,7 +142,7 @@ function timeKeyOf(
       ? timeKey(value)
       : timestampText(Number(value) * (type!.kind === "DATE" ? DAY_MS : 1));
   if (!isConstant) return (row) => keyOf(f(row));
-  let key = keyOf(f([]));
+  let key = keyOf(preciseTextOf(expression) ?? f([]));
   if (key !== null && preciseDigits(other) !== null) {
     const nanos = parseNanos(key);
     if (nanos === null) {

@@ -24,7 +24,12 @@ import {
   type Value,
 } from "../../values/sql_type.ts";
 import { type Arithmetic, calculate } from "./arithmetic.ts";
-import { compare, type Comparison, type Side } from "./comparisons.ts";
+import {
+  compare,
+  type Comparison,
+  preciseTextOf,
+  type Side,
+} from "./comparisons.ts";
 import { likeTest } from "./like.ts";
 import { type Compiled, constant, type Evaluate, type Scope } from "./scope.ts";
 
@@ -197,7 +202,9 @@ class StandardCompiler {
     const needsCast = typeOfSide(side)?.kind === "STRING" &&
       preciseDigits(typeOfSide(side)) === null && !side.compiled.isConstant &&
       type !== null && isTime(type);
-    if (!needsCast) return side;
+    const isPrecise = isTimeText(typeOfSide(side)) &&
+      preciseTextOf(other.expression) !== undefined;
+    if (!needsCast || isPrecise) return side;
     return this.side(
       castExpression(side.expression, type.kind === "DATE" ? TIMESTAMP : type),
     );
@@ -329,7 +336,7 @@ class StandardCompiler {
       const side = this.side(item);
       // As in ksqlDB, a literal in the list of a string is its text.
       return own?.kind === "STRING" && item.kind === "literal"
-        ? { ...side, compiled: constant(own, textOf(item.type)(item.value)) }
+        ? { ...side, compiled: constant(STRING, textOf(item.type)(item.value)) }
         : side;
     });
     const isLookup = own !== null && isScalar(own) && own.kind !== "BYTES" &&

@@ -182,7 +182,14 @@ export function parseTypedLiteral(
     if (value === null) {
       throw new SqlError(`${shown(next.text)} is not a valid ${upper}`, at);
     }
-    return { kind: "literal", type, value, at };
+    const isPrecise = upper === "TIMESTAMP" && /\.\d{3}0*[1-9]/.test(next.text);
+    return {
+      kind: "literal",
+      type,
+      value,
+      at,
+      ...isPrecise && { preciseText: next.text.trim() },
+    };
   }
   const isInterval = upper === "INTERVAL" &&
     (next.kind === "string" || next.kind === "number" || next.text === "(");

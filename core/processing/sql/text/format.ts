@@ -30,7 +30,7 @@ export function expressionText(expression: Expression): string {
       if (type.kind === "STRING") return literalText(value as string);
       return type.kind === "BOOLEAN"
         ? String(value).toUpperCase()
-        : textOf(type)(value);
+        : expression.preciseText ?? textOf(type)(value);
     }
     case "null":
       return "NULL";

@@ -30,6 +30,8 @@ export type Expression =
       readonly kind: "literal";
       readonly type: SqlType;
       readonly value: Value;
+      /** The text of a TIMESTAMP that has more decimal places than its value keeps. */
+      readonly preciseText?: string;
     }
     | { readonly kind: "null" }
     | {
