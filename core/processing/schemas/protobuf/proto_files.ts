@@ -22,7 +22,7 @@ const IMPLICIT_IMPORTS = [
 
 const PROTO3 = 'syntax = "proto3"; ';
 const COMMENT_OR_STRING =
-  /\/\/[^\n]*|\/\*[\s\S]*?(?:\*\/|$)|("(?:[^"\\\n]|\\.)*")/g;
+  /\/\/[^\n]*|\/\*[\s\S]*?(?:\*\/|$)|("(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*')/g;
 
 export function withoutComments(text: string): string {
   return text.replace(COMMENT_OR_STRING, (_, string) => string ?? " ");

@@ -12,7 +12,7 @@ import {
   type SchemaVersion,
 } from "./registry.ts";
 import { RegistryError } from "./registry_rules.ts";
-import { contextOf, withReferencesIn } from "./contexts.ts";
+import { contextOf, DEFAULT_CONTEXT, withReferencesIn } from "./contexts.ts";
 
 const TIMEOUT_MS = 10_000;
 
@@ -34,14 +34,16 @@ export class HttpRegistry implements Registry {
   }
 
   async byId(id: number, subject?: string): Promise<SchemaJson | null> {
-    const path = `schemas/ids/${id}`;
-    // Karapace does not find an id that the given subject lacks.
-    const json = (subject &&
-      await this.#find<SchemaVersion>(
+    const find = (scope: string) =>
+      this.#find<SchemaVersion>(
         "GET",
-        `${path}?subject=${encodeURIComponent(subject)}`,
-      )) ||
-      await this.#find<SchemaVersion>("GET", path);
+        `schemas/ids/${id}${scope && `?subject=${encodeURIComponent(scope)}`}`,
+      );
+    // Karapace does not find an id that the given subject lacks. The second lookup stays in the
+    // subject's context, because the id may belong to another schema elsewhere.
+    const context = contextOf(subject ?? null);
+    const json = (subject && await find(subject)) ||
+      await find(context === DEFAULT_CONTEXT ? "" : `:${context}:`);
     return json && withReferencesIn(json, contextOf(json.subject ?? null));
   }
 
@@ -110,7 +112,7 @@ export class HttpRegistry implements Registry {
   }
 
   /**
-   * Tries each server until one responds. Registering and deleting twice is harmless.
+   * Tries each server until one responds. A request whose response is lost may be applied twice.
    *
    * @throws {RegistryError} For the registry's own errors 404xx, 409 and 422xx.
    */
@@ -119,6 +121,16 @@ export class HttpRegistry implements Registry {
     path: string,
     body: unknown = null,
   ): Promise<T> {
+    const latest = /^(.*\/versions\/)(?:latest|-1)(\?.*)?$/.exec(path);
+    if (method === "DELETE" && latest !== null) {
+      // Deleting "latest" twice would delete two versions.
+      const [, versions, query = ""] = latest;
+      const { version } = await this.request<SchemaVersion>(
+        "GET",
+        `${versions}latest?deleted=${query.includes("permanent=true")}`,
+      );
+      path = versions + version + query;
+    }
     const failures: Error[] = [];
     for (const url of new Set([this.#url, ...this.#urls])) {
       try {

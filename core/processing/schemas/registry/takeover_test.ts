@@ -13,6 +13,7 @@ import { contextOfPath } from "./contexts.ts";
 import { HttpRegistry } from "./http_registry.ts";
 import { type SchemaJson, SCHEMAS_TOPIC } from "./registry.ts";
 import { schemaById } from "./resolve.ts";
+import { hasSameDefinition } from "./same_schema.ts";
 import { takeoverIssues } from "./takeover.ts";
 import { schemaRegistry } from "./serdes.ts";
 
@@ -282,6 +283,44 @@ Deno.test("a client tries each URL, and stays with the one that responds", async
   await client.byId(1);
   equal((await client.byId(1))?.schema, "x");
   deepEqual(tried, ["a", "b", "b"]);
+});
+
+Deno.test("a client's retries stay with one version and one context", async () => {
+  const sent: string[] = [];
+  const client = new HttpRegistry(
+    ["http://a", "http://b"].map((url) => new URL(url)),
+    ({ method, url }) => {
+      sent.push(`${method} ${decodeURIComponent(url.href)}`);
+      if (method === "DELETE" && url.host === "a") {
+        return Promise.reject(new HostError("other", "connection reset"));
+      }
+      const [status, text] = url.pathname.startsWith("/schemas")
+        ? [404, '{"error_code":40403}']
+        : [200, '{"version":3}'];
+      return Promise.resolve(
+        { status, body: ReadableStream.from([encodeUtf8(text)]) } as never,
+      );
+    },
+    clock,
+  );
+  await client.request("DELETE", "subjects/s/versions/latest?permanent=false");
+  equal(await client.byId(1, ":.dev:s"), null);
+  deepEqual(sent, [
+    "GET http://a/subjects/s/versions/latest?deleted=false",
+    "DELETE http://a/subjects/s/versions/3?permanent=false",
+    "DELETE http://b/subjects/s/versions/3?permanent=false",
+    "GET http://b/schemas/ids/1?subject=:.dev:s",
+    "GET http://b/schemas/ids/1?subject=:.dev:",
+  ]);
+});
+
+Deno.test("slashes in a single-quoted Protobuf string do not begin a comment", () => {
+  const [a, b] = ["int32", "string"].map((type) => ({
+    schemaType: "PROTOBUF" as const,
+    schema:
+      `syntax = "proto3"; option go_package = 'https://x'; message M { ${type} v = 1; }`,
+  }));
+  equal(hasSameDefinition({ version: () => null }, a, b), false);
 });
 
 Deno.test("JSON Schema compatibility covers tuples, patterns, dependencies and counts", () => {
