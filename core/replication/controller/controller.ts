@@ -37,7 +37,7 @@ import { changeIsrs, type IsrOutcome } from "./isr/isr_changes.ts";
 import { takeLostDirectories } from "../metadata/log_dir_events.ts";
 import { ReassignmentThrottles } from "./reassignment/reassignment_throttles.ts";
 import { Reassignments } from "./reassignment/reassignments.ts";
-import { takeOver } from "./controller_failover.ts";
+import { ownEpoch, takeOver } from "./controller_failover.ts";
 import {
   type ControllerEpoch,
   missingOf,
@@ -385,17 +385,8 @@ export class Controller {
     } catch (error) {
       if (!isZkError(error, "NODE_EXISTS", "BAD_VERSION")) throw error;
       // Another broker was faster, and its end is watched; or a response was lost.
-      this.#controllerEpoch = await this.#ownEpoch();
+      this.#controllerEpoch = await ownEpoch(this.#znodes);
     }
-  }
-
-  /** The controller epoch of this very session, if it has one. */
-  async #ownEpoch(): Promise<ControllerEpoch | null> {
-    const controller = await this.#znodes.exists(CONTROLLER);
-    if (controller?.ephemeralOwner !== this.#znodes.sessionId) return null;
-    // No other broker can raise it for as long as that znode is there.
-    const { data, stat } = await this.#znodes.get(CONTROLLER_EPOCH);
-    return { epoch: parseEpoch(data), epochVersion: stat.version };
   }
 
   async #reconcile(): Promise<void> {

@@ -59,7 +59,20 @@ export async function takeOver(
     ]);
     return { epoch: next, epochVersion: set.stat!.version };
   } catch (error) {
-    if (isZkError(error, "NO_NODE", "BAD_VERSION", "NODE_EXISTS")) return null;
-    throw error;
+    if (!isZkError(error, "NO_NODE", "BAD_VERSION", "NODE_EXISTS")) throw error;
+    // The write may have succeeded, and its retry failed after a lost response.
+    return await ownEpoch(znodes);
   }
+}
+
+/** The controller epoch that this session holds; `null` if it does not own /controller. */
+export async function ownEpoch(
+  znodes: ZnodeClient,
+): Promise<ControllerEpoch | null> {
+  // In this order: an epoch that is read after the owner may be that of a later takeover.
+  const { data, stat } = await znodes.get(CONTROLLER_EPOCH);
+  const controller = await znodes.exists(CONTROLLER);
+  return controller?.ephemeralOwner === znodes.sessionId
+    ? { epoch: parseEpoch(data), epochVersion: stat.version }
+    : null;
 }

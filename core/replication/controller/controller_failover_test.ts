@@ -1,10 +1,11 @@
 import { deepStrictEqual, strictEqual } from "node:assert/strict";
 import { decodeUtf8 } from "../../platform/base/bytes.ts";
 import { openEmbeddedCoordinator } from "../../ensemble/embedded.ts";
+import { sessionWith } from "../../testing/fixtures/cluster_fixture.ts";
 import { simHost } from "../../testing/sim/host.ts";
 import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
 import { ensureCluster, registerBroker } from "../metadata/registration.ts";
-import { takeOver } from "./controller_failover.ts";
+import { ownEpoch, takeOver } from "./controller_failover.ts";
 import {
   CONTROLLER,
   CONTROLLER_EPOCH,
@@ -69,4 +70,33 @@ Deno.test("a controller that is not the one that has ended stays", () =>
     await znodes.create(CONTROLLER, encodeController(1, 0), "ephemeral");
     strictEqual(await takeOver(self, { brokerId: 1, epoch: one }), null);
     strictEqual(decodeUtf8((await znodes.get(CONTROLLER_EPOCH)).data), "0");
+  }));
+
+Deno.test("a takeover whose response is lost still returns its controller epoch", () =>
+  withController(async (_former, real, { one }) => {
+    const znodes = sessionWith(real, {
+      multi: async (operations) => {
+        await real.multi(operations);
+        return await real.multi(operations);
+      },
+    });
+    deepStrictEqual(
+      await takeOver({ znodes, brokerId: 3, wallMs: 5 }, {
+        brokerId: 1,
+        epoch: one,
+      }),
+      { epoch: 1, epochVersion: 1 },
+    );
+  }));
+
+Deno.test("a controller does not adopt the epoch of a broker that takes over from it", () =>
+  withController(async (former, other, { one }) => {
+    const znodes = sessionWith(former, {
+      get: async (path) => {
+        const self = { znodes: other, brokerId: 3, wallMs: 5 };
+        await takeOver(self, { brokerId: 1, epoch: one });
+        return await former.get(path);
+      },
+    });
+    strictEqual(await ownEpoch(znodes), null);
   }));
