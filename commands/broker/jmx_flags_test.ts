@@ -11,9 +11,11 @@ const printConfig = (env: Record<string, string>) =>
 Deno.test("a JVM flag that protects JMX is honored, or stops the start", async () => {
   const honored = await printConfig({
     JMX_PORT: "1",
-    JAVA_TOOL_OPTIONS: `${JMX}.authenticate=true ${JMX}.password.file=/users`,
+    JAVA_TOOL_OPTIONS:
+      `${JMX}.authenticate=true ${JMX}.password.file=/users ${JMX}.access.file=/access`,
   });
   match(honored.stdout, /^jmx\.password\.file=/m);
+  match(honored.stdout, /^jmx\.access\.file=/m);
   for (
     const flag of [
       "authenticate=true",

@@ -51,6 +51,7 @@ export function jmxSettings(flags: JvmFlags): Map<string, string> {
   }
   if (flags.get(`${JMX}.authenticate`) !== "false") {
     derive("jmx.password.file", flags.get(`${JMX}.password.file`));
+    derive("jmx.access.file", flags.get(`${JMX}.access.file`));
   }
   return settings;
 }

@@ -5,6 +5,12 @@ import type { RowValues } from "./table.ts";
 
 /** Of brokers and of coordinators. */
 const monitorRows = {
+  "jmx.access.file": {
+    type: "string",
+    default: null,
+    doc:
+      "The users of jmx.password.file that may connect, as USER readonly on each line; if unset, all. Specific to kq.",
+  },
   "jmx.advertised.host": {
     type: "string",
     default: null,

@@ -69,6 +69,7 @@ const NOT_SHOWN_THERE = [
   "http.console",
   "http.host.names",
   "http.listeners",
+  "jmx.access.file",
   "jmx.advertised.host",
   "jmx.host",
   "jmx.password.file",

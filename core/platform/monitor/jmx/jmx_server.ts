@@ -101,7 +101,9 @@ class Clients {
       advertisedHost: config["jmx.advertised.host"] || null,
       usesTls: config["jmx.ssl"],
       requiresCertificate: tls?.server().clientCertificate === "required",
-      isUser: path ? passwordFile(host, path, logger) : null,
+      isUser: path
+        ? passwordFile(host, path, config["jmx.access.file"], logger)
+        : null,
     });
   }
 

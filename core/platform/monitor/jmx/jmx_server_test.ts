@@ -51,11 +51,16 @@ function call(
 class Scene {
   readonly lines: string[] = [];
   passwords = "# readers\nann secret\n";
+  access = "";
   constructor(readonly host: Host) {}
 
   start(...overrides: string[]) {
     return startJmxServer({
-      host: { ...this.host, readFile: () => encodeUtf8(this.passwords) },
+      host: {
+        ...this.host,
+        readFile: (path) =>
+          encodeUtf8(path === "/access" ? this.access : this.passwords),
+      },
       config: loadBrokerConfig({ overrides }).config,
       inheritedPort: 9999,
       table: smallTable,
@@ -105,6 +110,17 @@ function contentOf(response: Uint8Array): unknown[] {
   stream.next();
   return (stream.next() as ReadObject).more;
 }
+
+test("with an access file, only its users can connect", async (scene) => {
+  scene.passwords = "ann secret\nbob secret\neve secret\n";
+  scene.access =
+    "ann readonly\nbob readwrite \\\n  unregister\n#eve readonly\n";
+  await scene.start("jmx.password.file=/passwords", "jmx.access.file=/access");
+  for (const user of ["ann", "bob", "eve"]) {
+    const response = decodeLatin1(await scene.logIn(user, "secret"));
+    deepEqual(response.includes("SecurityException"), user === "eve", user);
+  }
+});
 
 test("only who has logged in can read MBeans", async (scene) => {
   await scene.start("jmx.password.file=/passwords");
