@@ -152,6 +152,8 @@ function reasonOf(verdict: Verdict): string {
     case "noRules":
       return `the resource has no ACLs, and ${WHERE_NO_RULE} is ` +
         `${verdict.isAllowed}`;
+    case "auditTopic":
+      return "only super users may change the audit topic";
     case "noneAllows":
       return "no ACL allows it";
     case "rule": {

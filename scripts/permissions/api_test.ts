@@ -1,4 +1,5 @@
 import { deepEqual, equal } from "node:assert/strict";
+import { AUDIT_ROWS } from "../../core/broker/features/audit/audited_api.ts";
 import { servedApis } from "../../core/broker/features/mod.ts";
 import { NO_BYTES } from "../../core/platform/base/bytes.ts";
 import { apiByKey } from "../../core/platform/wire/kafka/api_keys.ts";
@@ -96,6 +97,19 @@ Deno.test("every API has a row in the permission table", () => {
     ),
     [],
   );
+});
+
+Deno.test("every API that needs Alter, Create or Delete is audited", () => {
+  const unaudited = servedApis.filter((api) =>
+    /Alter|Create|Delete/.test(API_ROWS[nameOf(api)]?.needs ?? "") &&
+    !AUDIT_ROWS.has(api.key)
+  );
+  // Routine steps of backups and of the log cleaner; docs/audit.md names them.
+  deepEqual(unaudited.map(nameOf).sort(), [
+    "AlterBackupClaims",
+    "CompactPartitions",
+    "PauseCommits",
+  ]);
 });
 
 Deno.test("every API needs exactly its documented permissions", () =>

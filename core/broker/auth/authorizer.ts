@@ -22,7 +22,6 @@ import {
   type ErrorName,
   KafkaError,
 } from "../../platform/wire/kafka/errors.ts";
-import { AUDIT_TOPIC } from "../../replication/metadata/topic_name.ts";
 import {
   type AuditActor,
   type AuditEvent,
@@ -176,13 +175,11 @@ export class Authorizer {
     const bit = 1 << operations[operation];
     if ((decisions.known & bit) === 0) {
       const asker = { principal: this.#principal, host: this.#host };
-      const isAllowed = changesAuditTopic(operation, resourceType, name)
-        ? access.settings.superUsers.has(asker.principal)
-        : decide(
-          { asker, operation, resourceType, name },
-          access.store.book,
-          access.settings,
-        ).isAllowed;
+      const { isAllowed } = decide(
+        { asker, operation, resourceType, name },
+        access.store.book,
+        access.settings,
+      );
       decisions.known |= bit;
       if (isAllowed) {
         decisions.allowed |= bit;
@@ -243,16 +240,6 @@ export class Authorizer {
     this.#host = plainAddress(peerHost);
     this.#decisions.clear();
   }
-}
-
-/** No ACL grants this, so that a principal cannot erase the record of its own actions. */
-function changesAuditTopic(
-  operation: Operation,
-  resourceType: ResourceType,
-  name: string,
-): boolean {
-  return resourceType === "Topic" && name === AUDIT_TOPIC &&
-    !["Read", "Describe", "DescribeConfigs"].includes(operation);
 }
 
 function rejectionOf(resourceType: ResourceType): KafkaError {

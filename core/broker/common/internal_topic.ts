@@ -15,7 +15,7 @@ import { OFFSETS_TOPIC } from "../../coordinators/groups/group_coordinator.ts";
 import { SHARE_STATE_TOPIC } from "../../coordinators/share/coordinator/share_coordinator.ts";
 import { TRANSACTIONS_TOPIC } from "../../coordinators/transactions/transaction_coordinator.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
-import { AUDIT_TOPIC } from "../../replication/metadata/topic_name.ts";
+import { AUDIT_TOPIC } from "../../platform/base/audit_event.ts";
 import { BROKER_ITSELF, logAudit } from "../../platform/base/audit.ts";
 import type { AuditActor } from "../../platform/base/audit_event.ts";
 

@@ -11,9 +11,17 @@ export const BROKER_ITSELF: AuditActor = {
   client: null,
 };
 
+/** The results of a change that took effect, or still may. */
+const EFFECTIVE_RESULTS: readonly string[] = [
+  "ok",
+  "submitted",
+  "REQUEST_TIMED_OUT",
+  "UNKNOWN_SERVER_ERROR",
+];
+
 /** Rejections are rate-limited, because any client can cause them. Changes never are. */
 export function isRejection({ result }: AuditEvent): boolean {
-  return result !== "ok" && result !== "submitted";
+  return !EFFECTIVE_RESULTS.includes(result);
 }
 
 export function failedAuthentication(

@@ -23,3 +23,5 @@ export interface AuditEvent extends AuditActor, AuditChange {
   /** `ok`, `submitted` if the result is not known yet, or the name of an error. */
   readonly result: string;
 }
+
+export const AUDIT_TOPIC = "__kq_audit";

@@ -5,10 +5,10 @@
 //
 // Source: Kafka documentation, "Topic Configs"; refusals worded as Kafka's.
 
+import { AUDIT_TOPIC } from "../../platform/base/audit_event.ts";
+
 /** Longest name, so that `<topic>-<partition>.<uuid>-delete` fits a file name. */
 const TOPIC_NAME_LENGTH_MAX = 249;
-
-export const AUDIT_TOPIC = "__kq_audit";
 
 const INTERNAL_TOPICS = new Set([
   AUDIT_TOPIC,

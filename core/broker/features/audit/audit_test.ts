@@ -8,6 +8,18 @@ import {
 } from "node:assert/strict";
 import { createAdmin } from "../../../client/admin.ts";
 import { MINUTE_MS } from "../../../platform/base/units.ts";
+import { sleep } from "../../../platform/host/host.ts";
+import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
+import {
+  deleteRecordsRequest,
+  deleteRecordsResponse,
+} from "../../../platform/wire/kafka/messages/delete_records.ts";
+import {
+  offsetCommitRequest,
+  offsetCommitResponse,
+} from "../../../platform/wire/kafka/messages/offset_commit.ts";
+import { batchOf } from "../../../testing/fixtures/broker_fixture.ts";
+import { withBrokers } from "../../../testing/fixtures/broker_world.ts";
 import {
   tenantGrants,
   type TenantWorld,
@@ -108,7 +120,7 @@ Deno.test("no secret is audited, not even under a misspelled name", () =>
     },
   ));
 
-Deno.test("no ACL lets a client write to, change or delete the audit topic", () =>
+Deno.test("no topic ACL lets a client write to, change or delete the audit topic", () =>
   withTenants(1, ENABLED, async (world) => {
     await world.setGrants("alice", [["All", "Topic", "*"], [
       "All",
@@ -131,6 +143,12 @@ Deno.test("no ACL lets a client write to, change or delete the audit topic", () 
         line,
       );
     }
+    const check = await world.kq(
+      "admin",
+      "acl check alice delete --topic __kq_audit",
+    );
+    equal(check.exitCode, 3);
+    match(check.stdout, /only super users/);
     match(
       await world.must("alice", "consume __kq_audit --until-end"),
       /"User:alice".*"topic.config".*TOPIC_AUTHORIZATION_FAILED/,
@@ -209,4 +227,86 @@ Deno.test("a consumer that commits without joining a group is audited once", () 
       '{"t:0":"1"}',
       '{"t:0":"0"}',
     ]);
+  }));
+
+Deno.test("a reset is audited after a failed attempt, for another topic, and with any member id", () =>
+  withBrokers(1, async (cluster) => {
+    const node = cluster.broker(1);
+    await node.createTopic("t");
+    await node.createTopic("u");
+    await node.broker.offsetsTopic.ensure();
+    await sleep(node.broker.host.clock, 2000);
+    const commit = (
+      client: typeof own,
+      name: string,
+      committedOffset: number,
+      { memberId = "", committedMetadata = "" } = {},
+    ) =>
+      client.call([offsetCommitRequest, offsetCommitResponse], 8, {
+        groupId: "g",
+        generationIdOrMemberEpoch: -1,
+        memberId,
+        topics: [{
+          name,
+          partitions: [{
+            partitionIndex: 0,
+            committedOffset,
+            committedMetadata,
+          }],
+        }],
+      });
+    const [other, own] = [await node.connect(), await node.connect()];
+    await commit(other, "t", 1);
+    await commit(other, "u", 2);
+    await commit(own, "t", 5, { committedMetadata: "x".repeat(5000) });
+    await commit(own, "t", 5);
+    await commit(own, "u", 6);
+    await commit(own, "u", 0, { memberId: "unknown" });
+    const resets = node.auditLines.filter((line) =>
+      /offsets.reset.*: ok$/.test(line)
+    );
+    deepEqual(resets.map((line) => / to (\S+)/.exec(line)![1]), [
+      '{"t:0":"1"}',
+      '{"u:0":"2"}',
+      '{"t:0":"5"}',
+      '{"u:0":"6"}',
+      '{"u:0":"0"}',
+    ]);
+  }));
+
+Deno.test("a deletion that times out is audited, even after a flood of rejections", () =>
+  withBrokers(2, async (cluster) => {
+    const node = cluster.broker(1);
+    await node.broker.cluster.createTopic({
+      name: "t",
+      assignments: new Map([[0, [1, 2]]]),
+    });
+    await sleep(node.broker.host.clock, 2000);
+    await node.broker.producer.produce(
+      node.broker.cluster.image.topics.get("t")!,
+      0,
+      batchOf(["x", "y"]),
+    );
+    const client = await node.connect();
+    cluster.machines[1].stall(2000);
+    const names = [
+      ...Array.from({ length: 100 }, (_, index) => `missing${index}`),
+      "t",
+    ];
+    const { topics } = await client.call(
+      [deleteRecordsRequest, deleteRecordsResponse],
+      2,
+      {
+        topics: names.map((name) => ({
+          name,
+          partitions: [{ partitionIndex: 0, offset: 2 }],
+        })),
+        timeoutMs: 0,
+      },
+    );
+    equal(topics.at(-1)!.partitions[0].errorCode, ErrorCode.REQUEST_TIMED_OUT);
+    match(
+      node.auditLines.join("\n"),
+      /records.delete "t" from {"0":"0"} to {"0":"2"}.*REQUEST_TIMED_OUT/,
+    );
   }));

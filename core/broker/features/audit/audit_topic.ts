@@ -12,10 +12,12 @@ import { DAY_MS, MIB, MINUTE_MS } from "../../../platform/base/units.ts";
 import { HostError } from "../../../platform/host/host.ts";
 import { encodeBatch } from "../../../platform/record/record_batch.ts";
 import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
-import { AUDIT_TOPIC } from "../../../replication/metadata/topic_name.ts";
 import type { Broker } from "../../api/broker.ts";
 import { InternalTopic } from "../../common/internal_topic.ts";
-import type { AuditEvent } from "../../../platform/base/audit_event.ts";
+import {
+  AUDIT_TOPIC,
+  type AuditEvent,
+} from "../../../platform/base/audit_event.ts";
 
 const QUEUE_BYTES_MAX = 16 * MIB;
 const BATCH_BYTES_MAX = MIB / 4;
@@ -77,9 +79,11 @@ export class AuditTopic {
     this.#isStopped = true;
     this.#cancelRetry();
     this.#cancelMinute();
-    if (this.#queue.length === 0) return;
+    const { rejections, overflow } = this.#omitted;
+    const count = this.#queue.length + rejections + overflow;
+    if (count === 0) return;
     this.#broker.logger(
-      `${this.#queue.length} audit events may be missing from ${AUDIT_TOPIC}, because the broker stops; see this log for them`,
+      `${count} audit events may be missing from ${AUDIT_TOPIC}, because the broker stops; see this log for them`,
       WARN,
     );
   }

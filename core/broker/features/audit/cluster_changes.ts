@@ -33,6 +33,10 @@ import {
   reportBadReplicaResponse,
 } from "../../../platform/wire/kafka/messages/replica_checks.ts";
 import {
+  claimTieredStoreRequest,
+  claimTieredStoreResponse,
+} from "../../../platform/wire/kafka/messages/store_claims.ts";
+import {
   unregisterBrokerRequest,
   unregisterBrokerResponse,
 } from "../../../platform/wire/kafka/messages/unregister_broker.ts";
@@ -213,6 +217,11 @@ export const CLUSTER_ROWS: readonly AuditRow[] = [
     },
   ),
   ...QUORUM_ROWS,
+  auditRow(
+    "store.claim",
+    [claimTieredStoreRequest, claimTieredStoreResponse],
+    () => ({ url = "", errorCode }) => [{ resource: url, errorCode }],
+  ),
   auditRow(
     "fault.inject",
     [injectFaultRequest, injectFaultResponse],

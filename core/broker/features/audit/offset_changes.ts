@@ -22,7 +22,7 @@ import {
 } from "../../../platform/wire/kafka/messages/offset_delete.ts";
 import { MINUTE_MS } from "../../../platform/base/units.ts";
 import { fetchOffsets } from "../../../coordinators/groups/commit_offsets.ts";
-import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
+import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import type { Broker } from "../../api/broker.ts";
 import type { ClientConnection, RequestContext } from "../../api/context.ts";
 import { type AuditRow, auditRow, type Change, valuesOf } from "./change.ts";
@@ -34,24 +34,33 @@ interface Topic<P> {
   readonly partitions: readonly (P & { readonly partitionIndex: number })[];
 }
 
-/** The last commit without membership on each connection. */
-const lastCommits = new WeakMap<
-  ClientConnection,
-  { groupId: string; atMs: number }
->();
+interface RecentCommits {
+  readonly groupId: string;
+  atMs: number;
+  /** As `topic:partition`. */
+  readonly partitions: Set<string>;
+}
+
+const recentCommits = new WeakMap<ClientConnection, RecentCommits>();
 
 /**
+ * The partitions that a connection has committed successfully, with no pause of a minute.
+ *
  * A reset is a commit from outside the group, and so is every commit of a consumer that
  * assigns its partitions itself. Such a consumer commits again and again on one connection.
  */
-function isRepeatedCommit(
+function committedPartitions(
   groupId: string,
   { broker, connection }: RequestContext,
-): boolean {
+): Set<string> {
   const atMs = broker.host.clock.monotonicMs();
-  const last = lastCommits.get(connection);
-  lastCommits.set(connection, { groupId, atMs });
-  return last?.groupId === groupId && atMs - last.atMs < MINUTE_MS;
+  let recent = recentCommits.get(connection);
+  if (recent?.groupId !== groupId || atMs - recent.atMs >= MINUTE_MS) {
+    recent = { groupId, atMs, partitions: new Set() };
+    recentCommits.set(connection, recent);
+  }
+  recent.atMs = atMs;
+  return recent.partitions;
 }
 
 /** By `topic:partition`; empty if this broker does not have the group's offsets. */
@@ -132,19 +141,25 @@ export const OFFSET_ROWS: readonly AuditRow[] = [
         topics,
         ({ committedOffset }) => committedOffset,
       );
-      const isRewind = [...after].some(([key, offset]) =>
-        offset < (before.get(key) ?? -1)
+      const committed = committedPartitions(groupId, context);
+      const isProgress = [...after].every(([key, offset]) =>
+        committed.has(key) && offset >= (before.get(key) ?? Infinity)
       );
-      if (isRepeatedCommit(groupId, context) && !isRewind) return () => [];
-      return (response) =>
-        offsetChanges(
-          groupId,
-          response.topics as readonly Topic<{ errorCode: number }>[],
-          before,
-          after,
-        );
+      if (isProgress) return () => [];
+      return (response) => {
+        const results = response.topics as readonly Topic<
+          { errorCode: number }
+        >[];
+        for (
+          const [key, code] of byPartition(results, (each) => each.errorCode)
+        ) {
+          if (code === ErrorCode.NONE) committed.add(key);
+        }
+        return offsetChanges(groupId, results, before, after);
+      };
     },
-    ({ memberId }) => memberId === "",
+    // An empty group accepts such a commit with any member id.
+    ({ generationIdOrMemberEpoch }) => generationIdOrMemberEpoch < 0,
   ),
   auditRow(
     "offsets.delete",

@@ -129,16 +129,22 @@ export const TOPIC_ROWS: readonly AuditRow[] = [
             ?.earliestOffset,
         })),
       })));
+      const wanted = requested(request.topics);
       return function* ({ topics }) {
         for (const { name, partitions } of topics) {
           const offsetBefore = (each: { partitionIndex: number }) =>
             before(name, each)?.offset;
+          // After a timeout, the leader has deleted records but the low watermark is old.
           const changed = partitions.filter((each) =>
+            each.errorCode !== ErrorCode.NONE ||
             each.lowWatermark !== offsetBefore(each)
           );
           yield* byResult(name, changed, {
             before: offsetBefore,
-            after: ({ lowWatermark }) => lowWatermark,
+            after: (each) =>
+              each.errorCode === ErrorCode.NONE
+                ? each.lowWatermark
+                : wanted(name, each)?.offset,
           });
         }
       };

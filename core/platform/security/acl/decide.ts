@@ -1,9 +1,10 @@
 // Authorization: whether a principal may perform an operation, by these rules:
 //
 //   1. a super user is always allowed
-//   2. if the resource has no ACLs, `allow.everyone.if.no.acl.found` decides
-//   3. a deny ACL wins over all allow ACLs
-//   4. otherwise an allow ACL is required
+//   2. no other principal may change the audit topic, and so erase its own actions
+//   3. if the resource has no ACLs, `allow.everyone.if.no.acl.found` decides
+//   4. a deny ACL wins over all allow ACLs
+//   5. otherwise an allow ACL is required
 //
 // Permission to read, write, delete or alter implies describe; permission to alter
 // configs implies describing them. A deny implies nothing else.
@@ -11,6 +12,7 @@
 // Source: Kafka documentation, "Authorization and ACLs"; KIP-679 (writing to some
 // topic); observed: answers of Apache Kafka 3.9.1.
 
+import { AUDIT_TOPIC } from "../../base/audit_event.ts";
 import { isInRange } from "./address.ts";
 import {
   ANY,
@@ -46,13 +48,15 @@ export type Verdict =
     readonly pattern: ResourcePattern;
     readonly rule: Rule;
   }
-  | { readonly isAllowed: false; readonly by: "noneAllows" };
+  | { readonly isAllowed: false; readonly by: "noneAllows" | "auditTopic" };
 
 /** Rights that come with others. */
 const GIVEN_BY: Partial<Record<Operation, readonly Operation[]>> = {
   Describe: ["Read", "Write", "Delete", "Alter"],
   DescribeConfigs: ["AlterConfigs"],
 };
+
+const READ_ONLY: readonly Operation[] = ["Read", "Describe", "DescribeConfigs"];
 
 interface Question {
   readonly asker: Asker;
@@ -70,6 +74,10 @@ export function decide(
   if (settings.superUsers.has(asker.principal)) {
     return { isAllowed: true, by: "superUser" };
   }
+  if (
+    resourceType === "Topic" && name === AUDIT_TOPIC &&
+    !READ_ONLY.includes(operation)
+  ) return { isAllowed: false, by: "auditTopic" };
   const entries = book.about(resourceType, name);
   if (entries.length === 0) {
     return { isAllowed: settings.allowsWhereNoRule, by: "noRules" };
