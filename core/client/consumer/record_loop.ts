@@ -67,7 +67,7 @@ export class RecordLoop {
       const cancel = host.clock.after(timeoutMs, () => {
         host.warn?.(
           `close: the loop body did not finish within ${timeoutMs} ms, so its record ` +
-            "will be delivered again. Pass a larger timeoutMs; in the body, do not await close()",
+            "counts as not processed. Pass a larger timeoutMs; in the body, do not await close()",
         );
         resolve();
       });

@@ -62,8 +62,13 @@ export class LoopOutcomes {
     this.#reports.add(report);
   }
 
+  /** Waits until the records that have failed for good are reported. */
+  async reported(): Promise<void> {
+    await Promise.all(this.#reports);
+  }
+
   /** Waits for the acknowledgements and reports so far. */
   async settled(): Promise<void> {
-    await Promise.all([this.#held.settled(), ...this.#reports]);
+    await Promise.all([this.#held.settled(), this.reported()]);
   }
 }

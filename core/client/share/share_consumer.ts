@@ -330,6 +330,9 @@ export class ShareConsumer {
     this.#wake();
     await this.#loop.ended(timeoutMs / 2);
     this.#isClosed = true;
+    // The loop body has not finished, and this may be the record's last attempt.
+    if (this.#current !== null) this.#outcomes.fail(this.#current);
+    this.#current = null;
     this.#outcomes.backoff.releaseAll();
     this.#releaseUnseen();
     this.#watch.close();
@@ -346,6 +349,7 @@ export class ShareConsumer {
     await Promise.all([
       ...sessions.map((session) => session.close(deadlineMs)),
       this.#member.leave(deadlineMs),
+      this.#outcomes.reported(),
     ]);
     this.cluster.close();
   }

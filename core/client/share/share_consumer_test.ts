@@ -398,3 +398,18 @@ Deno.test("a handler that outlasts max.poll.interval.ms is reported once", () =>
     }
     match(warnings[0], /t:0 offset 0, attempt 1: not finished within/);
   }));
+
+Deno.test("close reports a record whose body hangs in its last attempt", () =>
+  withQueue(1, async ({ join, produce, wait, warnings, counts }) => {
+    await produce(0);
+    const consumer = join();
+    for await (const record of consumer) {
+      if (record.deliveryCount < 5) consumer.acknowledge(record, "release");
+      else {
+        void consumer.close({ timeoutMs: 2000 });
+        await wait(5000);
+      }
+    }
+    equal((await counts()).discarded, 1);
+    match(warnings.join(), /attempt 5: .*is discarded/);
+  }));
