@@ -307,3 +307,24 @@ Deno.test("a TIMESTAMP literal keeps its microseconds when it is compared with I
   );
   equal(stdout, "N\n1\n");
 });
+
+Deno.test("two columns of ISO times are equal if their times are, in filters, joins and subqueries", async () => {
+  const text = [
+    { n: 1, a: "2024-05-01T09:30:00Z", b: "2024-05-01T11:30:00.000+02:00" },
+    { n: 2, a: "2024-05-02T09:30:00Z", b: "2024-05-02T09:30:00.000001Z" },
+    { n: 3, a: null, b: null },
+  ].map((row) => JSON.stringify(row)).join("\n");
+  const expected = {
+    "select n from @ where a = b": 1,
+    "select n from @ where a <> b": 2,
+    "select x.n as n from @ x join @ y on x.a = y.b": 1,
+    "select x.n as n from @ x left join @ y on x.a = y.b where y.n is null and x.n < 3":
+      2,
+    "select n from @ where a in (select b from @)": 1,
+    "select n from @ x where exists (select 1 from @ y where y.b = x.a)": 1,
+  };
+  for (const [query, n] of Object.entries(expected)) {
+    const { stdout, stderr } = await queryFile(".ndjson", text, query);
+    equal(stdout, `N\n${n}\n`, `${query}: ${stdout}${stderr}`);
+  }
+});

@@ -3,6 +3,7 @@
 import type { AggregateTable } from "../functions/aggregates/all.ts";
 import { withStandardBehavior } from "../functions/all.ts";
 import type { Body } from "../functions/table.ts";
+import { needsTimeKeys } from "../plan/comparisons.ts";
 import { compile } from "../plan/compile.ts";
 import type { Scope } from "../plan/scope.ts";
 import { castExpression } from "../plan/standard.ts";
@@ -10,6 +11,7 @@ import { expressionText } from "../text/format.ts";
 import type { Expression, SourceName } from "../text/syntax.ts";
 import { columnsRead, everyExpression, partsOf } from "../text/walk.ts";
 import { commonType } from "../../values/cast.ts";
+import { timeKey } from "../../values/iso_time.ts";
 import { sameType, type SqlType, STRING } from "../../values/sql_type.ts";
 import { aggregateNames } from "./aggregates.ts";
 import type { NamedColumn, Names } from "./names.ts";
@@ -194,8 +196,12 @@ export class Planner {
     const [a, b] = sides.map((side) => this.typeOf(side));
     const type = a && b && commonType(a, b);
     if (type === null) return [plan, part];
-    const [keyed, [left]] = this.materialize(plan, [this.cast(sides[0], type)]);
-    const right = this.cast(sides[1], type);
+    const [own, right] = sides.map((side) =>
+      needsTimeKeys(a, b)
+        ? this.call(STRING, [side], (text) => text && timeKey(text))
+        : this.cast(side, type)
+    );
+    const [keyed, [left]] = this.materialize(plan, [own]);
     return [keyed, { kind: "binary", operator: "=", left, right, at: part.at }];
   }
 }

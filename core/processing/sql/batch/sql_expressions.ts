@@ -33,7 +33,7 @@ import type {
 } from "./plan.ts";
 import type { Planner } from "./planner.ts";
 import { timeKey } from "../../values/iso_time.ts";
-import { comparesAsTimes } from "../plan/comparisons.ts";
+import { comparesAsTimes, needsTimeKeys } from "../plan/comparisons.ts";
 
 const OPERATORS: Readonly<Record<string, string>> = {
   "=": "=",
@@ -132,10 +132,15 @@ export class SqlExpressions {
   #subquery(subquery: Subquery): string {
     const rows = this.subquery(subquery);
     if (subquery.form === "exists") return `EXISTS (${rows})`;
-    const result = this.sql(subquery.result);
     if (subquery.of !== null) {
-      return `(${this.sql(subquery.of)} IN (SELECT ${result} FROM (${rows})))`;
+      const sides = [subquery.of, subquery.result];
+      const [a, b] = sides.map((side) => this.planner.typeOf(side));
+      const [of, item] = sides.map((side) =>
+        needsTimeKeys(a, b) ? this.#sortKey(side) : this.sql(side)
+      );
+      return `(${of} IN (SELECT ${item} FROM (${rows})))`;
     }
+    const result = this.sql(subquery.result);
     const fail = this.#define(() => {
       throw new HostError(
         "other",

@@ -111,7 +111,13 @@ export function compare(
   return { type: BOOLEAN, f, isConstant: false };
 }
 
-/** Two text columns are equal only if their texts are, as in GROUP BY, so that joins can use an index. */
+/** Whether two columns hold times as text, and may spell the same time differently. */
+export function needsTimeKeys(a: SqlType | null, b: SqlType | null): boolean {
+  return isTimeText(a) && isTimeText(b) &&
+    (preciseDigits(a) === null || preciseDigits(b) === null);
+}
+
+/** A column of times equals a column of other text only if the texts are equal. */
 export function comparesAsTimes(
   operator: string,
   ...sides: Pick<Compiled, "type" | "isConstant">[]
@@ -122,7 +128,8 @@ export function comparesAsTimes(
     !kinds.every((kind) => /^(STRING|TIMESTAMP|DATE)$/.test(kind))
   ) return false;
   return /^[<>]=?$/.test(operator) || kinds[0] !== kinds[1] ||
-    sides.some(({ isConstant }) => isConstant);
+    sides.some(({ isConstant }) => isConstant) ||
+    needsTimeKeys(sides[0].type, sides[1].type);
 }
 
 /** The text of a TIMESTAMP literal with more than three decimal places. */
