@@ -99,8 +99,8 @@ export class RemoteReader {
   /**
    * As `PartitionLog.read`, for an offset below the local start offset.
    *
-   * @throws {KafkaError} KAFKA_STORAGE_ERROR if the store is unavailable, CORRUPT_MESSAGE
-   *   if the object is missing or corrupt.
+   * @throws {KafkaError} KAFKA_STORAGE_ERROR if the store is unavailable or not the cluster's
+   *   own, CORRUPT_MESSAGE if the object is missing or corrupt.
    */
   read(
     target: ReadTarget,
@@ -287,11 +287,14 @@ export class RemoteReader {
     offset: number,
     options: LoadOptions,
   ): Promise<BlockRun> {
-    const { store, metrics } = this.#context;
+    const { store, ownership, metrics } = this.#context;
     let reason = `${store.url}/${catalog.folder} has no segment with it`;
     let isPermanent = true;
     try {
-      for (const list of [() => catalog.load(), () => catalog.refresh()]) {
+      // An empty mount point or an old copy lacks objects that still exist. The store is
+      // checked before and after the second attempt, because it may be swapped meanwhile.
+      const refresh = () => ownership.verify().then(() => catalog.refresh());
+      for (const list of [() => catalog.load(), refresh]) {
         const { segments } = await list();
         const epochs = log.leaderEpochs.entries;
         for (const { segment } of spansAt(segments, epochs, offset)) {
@@ -305,6 +308,7 @@ export class RemoteReader {
           }
         }
       }
+      await ownership.verify();
     } catch (error) {
       if (!isExpected(error)) throw error;
       [reason, isPermanent] = [error.message, false];

@@ -550,6 +550,17 @@ for (
   });
 }
 
+test("a missing mount is a retriable error, and not corruption", async (world) => {
+  await world.createTiered([1]);
+  const values = fill(world, 12);
+  await world.untilRemote(1);
+  const real = world.bucket.swap(new Map());
+  await assert.rejects(world.readAll(1), { errorName: "KAFKA_STORAGE_ERROR" });
+  world.bucket.swap(real);
+  await world.sleep(2000);
+  assert.deepEqual(await valuesOf(world), values);
+});
+
 test("kq cluster claim-store accepts an empty store", async (world) => {
   await world.createTiered([1]);
   await world.sleep(2000);
