@@ -859,6 +859,29 @@ test("--overwrite wins against a client that auto-creates the topic", async (wor
   deepEqual(await a.read("t"), ["old"]);
 });
 
+for (const flag of ["", " --translate-offsets"]) {
+  test(`a backup that was taken during a restore${flag} does not replace its source`, async (world) => {
+    const { a, user: { host: { disk } } } = world;
+    await a.write("t", ["x", "y"]);
+    const [{ id }] = await json(a, CREATE);
+    const overwrite = `${RESTORE} --overwrite --yes${flag}`;
+    await a.kq("topic delete t --yes");
+    disk.rename("/b/data", "/hidden");
+    await fails(a.attempt(overwrite), 1, /the restore is unfinished/);
+    disk.rename("/hidden", "/b/data");
+    await fails(a.attempt(CREATE), 0, /records are missing from t/);
+    await fails(
+      a.attempt(overwrite),
+      3,
+      RegExp(`only a part of t, .* with --backup-id ${id}`),
+    );
+    await a.kq(`${overwrite} --backup-id ${id}`);
+    await a.kq(CREATE);
+    await a.kq(overwrite);
+    deepEqual(await a.read("t"), ["x", "y"]);
+  });
+}
+
 test("a registry's unused topic does not stop a restore", async ({ a, b }) => {
   await a.kq("topic create _schemas");
   await a.write("_schemas", ["schema"]);

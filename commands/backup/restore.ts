@@ -1,5 +1,6 @@
 // kq backup restore
 
+import { selectingFlag } from "../../core/tools/admin/unfinished_restores.ts";
 import {
   parseKeyValues,
   requireConfirmation,
@@ -145,6 +146,9 @@ export default command({
         context.note(`reading backup ${snapshot.id}`);
         await noteAbsentTopics(job, repository, snapshot, flags);
         const names = targetNames(snapshot, flags, isWanted);
+        if (untilMs === undefined && flags["backup-id"] === undefined) {
+          rejectPartlyRestored(snapshot, names);
+        }
         const leased = snapshot.backupIds;
         return await withCluster(context, flags, async (admin) => {
           const restore = await Restore.plan(job, admin, snapshot, {
@@ -223,6 +227,26 @@ function untilOf(flags: Flags, nowMs: number): number | undefined {
   throw new UsageError(
     `--until ${flags.until}: ${reading.reason}; ${TIME_FORMS}`,
   );
+}
+
+/**
+ * A backup that was taken during a restore is the newest one when that restore is run again.
+ * With `--overwrite`, it would replace the topic with the part that it already has.
+ */
+function rejectPartlyRestored(
+  { id, topics }: Snapshot,
+  names: ReadonlyMap<string, string>,
+): void {
+  for (const { name, unfinishedRestore } of topics) {
+    if (unfinishedRestore === undefined || !names.has(name)) continue;
+    const flag = selectingFlag(unfinishedRestore);
+    throw new ExitError(
+      ExitCode.REFUSED,
+      `the newest backup has only a part of ${name}, because it was taken during a restore: ` +
+        (flag === null ? "" : `repeat that restore with ${flag}, `) +
+        `skip the topic with --exclude, or accept the part with --backup-id ${id}`,
+    );
+  }
 }
 
 /** Names the wanted topics that only earlier backups have. */

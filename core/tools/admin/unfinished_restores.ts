@@ -7,6 +7,17 @@ export const LABEL_GROUP = "kq-restore";
 
 const LIST_TIMEOUT_MS = 3000;
 
+/** The snapshot that a topic's label names; `undefined` if no restore wrote the label. */
+export function snapshotIdOf(label: string | undefined): string | undefined {
+  return /^backup:[^:]*:(\d{8}T.*|tiered-.*)$/.exec(label ?? "")?.[1];
+}
+
+/** The flag of `kq backup restore` that selects a snapshot; `null` for tiered storage. */
+export function selectingFlag(snapshotId: string): string | null {
+  const [, id, untilMs] = /^(\d[^@]*)(?:@(\d+))?$/.exec(snapshotId) ?? [];
+  return untilMs ? `--until ${untilMs}` : id ? `--backup-id ${id}` : null;
+}
+
 /** One line for each backup that is partly restored. What the principal may not see is left out. */
 export async function unfinishedRestores(
   admin: Admin,
@@ -35,13 +46,20 @@ export async function unfinishedRestores(
     }]);
     for (const { topic, metadata } of value ?? []) labels.set(topic, metadata);
   }
-  const sourceOf = (topic: string) =>
-    /^backup:[^:]*:(\d{8}T.*|tiered-.*)$/.exec(labels.get(topic)!)?.[1];
-  return [...Map.groupBy(labels.keys(), sourceOf)].flatMap(([source, names]) =>
-    source === undefined ? [] : [
-      `the restore of backup ${source} is unfinished, so records are missing from ${
-        names.slice(0, 3).join(", ")
-      }${names.length > 3 ? ` and ${names.length - 3} more topics` : ""}`,
+  return describeUnfinishedRestores(
+    [...labels].map(([topic, label]) => [topic, snapshotIdOf(label)]),
+  );
+}
+
+/** One line for each snapshot. Topics without one are left out. */
+export function describeUnfinishedRestores(
+  topics: readonly (readonly [name: string, snapshotId: string | undefined])[],
+): string[] {
+  return [...Map.groupBy(topics, ([, id]) => id)].flatMap(([id, own]) =>
+    id === undefined ? [] : [
+      `the restore of backup ${id} is unfinished, so records are missing from ${
+        own.slice(0, 3).map(([name]) => name).join(", ")
+      }${own.length > 3 ? ` and ${own.length - 3} more topics` : ""}`,
     ]
   );
 }

@@ -183,7 +183,9 @@ class TimeCut {
       this.source.job.note(
         `warning: no backup is older than ${formatMoment(this.untilMs)}, so ` +
           "settings, ACLs and group offsets are those of " +
-          formatMoment(after.timeMs),
+          `${
+            formatMoment(after.timeMs)
+          }, and records that were deleted by then are missing`,
       );
     } else if (this.untilMs - before.timeMs > FAR_MS) {
       this.source.job.note(

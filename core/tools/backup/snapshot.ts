@@ -53,6 +53,8 @@ export interface TopicDefinition {
   readonly configs: Settings;
   /** The broker defaults that decided which records the topic kept. */
   readonly defaults: Settings;
+  /** The id of a snapshot whose restore into the topic was unfinished, so records are missing. */
+  readonly unfinishedRestore?: string;
 }
 
 export interface SnapshotTopic extends TopicDefinition {

@@ -26,6 +26,7 @@ import {
 import type { Repository } from "../format/repository.ts";
 import type { TopicDefinition } from "../snapshot.ts";
 import {
+  markTranslatedRestores,
   readAccessSettings,
   readAllGroupSettings,
   readDefinitions,
@@ -44,6 +45,7 @@ import { withoutLostData } from "./reused_data.ts";
 import { mayBeSameTopic } from "../../../client/topic_lookups.ts";
 import { sum } from "../../../platform/base/sum.ts";
 import { LocationGuard, type Takeovers } from "./location_guard.ts";
+import { describeUnfinishedRestores } from "../../admin/unfinished_restores.ts";
 import { mergeIncrements } from "./merge_increments.ts";
 
 const FETCH_SIZES = { maxBytes: EXTENT_BYTES, partitionMaxBytes: EXTENT_BYTES };
@@ -193,7 +195,15 @@ export class BackupRun {
       throw new RetryError("topics or leaders keep changing during the backup");
     }
     this.#cutMs = cut.timeMs;
-    const states = this.#updateTopics(definitions, topics);
+    const states = this.#updateTopics(
+      markTranslatedRestores(definitions, cut.offsets),
+      topics,
+    );
+    warnings.push(...describeUnfinishedRestores(
+      this.#topics.map((
+        { name, unfinishedRestore },
+      ) => [name, unfinishedRestore]),
+    ));
     this.#baseTopics = this.#topics;
     const context = {
       repository: this.#repository,

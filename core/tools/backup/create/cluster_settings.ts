@@ -24,6 +24,7 @@ import type {
   UserCredential,
 } from "../snapshot.ts";
 import { readAcls } from "../../admin/acls.ts";
+import { LABEL_GROUP, snapshotIdOf } from "../../admin/unfinished_restores.ts";
 
 const EXPORT_CREDENTIALS = exchange(
   exportScramCredentialsRequest,
@@ -115,8 +116,30 @@ export async function readDefinitions(
       defaults: pick((key) =>
         !own.has(key) && RETAINING_SETTINGS.includes(key)
       ),
+      ...restoreMark(all.get("mirror.source")),
     };
   });
+}
+
+/** Marks the topics of an unfinished restore with translated offsets, whose labels are group offsets. */
+export function markTranslatedRestores(
+  definitions: readonly TopicDefinition[],
+  offsets: readonly GroupOffset[],
+): TopicDefinition[] {
+  const labels = new Map(
+    offsets.filter(({ group }) => group === LABEL_GROUP)
+      .map(({ topic, metadata }) => [topic, metadata]),
+  );
+  return definitions.map((each) => (
+    { ...each, ...restoreMark(labels.get(each.name)) }
+  ));
+}
+
+function restoreMark(
+  label: string | undefined,
+): Pick<TopicDefinition, "unfinishedRestore"> {
+  const unfinishedRestore = snapshotIdOf(label);
+  return unfinishedRestore === undefined ? {} : { unfinishedRestore };
 }
 
 /** The committed offsets of all consumer groups, and the start offsets of share groups. */

@@ -41,6 +41,10 @@ import { MIB } from "../../../platform/base/units.ts";
 import { SCHEMAS_TOPIC } from "../../../processing/schemas/registry/registry.ts";
 import type { RateLimit } from "../../mirror/rate_limit.ts";
 import { listOffsetsAt } from "../create/consistent_cut.ts";
+import {
+  selectingFlag,
+  snapshotIdOf,
+} from "../../admin/unfinished_restores.ts";
 import { isCopiedToTier } from "./tier_pacer.ts";
 
 const PARTITIONS_AT_ONCE = 3;
@@ -327,10 +331,8 @@ async function planTopics(
   const conflicts = planned.filter(({ action }) => action === "overwrite");
   if (conflicts.length === 0 || overwrites) return planned;
   const { name } = conflicts[0];
-  const other = /^backup:[^:]*:(\d[^@]*)(?:@(\d+))?$/
-    .exec(found.get(name)!.label ?? "");
-  if (other !== null) {
-    const flag = other[2] ? `--until ${other[2]}` : `--backup-id ${other[1]}`;
+  const flag = selectingFlag(snapshotIdOf(found.get(name)!.label ?? "") ?? "");
+  if (flag !== null) {
     throw new ExitError(
       ExitCode.REFUSED,
       `topic ${name} holds another, unfinished restore: resume that with ` +
