@@ -273,14 +273,14 @@ Deno.test("offsetForTimestamp() finds each of Kafka's records by its time", () =
       for (const [, timestampMs] of records) {
         for (const target of [timestampMs - 1, timestampMs, timestampMs + 1]) {
           const first = records.find((record) => record[1] >= target);
-          const found = log.offsetForTimestamp(target);
+          const found = log.lookups.offsetForTimestamp(target);
           strictEqual(found?.offset, first?.[0], `${name} at ${target}`);
           strictEqual(found?.timestampMs, first?.[1]);
         }
       }
       const largest = Math.max(...records.map((record) => record[1]));
       const latest = records.find((record) => record[1] === largest)!;
-      strictEqual(log.offsetOfMaxTimestamp()?.offset, latest[0], name);
+      strictEqual(log.lookups.offsetOfMaxTimestamp()?.offset, latest[0], name);
     }
     dirs.abandon();
   }));

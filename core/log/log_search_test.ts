@@ -50,7 +50,7 @@ Deno.test("look-ups by timestamp find what a search through all records finds", 
           const records = readAll(log);
           for (let target = 900; target < 5700; target += 90) {
             const wanted = records.find((each) => each.timestampMs >= target);
-            const found = log.offsetForTimestamp(target);
+            const found = log.lookups.offsetForTimestamp(target);
             deepEqual(
               found === null ? null : [found.offset, found.timestampMs],
               wanted === undefined ? null : [wanted.offset, wanted.timestampMs],
@@ -75,11 +75,11 @@ Deno.test("offsetOfMaxTimestamp() finds the first record with the largest timest
       topicId: TOPIC_ID,
       config: testTopicConfig(),
     });
-    strictEqual(log.offsetOfMaxTimestamp(), null);
-    strictEqual(log.offsetForTimestamp(0), null);
+    strictEqual(log.lookups.offsetOfMaxTimestamp(), null);
+    strictEqual(log.lookups.offsetForTimestamp(0), null);
     appendTest(log, ["a", "b"], { timestampMs: 500, leaderEpoch: 2 });
     appendTest(log, ["c"], { timestampMs: 100, leaderEpoch: 2 });
-    deepEqual(log.offsetOfMaxTimestamp(), {
+    deepEqual(log.lookups.offsetOfMaxTimestamp(), {
       offset: 1,
       timestampMs: 600,
       leaderEpoch: 2,
@@ -117,9 +117,9 @@ Deno.test("a log with message sets of old is read, searched and recovered", asyn
     const dirs = await openTestLogs(sim.host);
     const log = dirs.log("old", 0)!;
     strictEqual(log.logEndOffset, 9);
-    strictEqual(log.offsetForTimestamp(7000)?.offset, 7);
-    strictEqual(log.offsetForTimestamp(0)?.offset, 3);
-    strictEqual(log.offsetOfMaxTimestamp()?.offset, 8);
+    strictEqual(log.lookups.offsetForTimestamp(7000)?.offset, 7);
+    strictEqual(log.lookups.offsetForTimestamp(0)?.offset, 3);
+    strictEqual(log.lookups.offsetOfMaxTimestamp()?.offset, 8);
     const read = log.read(7, {
       maxBytes: 1 << 20,
       minOneBatch: true,

@@ -14,7 +14,6 @@
 //
 // Source: Kafka documentation, "Implementation: Log"; KIP-98, KIP-101.
 
-import type { Int64 } from "../platform/base/int64.ts";
 import type { TopicConfig } from "../platform/config/topic/topic_config.ts";
 import { cleanableLog } from "./compaction/cleanable_log.ts";
 import {
@@ -40,12 +39,6 @@ import {
   nothingAppended,
 } from "./log_parts.ts";
 import { readLog } from "./log_read.ts";
-import {
-  findByTimestamp,
-  findMaxTimestamp,
-  prefetchSearch,
-} from "./log_search.ts";
-import type { TimestampedOffset } from "./log_search.ts";
 import type { LogRead, ReadOptions } from "./log_slice.ts";
 import { LogStorage } from "./log_storage.ts";
 import {
@@ -70,16 +63,10 @@ import type { SegmentList } from "./segment/segment_list.ts";
 import { NO_TIMESTAMP } from "./index/time_index.ts";
 import type { DirectoryWriter } from "./writer/directory_writer.ts";
 import type { FreeSpace } from "./directories/free_space.ts";
-import {
-  type ChecksumRange,
-  type LogChecksums,
-  readChecksums,
-} from "./batch_checksums.ts";
 import { stalledError } from "./directories/log_directory_state.ts";
+import { LogLookups } from "./log_lookups.ts";
 
 const CLOCK_LEAD_MAX_MS = 60_000;
-/** For the index, for the batches, and once more if the segment has changed. */
-const COLD_READS_MAX = 3;
 
 /** The log of one partition. */
 export class PartitionLog {
@@ -173,6 +160,13 @@ export class PartitionLog {
   /** The queue of the log directory's disk calls, if it has one. */
   get writer(): DirectoryWriter | null {
     return this.#environment.writer ?? null;
+  }
+
+  get lookups(): LogLookups {
+    return new LogLookups(this, {
+      assertUsable: () => this.#assertUsable(),
+      onDisk: (run) => this.#onDisk(run),
+    });
   }
 
   get segments(): SegmentList {
@@ -457,58 +451,6 @@ export class PartitionLog {
         directory: this.#environment.directory,
       })
     );
-  }
-
-  /**
-   * The first record whose timestamp is at or after another; `null` for none.
-   *
-   * @throws {KafkaError} CORRUPT_MESSAGE, KAFKA_STORAGE_ERROR.
-   */
-  offsetForTimestamp(timestampMs: Int64): TimestampedOffset | null {
-    this.#assertUsable();
-    return this.#onDisk(() =>
-      findByTimestamp(
-        this.segments.all(),
-        timestampMs,
-        this.#logStartOffset,
-      )
-    );
-  }
-
-  /**
-   * Loads what `offsetForTimestamp` reads, off the event loop.
-   *
-   * @param timestampMs `null` for `offsetOfMaxTimestamp`.
-   * @throws {KafkaError} As they do.
-   */
-  async prefetchSearch(timestampMs: Int64 | null): Promise<void> {
-    const steps = prefetchSearch(this.segments.all(), timestampMs);
-    for (;;) {
-      this.#assertUsable();
-      const { done, value: loaded } = this.#onDisk(() => steps.next());
-      if (done) return;
-      if (loaded) await loaded;
-    }
-  }
-
-  /**
-   * The checksums of a range's first batches, to compare with another replica.
-   *
-   * @throws {KafkaError} KAFKA_STORAGE_ERROR, NOT_LEADER_OR_FOLLOWER.
-   */
-  async checksums(range: ChecksumRange): Promise<LogChecksums> {
-    for (let mayWait = COLD_READS_MAX;; mayWait--) {
-      this.#assertUsable();
-      const read = this.#onDisk(() => readChecksums(this, range, mayWait > 0));
-      if (!("loaded" in read)) return read;
-      await read.loaded;
-    }
-  }
-
-  /** The first record with the largest timestamp; `null` in an empty log. */
-  offsetOfMaxTimestamp(): TimestampedOffset | null {
-    this.#assertUsable();
-    return this.#onDisk(() => findMaxTimestamp(this.segments.all()));
   }
 
   /** The largest epoch at or below the asked one, and where it ends; (-1, -1) where that is not known. */

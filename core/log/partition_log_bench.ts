@@ -78,5 +78,5 @@ Deno.bench("read of 1 MiB", () => {
 });
 
 Deno.bench("look-up of a timestamp", () => {
-  log.offsetForTimestamp(1_000_500);
+  log.lookups.offsetForTimestamp(1_000_500);
 });

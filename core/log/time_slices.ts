@@ -1,7 +1,8 @@
-// Runs work that is due for many logs at once in time slices of a few milliseconds, and
-// yields to the event loop in between.
+// Runs work that is due for many logs at once within the budget that all background jobs
+// share (`JobTurn`).
 
-import { type Clock, sleep } from "../platform/host/host.ts";
+import type { Clock } from "../platform/host/host.ts";
+import { JobTurn } from "../platform/host/job_turns.ts";
 
 /** A queue of short pieces of work. */
 export class TimeSlices {
@@ -31,19 +32,17 @@ export class TimeSlices {
   async #runAll(): Promise<void> {
     this.#isRunning = true;
     while (this.#waiting.length > 0) {
-      const endMs = this.#clock.monotonicMs() + TURN_MS;
+      const turn = new JobTurn(this.#clock);
       let count = 0;
       do {
         this.#waiting[count++]();
       } while (
-        count < this.#waiting.length && this.#clock.monotonicMs() < endMs
+        count < this.#waiting.length && !turn.isOver()
       );
       this.#waiting.splice(0, count);
-      // Those who ask while this turn lasts wait for the next one.
-      await sleep(this.#clock, 0);
+      // Work that is added during this turn waits for the next one.
+      await turn.next();
     }
     this.#isRunning = false;
   }
 }
-
-const TURN_MS = 4;

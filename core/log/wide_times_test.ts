@@ -40,10 +40,10 @@ Deno.test("a log finds records by times that differ in the last digit", async ()
     });
     TIMES.forEach((timestampMs, offset) => {
       const found = { offset, timestampMs, leaderEpoch: 0 };
-      deepEqual(log.offsetForTimestamp(timestampMs), found);
+      deepEqual(log.lookups.offsetForTimestamp(timestampMs), found);
     });
-    strictEqual(log.offsetForTimestamp(2n ** 53n)?.offset, 0);
-    strictEqual(log.offsetOfMaxTimestamp()?.timestampMs, TIMES[3]);
+    strictEqual(log.lookups.offsetForTimestamp(2n ** 53n)?.offset, 0);
+    strictEqual(log.lookups.offsetOfMaxTimestamp()?.timestampMs, TIMES[3]);
     strictEqual(log.activeProducers()[0].lastTimestampMs, TIMES[3]);
     dirs.abandon();
   });

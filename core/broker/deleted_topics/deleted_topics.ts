@@ -399,14 +399,15 @@ export class DeletedTopics {
 
   async #classify(log: RetiredLog): Promise<void> {
     const { logDirs, host, logger } = this.#options;
-    const directory = logDirs.directories.find(({ retired }) =>
+    const directory = logDirs.directories.find(({ removals: { retired } }) =>
       retired.has(log)
     );
     if (directory === undefined) return;
     // An operator may have removed it.
-    if (host.disk.stat(log.place.path) === null) directory.retired.delete(log);
-    else if (this.#proofOf(log.topicId) !== null) {
-      await directory.moveToTrash(log);
+    if (host.disk.stat(log.place.path) === null) {
+      directory.removals.retired.delete(log);
+    } else if (this.#proofOf(log.topicId) !== null) {
+      await directory.removals.moveToTrash(log);
       this.#sweepSoon();
     } else if (!this.#setAside.has(log)) {
       this.#setAside.add(log);
@@ -420,7 +421,7 @@ export class DeletedTopics {
 
   async #expire(directory: LogDirectory): Promise<void> {
     const { host, logger } = this.#options;
-    const logs = [...directory.retired].filter(isInTrash)
+    const logs = [...directory.removals.retired].filter(isInTrash)
       .sort((a, b) => a.retiredMs - b.retiredMs);
     const turn = new JobTurn(host.clock);
     for (const log of logs) {
@@ -430,13 +431,15 @@ export class DeletedTopics {
       const { isTight } = directory.room;
       if (!isOver && !isTight) continue;
       // It may have been restored since the list was made.
-      if (!directory.retired.has(log) || this.#isAwaited(log)) continue;
+      if (!directory.removals.retired.has(log) || this.#isAwaited(log)) {
+        continue;
+      }
       const name = `${log.topic}-${log.partition}`;
       if (isOver) logger(`Deleting ${name} from the trash`, INFO);
       else {logger(
           `Deleting ${name} from the trash early: "${directory.path}" is nearly full`,
         );}
-      await directory.discard(log, isTight);
+      await directory.removals.discard(log, isTight);
       if (isTight) directory.room.look();
       if (turn.isOver()) await turn.next();
     }

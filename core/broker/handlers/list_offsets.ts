@@ -123,7 +123,7 @@ async function addInTurns(
       const { partitionIndex, timestamp } = wanted;
       if (isAllowed && isSearch(wanted)) {
         await broker.partitions.find(name, partitionIndex)?.log
-          ?.prefetchSearch(timestamp < 0 ? null : timestamp)
+          ?.lookups.prefetchSearch(timestamp < 0 ? null : timestamp)
           .catch(ignoreKafkaError);
       }
       add(topicAt, wanted);
@@ -318,11 +318,11 @@ function lookUp(
       );
     case MAX_TIMESTAMP:
       return isAllLocal
-        ? visible(log.offsetOfMaxTimestamp())
+        ? visible(log.lookups.offsetOfMaxTimestamp())
         : tiered.offsetOfMaxTimestamp(partition, log).then(visible);
     default:
       return isAllLocal
-        ? visible(log.offsetForTimestamp(wanted.timestamp))
+        ? visible(log.lookups.offsetForTimestamp(wanted.timestamp))
         : tiered.offsetForTimestamp(partition, log, wanted.timestamp)
           .then(visible);
   }

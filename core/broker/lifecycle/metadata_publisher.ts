@@ -1,14 +1,6 @@
 // Applies the cluster metadata to this broker: creates the logs of its replicas, makes
 // them leaders or followers, and updates their configuration.
-//
-// A log is deleted here only if metadata at least as new as the log shows that the
-// replica was reassigned. Every other log without a replica is set aside; the trash
-// decides what becomes of it, and it is restored if the replica comes back.
 
-import { ERROR, INFO, stackOf } from "../../platform/base/logger.ts";
-import type { TopicConfig } from "../../platform/config/topic/topic_config.ts";
-import { topicConfigFromBroker } from "../../platform/config/topic/topic_defaults.ts";
-import type { ClusterMembership } from "../../replication/controller/cluster.ts";
 import {
   type ClusterImage,
   NO_LEADER,
@@ -16,32 +8,20 @@ import {
   type TopicImage,
   topicsDelta,
 } from "../../replication/metadata/cluster_image.ts";
-import { isElectable } from "../../replication/metadata/eligible_replicas.ts";
 import { hasStaleBrokerEpoch } from "../../replication/metadata/broker_epoch.ts";
-import type { Clock } from "../../platform/host/host.ts";
 import { JobTurn } from "../../platform/host/job_turns.ts";
 import { ZERO_UUID } from "../../replication/metadata/uuid.ts";
 import { lineageOf } from "../../replication/metadata/tombstones.ts";
-import type { LogDirs } from "../../log/directories/log_dirs.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
-import type { Logger } from "../api/broker.ts";
-import type { Configuration } from "../config/configuration.ts";
 import {
   type LeaderContext,
   type Leadership,
   Partition,
 } from "../../replication/replicas/partition.ts";
-import type { Partitions } from "../../replication/replicas/partitions.ts";
-import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { LogTurns } from "./log_turns.ts";
-import type { DeletedTopics } from "../deleted_topics/deleted_topics.ts";
+import { ReplicaLogs, type ReplicaLogsOptions } from "./replica_logs.ts";
 
-interface MetadataPublisherOptions {
-  readonly clock: Clock;
-  readonly cluster: ClusterMembership;
-  readonly logDirs: LogDirs;
-  readonly partitions: Partitions;
-  readonly configuration: Configuration;
+interface MetadataPublisherOptions extends ReplicaLogsOptions {
   readonly surroundings: LeaderContext;
   /** Called for each partition that is as the cluster says now. */
   readonly onUpdated: (partition: Partition) => void;
@@ -49,16 +29,7 @@ interface MetadataPublisherOptions {
   readonly onConfigured: () => void;
   /** Called when there are partitions that were not there before. */
   readonly onAdded: () => void;
-  /** Whether the metadata was recovered since the last run; its epochs then prove nothing. */
-  readonly wasRecovered: boolean;
-  readonly deleted: Pick<DeletedTopics, "hasTombstone" | "findRetired">;
-  readonly logger: Logger;
 }
-
-/** Before a log is made that could not be made. */
-const RETRY_MS = 1000;
-
-const NO_OVERRIDES: ReadonlyMap<string, string> = new Map();
 
 /** For the logs of an unknown topic: neither retention nor compaction removes a record. */
 export const KEEP_EVERYTHING: ReadonlyMap<string, string> = new Map([
@@ -84,10 +55,6 @@ function ofNoTopic(logs: readonly PartitionLog[]): string {
 export class MetadataPublisher {
   readonly #options: MetadataPublisherOptions;
   #isStarting = true;
-  #stopRetry: (() => void) | null = null;
-  readonly #replaced = new Set<string>();
-  /** Leader epochs in which the controller has deleted this broker's replica. */
-  readonly #deletedIn = new Map<Partition, number>();
   /** Topics with new partitions that wait for a later turn, and the lowest index among those. */
   readonly #deferred = new Map<string, number>();
   /** Logs of deleted topics that are set aside in a later turn, by topic. No array is empty. */
@@ -95,9 +62,11 @@ export class MetadataPublisher {
   /** Partitions that were reassigned to or from this broker, whose logs are created or deleted in a later turn. */
   readonly #reassigned = new Set<Partition>();
   readonly #turns: LogTurns;
+  readonly #logs: ReplicaLogs;
 
   constructor(options: MetadataPublisherOptions) {
     this.#options = options;
+    this.#logs = new ReplicaLogs(options, () => this.refresh());
     this.#turns = new LogTurns(
       options.clock,
       options.partitions,
@@ -110,7 +79,7 @@ export class MetadataPublisher {
    * logs show it.
    */
   get replacedTopics(): ReadonlySet<string> {
-    return this.#replaced;
+    return this.#logs.replacedTopics;
   }
 
   /** Takes over the image as it is, and every one that follows; returns how to stop. */
@@ -124,7 +93,7 @@ export class MetadataPublisher {
       if (
         topicId === null || cluster.image.topics.get(topic)?.topicId === topicId
       ) continue;
-      if (lineages.has(lineageOf(topicId))) this.#retireLog(topic, partition);
+      if (lineages.has(lineageOf(topicId))) this.#logs.retire(topic, partition);
     }
     for (const topic of cluster.image.topics.values()) this.#addTopic(topic);
     const strangers = [...logDirs.logs()].filter(({ topic, topicId }) =>
@@ -138,7 +107,7 @@ export class MetadataPublisher {
     );
     return () => {
       stopFollowing();
-      this.#stopRetry?.();
+      this.#logs.stop();
       this.#deferred.clear();
       this.#obsolete.clear();
       this.#reassigned.clear();
@@ -166,7 +135,7 @@ export class MetadataPublisher {
    * recreated until there is a newer leader epoch.
    */
   deleteReplica(partition: Partition): void {
-    this.#deletedIn.set(partition, partition.leadership.leaderEpoch);
+    this.#logs.markDeleted(partition);
     partition.update(partition.leadership, null);
     this.#options.onUpdated(partition);
     const { brokerId, image } = this.#options.cluster;
@@ -175,8 +144,8 @@ export class MetadataPublisher {
     const isReassigned = state !== undefined &&
       (!state.replicas.includes(brokerId) ||
         state.removingReplicas.includes(brokerId));
-    if (isReassigned) this.#deleteLog(topic, index);
-    else this.#retireLog(topic, index);
+    if (isReassigned) this.#logs.delete(topic, index);
+    else this.#logs.retire(topic, index);
   }
 
   #apply(image: ClusterImage, before: ClusterImage): void {
@@ -231,7 +200,7 @@ export class MetadataPublisher {
     const partition = new Partition(identity, leadership);
     partitions.add(partition);
     const kept = logDirs.log(topic.name, image.index);
-    const log = this.#logFor(topic, image);
+    const log = this.#logs.logFor(topic, image, this.#isStarting);
     // A log that had no topic at the start still has `KEEP_EVERYTHING`.
     if (log === kept && !this.#isStarting) this.#configure(log);
     partition.update(leadership, log);
@@ -303,7 +272,7 @@ export class MetadataPublisher {
     if (before.config === topic.config || this.#obsolete.has(topic.name)) {
       return;
     }
-    const config = this.topicConfig(topic);
+    const config = this.#logs.topicConfig(topic);
     for (const { index } of topic.partitions) {
       const log = logDirs.log(topic.name, index);
       if (log !== undefined) logDirs.configure(log, config);
@@ -337,7 +306,10 @@ export class MetadataPublisher {
     image: PartitionImage,
   ): void {
     this.#reassigned.delete(partition);
-    partition.update(this.#leadershipOf(image), this.#logFor(topic, image));
+    partition.update(
+      this.#leadershipOf(image),
+      this.#logs.logFor(topic, image, this.#isStarting),
+    );
     this.#options.onUpdated(partition);
   }
 
@@ -357,18 +329,18 @@ export class MetadataPublisher {
     for (const partition of partitions.removeTopic(topic.name)) {
       const log = logDirs.log(topic.name, partition.partition);
       partition.close();
-      this.#deletedIn.delete(partition);
+      this.#logs.forget(partition);
       this.#reassigned.delete(partition);
       this.#options.onUpdated(partition);
       // A topic without an id has no tombstone; this broker has seen its deletion.
       if (topic.topicId === ZERO_UUID) {
-        this.#deleteLog(topic.name, partition.partition);
+        this.#logs.delete(topic.name, partition.partition);
       } else if (log !== undefined && this.#turns.isOver) {
         const logs = this.#obsolete.get(topic.name) ?? [];
         this.#obsolete.set(topic.name, logs);
         logs.push(log);
       } else {
-        this.#retireLog(topic.name, partition.partition);
+        this.#logs.retire(topic.name, partition.partition);
         if (log !== undefined) this.#turns.count(turn);
       }
     }
@@ -396,7 +368,7 @@ export class MetadataPublisher {
     const logs = this.#obsolete.get(name)!;
     const { partition } = logs.pop()!;
     if (logs.length === 0) this.#obsolete.delete(name);
-    this.#retireLog(name, partition);
+    this.#logs.retire(name, partition);
   }
 
   /**
@@ -421,155 +393,10 @@ export class MetadataPublisher {
     };
   }
 
-  /**
-   * The log of a partition that this broker holds; `null` if it holds none, or has no
-   * place for it.
-   */
-  #logFor(topic: TopicImage, image: PartitionImage): PartitionLog | null {
-    const { cluster, logDirs, logger } = this.#options;
-    const existing = logDirs.log(topic.name, image.index);
-    const isOfAnother = existing !== undefined && existing.topicId !== null &&
-      existing.topicId !== topic.topicId;
-    if (isOfAnother && this.#isStarting) this.#replaced.add(topic.name);
-    if (!image.replicas.includes(cluster.brokerId)) {
-      if (existing !== undefined) this.#leaveLog(existing, image, isOfAnother);
-      return null;
-    }
-    this.#replaceCorrupt(topic, image);
-    if (logDirs.isOffline(topic.name, image.index)) return null;
-    if (this.#isDeleted(topic, image)) return null;
-    try {
-      if (existing !== undefined) {
-        if (!isOfAnother) {
-          if (existing.topicId === null && topic.topicId !== ZERO_UUID) {
-            existing.assignTopicId(topic.topicId);
-          }
-          return existing;
-        }
-        logDirs.retire(existing.topic, existing.partition);
-      }
-      const wanted = {
-        topic: topic.name,
-        partition: image.index,
-        topicId: topic.topicId === ZERO_UUID ? null : topic.topicId,
-        config: this.topicConfig(topic),
-        isNew: !this.#isStarting || image.partitionEpoch === -1,
-      };
-      const retired = this.#options.deleted.findRetired(
-        topic.topicId,
-        image.index,
-      );
-      if (retired === undefined) return logDirs.createLog(wanted);
-      logger(
-        `Restoring ${topic.name}-${image.index} from "${retired.place.path}"`,
-        INFO,
-      );
-      return logDirs.restore(retired, wanted);
-    } catch (error) {
-      logger(
-        `No log for ${topic.name}-${image.index}: ${
-          error instanceof KafkaError ? error.message : stackOf(error)
-        }`,
-        ERROR,
-      );
-      this.#retryLater();
-      return null;
-    }
-  }
-
-  /** Sets a withheld log aside, once another broker leads and this one cannot be elected. */
-  #replaceCorrupt({ name }: TopicImage, image: PartitionImage): void {
-    const { cluster, logDirs, logger } = this.#options;
-    const { brokerId } = cluster;
-    const damaged = logDirs.withheld(name, image.index);
-    const isFollower = image.leader >= 0 && image.leader !== brokerId &&
-      !image.isr.includes(brokerId);
-    if (damaged === undefined || !isFollower) return;
-    const self = cluster.image.brokers.get(brokerId);
-    if (self !== undefined && isElectable(image, self)) return;
-    try {
-      const path = logDirs.setAside(damaged);
-      logger(
-        `${damaged.name} is replicated from broker ${image.leader}; the ` +
-          `corrupt log is kept in "${path}": remove it when it is no longer ` +
-          "needed",
-      );
-      // Otherwise the controller would keep the new replica out of the ISR.
-      cluster.replicasLost();
-    } catch (error) {
-      logger(`Cannot rename ${damaged.name}: ${stackOf(error)}`);
-    }
-  }
-
-  /** A disk that was full may have room again; nothing else would tell. */
-  #retryLater(): void {
-    this.#stopRetry ??= this.#options.clock.after(RETRY_MS, () => {
-      this.#stopRetry = null;
-      this.refresh();
-    });
-  }
-
-  #isDeleted({ name }: TopicImage, { index, leaderEpoch }: PartitionImage) {
-    const partition = this.#options.partitions.find(name, index);
-    const deletedIn = partition && this.#deletedIn.get(partition);
-    if (partition === undefined || deletedIn === undefined) return false;
-    if (leaderEpoch <= deletedIn) return true;
-    this.#deletedIn.delete(partition);
-    return false;
-  }
-
-  /** A topic's configuration over the broker's as it is now. */
-  topicConfig(topic: TopicImage | undefined): TopicConfig {
-    return topicConfigFromBroker(
-      this.#options.configuration.config,
-      topic?.config ?? NO_OVERRIDES,
-    );
-  }
-
   #configure(log: PartitionLog): void {
     const topic = this.#options.cluster.image.topics.get(log.topic);
     // The retention of a recreated topic must not apply to its predecessor's logs.
     if (topic === undefined || this.#obsolete.has(log.topic)) return;
-    this.#options.logDirs.configure(log, this.topicConfig(topic));
-  }
-
-  /** Takes away a log of which this broker has no replica. */
-  #leaveLog(
-    log: PartitionLog,
-    image: PartitionImage,
-    isOfAnother: boolean,
-  ): void {
-    const { wasRecovered, logger } = this.#options;
-    const isProven = !isOfAnother && !(this.#isStarting && wasRecovered) &&
-      image.replicas.length > 0 &&
-      image.leaderEpoch >= log.leaderEpochs.latestEpoch;
-    if (!isProven) return this.#retireLog(log.topic, log.partition);
-    logger(
-      `Deleting the log of ${log.name}: it was reassigned to brokers ${
-        image.replicas.join(", ")
-      }`,
-      INFO,
-    );
-    this.#deleteLog(log.topic, log.partition);
-  }
-
-  #retireLog(topic: string, partition: number): void {
-    try {
-      this.#options.logDirs.retire(topic, partition);
-    } catch (error) {
-      this.#options.logger(
-        `Cannot set the log of ${topic}-${partition} aside: ${stackOf(error)}`,
-      );
-    }
-  }
-
-  #deleteLog(topic: string, partition: number): void {
-    try {
-      this.#options.logDirs.deleteLog(topic, partition);
-    } catch (error) {
-      this.#options.logger(
-        `Cannot delete the log of ${topic}-${partition}: ${stackOf(error)}`,
-      );
-    }
+    this.#options.logDirs.configure(log, this.#logs.topicConfig(topic));
   }
 }

@@ -5,30 +5,18 @@
 //   replication-offset-checkpoint      cleaner-offset-checkpoint
 //   <topic>-<partition>/ …
 
-import { bytesEqual } from "../../platform/base/bytes.ts";
 import { Serial } from "../../platform/base/serial.ts";
 import type { TopicConfig } from "../../platform/config/topic/topic_config.ts";
 import { noteFileChange } from "../../platform/host/file_changes.ts";
 import { type Host, HostError, sleep } from "../../platform/host/host.ts";
-import { JobTurn } from "../../platform/host/job_turns.ts";
-import {
-  formatOffsetCheckpoint,
-  type OffsetCheckpoint,
-  readOffsetCheckpoint,
-} from "../checkpoint_file.ts";
-import {
-  CHECKPOINT_FILES,
-  type CheckpointKind,
-  LOCK_FILE,
-} from "./checkpoint_kinds.ts";
+import { type CheckpointKind, LOCK_FILE } from "./checkpoint_kinds.ts";
 import {
   readCleanShutdown,
   removeCleanShutdown,
   writeCleanShutdown,
 } from "../log_recovery/clean_shutdown.ts";
-import { CorruptFileError } from "../corrupt_file_error.ts";
 import { FreeSpace } from "./free_space.ts";
-import type { FilePool, Place } from "../segment/file_pool.ts";
+import type { FilePool } from "../segment/file_pool.ts";
 import { FutureLogs } from "./future_logs.ts";
 import {
   distrustKernelLife,
@@ -37,7 +25,6 @@ import {
   noteKernelLife,
 } from "../log_recovery/boot_id.ts";
 import { isMetadataFolder } from "./kraft_directory.ts";
-import { removeFolder } from "./remove_folder.ts";
 import { createLog, loadLog } from "../log_recovery/load_log.ts";
 import {
   type FailureListener,
@@ -52,33 +39,23 @@ import {
 } from "./meta_properties.ts";
 import {
   DELETE_SUFFIX,
-  deletedName,
   parsePartitionName,
   partitionName,
-  strayName,
   type TopicPartition,
 } from "../partition_files.ts";
 import type { PartitionLog } from "../partition_log.ts";
 import { makeDirectoryDurably, replaceFile } from "../replace_file.ts";
-import {
-  isRenewed,
-  markRenewed,
-  RecreatedLogs,
-  RENEWED_LOG,
-} from "./recreated_logs.ts";
-import {
-  markRetired,
-  readRetired,
-  RETIRED_FILE,
-  type RetiredLog,
-  syncRetired,
-} from "./retired_logs.ts";
+import { isRenewed, markRenewed, RENEWED_LOG } from "./recreated_logs.ts";
+import { readRetired, RETIRED_FILE, type RetiredLog } from "./retired_logs.ts";
 import { SharedSync } from "../shared_sync.ts";
 import { TimeSlices } from "../time_slices.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { Logger } from "../../platform/base/logger.ts";
 import type { DirectoryWriter } from "../writer/directory_writer.ts";
 import { writerOf } from "../writer/queued_disk.ts";
+import { inTurns } from "../../platform/base/in_turns.ts";
+import { DirectoryCheckpoints } from "./directory_checkpoints.ts";
+import { LogRemovals, removeIfThere } from "./log_removals.ts";
 
 export type { CheckpointKind };
 
@@ -120,18 +97,12 @@ export class LogDirectory {
   readonly logs = new Map<string, PartitionLog>();
   /** Logs that are moved here. */
   readonly futures: FutureLogs;
-  /** Logs that are set aside or in the trash. */
-  readonly retired = new Set<RetiredLog>();
+  readonly removals: LogRemovals;
+  readonly checkpoints: DirectoryCheckpoints;
   readonly #options: LogDirectoryOptions;
   readonly #writes = new Serial();
   readonly #names: SharedSync;
-  readonly #starts: SharedSync;
   readonly #turns: TimeSlices;
-  readonly #forgotten: SharedSync;
-  readonly #renewed: RecreatedLogs;
-  readonly #written = new Map<CheckpointKind, Uint8Array>();
-  /** Logs whose files stay open for `file.delete.delay.ms`, by their place. */
-  readonly #removals = new Map<Place, { log: PartitionLog; cancel(): void }>();
   #lock: { release(): void } | null = null;
   /** Whether the names of folders are about to be synced. */
   #isSyncQueued = false;
@@ -149,15 +120,20 @@ export class LogDirectory {
       options.host.disk.syncDirectory(options.path)
     );
     this.#turns = new TimeSlices(options.host.clock);
-    this.#starts = new SharedSync(() => this.checkpoint("logStart"));
-    this.#forgotten = new SharedSync(() => this.#forgetDeleted());
-    this.#renewed = new RecreatedLogs(
-      options.host.disk,
-      (name) => this.logs.get(name)?.place.path,
-    );
     this.state = new LogDirectoryState(options.path, (path, error) => {
       this.#distrust();
       options.onFailure(path, error);
+    });
+    const shared = { ...options, state: this.state, writes: this.#writes };
+    this.checkpoints = new DirectoryCheckpoints({ ...shared, logs: this.logs });
+    this.removals = new LogRemovals({
+      ...shared,
+      isOpen: () => this.#lock !== null,
+      onRemoved: ({ name }) => {
+        this.logs.delete(name);
+        this.#forgetName(name);
+      },
+      syncNamesSoon: () => this.#syncNamesSoon(),
     });
     this.room = new FreeSpace(options);
     this.writer = writerOf(options.host.disk, options.path);
@@ -247,7 +223,7 @@ export class LogDirectory {
         this.#environment(),
         { ...options, place: { path: `${this.path}/${name}` } },
         options.topicId,
-        { isRenewed: this.#renewed.has(name) },
+        { isRenewed: this.checkpoints.recreated.has(name) },
       )
     );
     this.logs.set(name, log);
@@ -286,7 +262,7 @@ export class LogDirectory {
    */
   dropFuture(log: PartitionLog): void {
     this.futures.forget(log);
-    this.delete(log);
+    this.removals.delete(log);
   }
 
   /** A log that was moved is one of this directory's now; its folder is named so by `takeOver`. */
@@ -321,84 +297,6 @@ export class LogDirectory {
   }
 
   /**
-   * Deletes a log: its folder is renamed now, and removed when its topic's
-   * `file.delete.delay.ms` has passed.
-   *
-   * @throws {KafkaError} KAFKA_STORAGE_ERROR.
-   */
-  delete(log: PartitionLog): void {
-    const { clock } = this.#options.host;
-    this.#removeReplicas(log, deletedName);
-    const cancel = clock.after(log.config["file.delete.delay.ms"], () => {
-      this.#removals.delete(log.place);
-      void this.#writes.run(() => this.#remove(log));
-    });
-    this.#removals.set(log.place, { log, cancel });
-  }
-
-  /**
-   * Sets aside a log that belongs to no topic of the cluster: its folder is renamed,
-   * and stays until an operator removes it.
-   *
-   * @returns Where it is now.
-   * @throws {KafkaError} KAFKA_STORAGE_ERROR.
-   */
-  setAside(log: PartitionLog): string {
-    this.#removeReplicas(log, strayName);
-    log.abandon();
-    return log.place.path;
-  }
-
-  /**
-   * Sets a log aside so that it can be restored; see `retired_logs.ts`.
-   *
-   * @throws {KafkaError} KAFKA_STORAGE_ERROR.
-   */
-  retire(log: PartitionLog): void {
-    const { clock, disk } = this.#options.host;
-    this.#removeReplicas(log, strayName);
-    const retired = markRetired(disk, log, clock.wallMs());
-    this.retired.add(retired);
-    const cancel = clock.after(log.config["file.delete.delay.ms"], () => {
-      this.#removals.delete(log.place);
-      if (this.retired.has(retired)) log.abandon();
-      else void this.#writes.run(() => this.#remove(log));
-    });
-    this.#removals.set(log.place, { log, cancel });
-  }
-
-  /** Moves a log that is set aside to the trash. @throws {KafkaError} KAFKA_STORAGE_ERROR. */
-  async moveToTrash(retired: RetiredLog): Promise<void> {
-    const { host } = this.#options;
-    await syncRetired(host.disk, retired.place.path);
-    if (!this.retired.has(retired) || this.#lock === null) return;
-    const name = deletedName(retired, host.randomBytes(16).toHex());
-    const path = `${this.path}/${name}`;
-    this.state.guard(() => host.disk.rename(retired.place.path, path));
-    retired.place.path = path;
-    noteFileChange();
-    this.#syncNamesSoon();
-  }
-
-  /**
-   * Deletes a log in the trash for good.
-   *
-   * @param isUrgent Does not wait for `file.delete.delay.ms`.
-   * @throws {KafkaError} KAFKA_STORAGE_ERROR.
-   */
-  async discard(retired: RetiredLog, isUrgent: boolean): Promise<void> {
-    const { disk } = this.#options.host;
-    if (this.#lock === null || !this.retired.delete(retired)) return;
-    const { path } = retired.place;
-    this.state.guard(() => this.#removeIfThere(`${path}/${RETIRED_FILE}`));
-    if (this.#removals.has(retired.place) && !isUrgent) return;
-    this.#closeRetired(retired);
-    await this.#writes.run(() => removeFolder(disk, path)).catch((error) => {
-      throw this.state.taken(error);
-    });
-  }
-
-  /**
    * Puts a retired log back into service, possibly under another topic's name and id.
    *
    * @throws {KafkaError} KAFKA_STORAGE_ERROR.
@@ -408,11 +306,11 @@ export class LogDirectory {
     const name = partitionName(wanted.topic, wanted.partition);
     const path = `${this.path}/${name}`;
     this.#checkUnused(name);
-    this.#closeRetired(retired);
+    this.removals.closeRetired(retired);
     const log = this.state.guardWhole(() => {
-      this.#removeIfThere(`${retired.place.path}/${RENEWED_LOG}`);
+      removeIfThere(disk, `${retired.place.path}/${RENEWED_LOG}`);
       disk.rename(retired.place.path, path);
-      this.retired.delete(retired);
+      this.removals.retired.delete(retired);
       const log = loadLog(this.#environment(), {
         ...retired,
         ...wanted,
@@ -423,69 +321,21 @@ export class LogDirectory {
       });
       // The checkpoints may still describe another log of this name.
       markRenewed(disk, path);
-      this.#removeIfThere(`${path}/${RETIRED_FILE}`);
+      removeIfThere(disk, `${path}/${RETIRED_FILE}`);
       return log;
     });
     this.logs.set(name, log);
     if (wanted.topicId !== null) log.assignTopicId(wanted.topicId);
-    this.#renewed.add(name);
-    this.#starts.run().catch(() => {});
-    this.#forgotten.run().catch(() => {});
-    this.#syncNamesSoon();
+    this.checkpoints.starts.run().catch(() => {});
+    this.#forgetName(name);
     return log;
   }
 
-  #closeRetired({ place }: RetiredLog): void {
-    const removal = this.#removals.get(place);
-    removal?.cancel();
-    removal?.log.abandon();
-    this.#removals.delete(place);
-  }
-
-  #removeIfThere(path: string): void {
-    const { disk } = this.#options.host;
-    if (disk.stat(path) !== null) disk.remove(path);
-  }
-
-  /** Renames a log's folder, and forgets the log. */
-  #removeReplicas(log: PartitionLog, nameOf: typeof deletedName): void {
-    const { host } = this.#options;
-    const unique = host.randomBytes(16).toHex();
-    const path = `${this.path}/${nameOf(log, unique)}`;
-    this.state.guard(() => host.disk.rename(log.place.path, path));
-    log.place.path = path;
-    noteFileChange();
-    log.markDeleted();
-    this.logs.delete(log.name);
-    // A topic of the same name must not be taken as clean, nor as synced or deleted
-    // so far.
-    this.#renewed.add(log.name);
-    this.#forgotten.run().catch(() => {});
+  /** The next log of this name must not count as clean or synced, or inherit a start offset. */
+  #forgetName(name: string): void {
+    this.checkpoints.recreated.add(name);
+    this.checkpoints.staleEntries.run().catch(() => {});
     this.#syncNamesSoon();
-  }
-
-  /**
-   * Writes a checkpoint of all logs, where it changed.
-   *
-   * @throws {KafkaError} KAFKA_STORAGE_ERROR.
-   */
-  checkpoint(kind: CheckpointKind): Promise<void> {
-    return this.#writes.run(async () => {
-      this.state.assertOnline();
-      const bytes = formatOffsetCheckpoint(this.#offsets(kind));
-      const before = this.#written.get(kind);
-      if (before !== undefined && bytesEqual(before, bytes)) return;
-      try {
-        await replaceFile(
-          this.#options.host.disk,
-          `${this.path}/${CHECKPOINT_FILES[kind]}`,
-          bytes,
-        );
-      } catch (error) {
-        throw this.state.taken(error);
-      }
-      this.#written.set(kind, bytes);
-    });
   }
 
   /**
@@ -509,10 +359,13 @@ export class LogDirectory {
 
   async #closeCleanly(brokerEpoch: number): Promise<boolean> {
     const { disk } = this.#options.host;
-    await closeAll([...this.logs.values()]);
+    await inTurns(
+      [...this.logs.values()],
+      CLOSES_AT_ONCE,
+      (log) => log.close(),
+    );
     await this.#writes.idle();
-    for (const kind of CHECKPOINT_KINDS) await this.checkpoint(kind);
-    if (this.#renewed.isAny) await this.#forgotten.run();
+    await this.checkpoints.writeAll();
     this.state.assertOnline();
     // It was abandoned while its disk was stalled.
     if (this.#lock === null) return false;
@@ -530,11 +383,7 @@ export class LogDirectory {
 
   /** Lets go of everything and writes nothing, as after a failure. */
   abandon(): void {
-    for (const { cancel, log } of this.#removals.values()) {
-      cancel();
-      log.abandon();
-    }
-    this.#removals.clear();
+    this.removals.abandon();
     for (const log of this.logs.values()) log.abandon();
     this.futures.abandon();
     this.writer?.detach();
@@ -557,10 +406,10 @@ export class LogDirectory {
   ): Promise<void> {
     const { host, report } = this.#options;
     const offsets = {
-      recoveryPoint: this.#readCheckpoint("recoveryPoint"),
-      logStart: this.#readCheckpoint("logStart"),
-      highWatermark: this.#readCheckpoint("highWatermark"),
-      cleaned: this.#readCheckpoint("cleaned"),
+      recoveryPoint: this.checkpoints.read("recoveryPoint"),
+      logStart: this.checkpoints.read("logStart"),
+      highWatermark: this.checkpoints.read("highWatermark"),
+      cleaned: this.checkpoints.read("cleaned"),
     };
     const configs = new Map<string, TopicConfig>();
     const configOf = (topic: string) => {
@@ -581,13 +430,13 @@ export class LogDirectory {
       const partition = parsePartitionName(name);
       if (partition === null) {
         const retired = readRetired(host.disk, this.path, name);
-        if (retired !== null) this.retired.add(retired);
+        if (retired !== null) this.removals.retired.add(retired);
         else if (name.endsWith(DELETE_SUFFIX)) host.disk.removeTree(path);
         this.futures.found(name, offsets.logStart);
         continue;
       }
       if (host.disk.stat(path)?.isDirectory !== true) continue;
-      if (isRenewed(host.disk, path)) this.#renewed.add(name);
+      if (isRenewed(host.disk, path)) this.checkpoints.recreated.add(name);
       this.#options.onLoading?.(this.path, this.logs.size, count);
       const log = loadLog(this.#environment(), {
         ...partition,
@@ -611,10 +460,12 @@ export class LogDirectory {
     }
     for (const known of Object.values(offsets)) {
       for (const name of known.keys()) {
-        if (!this.logs.has(name)) this.#renewed.add(name);
+        if (!this.logs.has(name)) this.checkpoints.recreated.add(name);
       }
     }
-    if (this.#renewed.isAny) await this.#forgotten.run();
+    if (this.checkpoints.recreated.isAny) {
+      await this.checkpoints.staleEntries.run();
+    }
   }
 
   #environment() {
@@ -626,59 +477,20 @@ export class LogDirectory {
       room: this.room,
       writer: this.writer,
       syncNames: async () => {
-        if (this.#renewed.isAny) await this.#forgotten.run();
+        if (this.checkpoints.recreated.isAny) {
+          await this.checkpoints.staleEntries.run();
+        }
         await this.#names.run();
       },
       onStartMoved: () => {
-        this.#starts.run().catch(() => {});
+        this.checkpoints.starts.run().catch(() => {});
       },
       // Where many logs are looked through, many starts move at once.
       checkpoint: (kind: CheckpointKind) =>
-        kind === "logStart" ? this.#starts.run() : this.checkpoint(kind),
+        kind === "logStart"
+          ? this.checkpoints.starts.run()
+          : this.checkpoints.write(kind),
     };
-  }
-
-  #readCheckpoint(kind: CheckpointKind): OffsetCheckpoint {
-    try {
-      return readOffsetCheckpoint(
-        this.#options.host.disk,
-        `${this.path}/${CHECKPOINT_FILES[kind]}`,
-      );
-    } catch (error) {
-      if (!(error instanceof CorruptFileError)) throw error;
-      // Lower offsets than the true ones only cost time.
-      this.#options.report(`${error.message}; it is treated as empty`);
-      return new Map();
-    }
-  }
-
-  #offsets(kind: CheckpointKind): OffsetCheckpoint {
-    const offsets: OffsetCheckpoint = new Map();
-    for (const [name, log] of this.logs) {
-      if (kind === "recoveryPoint") offsets.set(name, log.recoveryPoint);
-      else if (kind === "highWatermark") offsets.set(name, log.highWatermark);
-      else if (kind === "cleaned") {
-        if (log.cleanedOffset !== null) offsets.set(name, log.cleanedOffset);
-      } else if (
-        log.mayHoldEarlier ||
-        log.logStartOffset > log.segments.first.baseOffset
-      ) offsets.set(name, log.logStartOffset);
-    }
-    return offsets;
-  }
-
-  async #forgetDeleted(): Promise<void> {
-    const { disk } = this.#options.host;
-    try {
-      await this.#renewed.settle(async () => {
-        for (const kind of FORGETFUL_KINDS) {
-          const path = `${this.path}/${CHECKPOINT_FILES[kind]}`;
-          if (disk.stat(path) !== null) await this.checkpoint(kind);
-        }
-      });
-    } catch (error) {
-      throw this.state.taken(error);
-    }
   }
 
   /** One sync for all names that changed before it begins. */
@@ -699,41 +511,9 @@ export class LogDirectory {
       this.state.taken(error);
     }
   }
-
-  async #remove(log: PartitionLog): Promise<void> {
-    const { clock, disk } = this.#options.host;
-    const turn = new JobTurn(clock);
-    log.abandon();
-    if (!this.state.isOnline) return;
-    try {
-      await removeFolder(disk, log.place.path);
-    } catch (error) {
-      this.state.taken(error);
-    }
-    // Many removals may be queued behind this one.
-    if (turn.isOver()) await turn.next();
-  }
 }
 
-const CHECKPOINT_KINDS: readonly CheckpointKind[] = [
-  "logStart",
-  "recoveryPoint",
-  "highWatermark",
-];
-/** Those that may speak of a deleted log. */
-const FORGETFUL_KINDS: readonly CheckpointKind[] = [
-  ...CHECKPOINT_KINDS,
-  "cleaned",
-];
 /** How long startup may block the event loop at a time. */
 const TURN_MS = 50;
 /** Fsyncs that run side by side at a stop. */
 const CLOSES_AT_ONCE = 32;
-
-async function closeAll(logs: readonly PartitionLog[]): Promise<void> {
-  const waiting = logs.values();
-  const work = async () => {
-    for (const log of waiting) await log.close();
-  };
-  await Promise.all(Array.from({ length: CLOSES_AT_ONCE }, work));
-}

@@ -280,7 +280,7 @@ export class LogDirs {
     this.#withheld.delete(name);
     this.moves.deleted(name);
     if (log === undefined) return;
-    this.#directoryOf(log).delete(log);
+    this.#directoryOf(log).removals.delete(log);
     this.#logs.delete(name);
   }
 
@@ -292,7 +292,7 @@ export class LogDirs {
    */
   setAside(log: PartitionLog): string {
     this.moves.deleted(log.name);
-    const path = this.#directoryOf(log).setAside(log);
+    const path = this.#directoryOf(log).removals.setAside(log);
     this.#logs.delete(log.name);
     if (this.#withheld.delete(log.name)) this.#offline.delete(log.name);
     return path;
@@ -313,19 +313,19 @@ export class LogDirs {
     }
     this.moves.deleted(name);
     this.#retirementCount++;
-    this.#directoryOf(log).retire(log);
+    this.#directoryOf(log).removals.retire(log);
     this.#logs.delete(name);
   }
 
   /** Logs that are set aside or in the trash, in directories that are online. */
   retired(): RetiredLog[] {
     return this.#directories.filter(({ state }) => state.isOnline)
-      .flatMap(({ retired }) => [...retired]);
+      .flatMap(({ removals }) => [...removals.retired]);
   }
 
   /** Whether `retired` still includes a log. */
   isRetired(log: RetiredLog): boolean {
-    const { state, retired } = this.#directoryOf(log);
+    const { state, removals: { retired } } = this.#directoryOf(log);
     return state.isOnline && retired.has(log);
   }
 
@@ -362,7 +362,7 @@ export class LogDirs {
   async checkpoint(kind: CheckpointKind): Promise<void> {
     await Promise.all(
       this.#directories.filter((each) => each.state.isOnline)
-        .map((each) => each.checkpoint(kind).catch(() => {})),
+        .map((each) => each.checkpoints.write(kind).catch(() => {})),
     );
   }
 
@@ -430,7 +430,7 @@ export class LogDirs {
         { key: "log.dirs" },
       );
     }
-    const path = this.#directoryOf(outdated).setAside(outdated);
+    const path = this.#directoryOf(outdated).removals.setAside(outdated);
     this.#options.report?.(ofAnotherTopic(outdated, path));
     this.#logs.set(log.name, outdated === log ? other : log);
   }

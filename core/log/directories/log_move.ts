@@ -126,7 +126,7 @@ export class LogMove {
   /** The topic was deleted after the swap: the old log goes too. */
   deleteSource(): void {
     const { from, source } = this.#options;
-    if (!source.isDeleted && from.state.isOnline) from.delete(source);
+    if (!source.isDeleted && from.state.isOnline) from.removals.delete(source);
   }
 
   /** Lets go, and leaves the folder: the next start begins the move again. */

@@ -171,7 +171,7 @@ export class LogMoves {
         Math.min(current.earliestOffset, future.highWatermark),
       );
       const from = this.#directoryOf(current);
-      from.delete(current);
+      from.removals.delete(current);
       await from.syncNames();
     }
     to.receive(future);

@@ -215,7 +215,7 @@ Deno.test("what stands beside the log is made again where it is missing or makes
         }, async ({ log, dirs }, sim) => {
           const context = `${suffix} ${name}, ${stop}`;
           strictEqual(readAll(log).length, 10, context);
-          strictEqual(log.offsetForTimestamp(1006)?.offset, 6, context);
+          strictEqual(log.lookups.offsetForTimestamp(1006)?.offset, 6, context);
           strictEqual(log.activeProducers()[0].lastSequence, 9, context);
           deepEqual(
             log.leaderEpochs.entries.map((entry) => entry.startOffset),

@@ -138,8 +138,8 @@ Deno.test("after a clean stop a small log is known by its records alone", () => 
     const found = again.log("t", 0)!;
     deepEqual(valuesOf(readAll(found)), values);
     deepEqual(found.leaderEpochs.entries, entries);
-    strictEqual(found.offsetForTimestamp(1000 + 155)?.offset, 16);
-    strictEqual(found.offsetOfMaxTimestamp()?.offset, 19);
+    strictEqual(found.lookups.offsetForTimestamp(1000 + 155)?.offset, 16);
+    strictEqual(found.lookups.offsetOfMaxTimestamp()?.offset, 19);
     strictEqual(found.activeProducers()[0].lastSequence, 19);
     again.abandon();
   });

@@ -168,7 +168,7 @@ async function liveLife(host: Host, model: LogModel): Promise<void> {
     model.checkRunning(log);
     model.step = "deletion of records";
     model.deleteBefore(log, 6);
-    await dirs.directories[0].checkpoint("logStart");
+    await dirs.directories[0].checkpoints.write("logStart");
     model.durableStart = 6;
     model.step = "deletion of a topic";
     dirs.deleteLog("gone", 3);

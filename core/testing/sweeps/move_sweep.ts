@@ -67,7 +67,7 @@ async function live(host: Host, model: Model): Promise<void> {
   });
   for (let i = 0; i < BEFORE; i++) await append(dirs, model);
   dirs.log("t", 0)!.deleteRecordsBefore(STARTS_AT);
-  await dirs.directories[0].checkpoint("logStart");
+  await dirs.directories[0].checkpoints.write("logStart");
   model.isStartDurable = true;
   model.step = "copy";
   dirs.moves.move({ topic: "t", partition: 0 }, TO);

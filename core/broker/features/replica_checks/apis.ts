@@ -30,7 +30,7 @@ export const readBatchChecksums = serve(
       if (!isBroker(context)) context.authorizer.need("Read", "Topic", topic);
       const log = context.broker.partitions.get(topic, partitionIndex)
         .replicaLog(currentLeaderEpoch);
-      return { ...OK, ...await log.checksums(request) };
+      return { ...OK, ...await log.lookups.checksums(request) };
     },
     failure: (failure) => ({
       ...OK,

@@ -83,7 +83,7 @@ export class BackgroundCheck {
       replicas: [...new Set([brokerId, ...isr])],
       read: async (id, range) =>
         id === brokerId
-          ? await partition.replicaLog(leaderEpoch).checksums(range)
+          ? await partition.replicaLog(leaderEpoch).lookups.checksums(range)
           : await remoteChecksums(this.#peers, id, { ...compared, ...range }),
       pace: (readBytes) => {
         this.checkedBytes += readBytes;

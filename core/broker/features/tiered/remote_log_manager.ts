@@ -182,7 +182,7 @@ export class RemoteLogManager implements RemoteLogs {
     timestampMs: Int64,
   ): Promise<TimestampedOffset | null> {
     // First, because local segments may be deleted while the store is searched.
-    const local = log.offsetForTimestamp(timestampMs);
+    const local = log.lookups.offsetForTimestamp(timestampMs);
     if (log.remote.startOffset === null) return local;
     const { reader } = this.#require(log);
     return await reader.findByTimestamp(
@@ -200,7 +200,7 @@ export class RemoteLogManager implements RemoteLogs {
   ): Promise<TimestampedOffset | null> {
     const { reader } = this.#require(log);
     const target = this.#of(partition);
-    let best = log.offsetOfMaxTimestamp();
+    let best = log.lookups.offsetOfMaxTimestamp();
     const spans = await reader.spans(target, log);
     // A segment's largest timestamp may be outside its span, so this is an upper bound.
     const bound = spans.reduce<Int64>(

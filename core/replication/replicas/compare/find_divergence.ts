@@ -20,7 +20,7 @@ type ReadChecksums = (range: ChecksumRange) => Promise<LogChecksums>;
 export interface FollowerLog {
   readonly logStartOffset: number;
   readonly logEndOffset: number;
-  readonly checksums: ReadChecksums;
+  readonly lookups: { readonly checksums: ReadChecksums };
   readonly leaderEpochs: { epochOf(offset: number): number };
 }
 
@@ -44,7 +44,7 @@ export async function findDivergence(
     for (let startOffset = from; startOffset < endOffset && found === null;) {
       const range = { startOffset, endOffset, verifiesRecords: false };
       const other = await leader.checksums(range);
-      const own = await log.checksums(range);
+      const own = await log.lookups.checksums(range);
       floor = Math.max(floor, other.logStartOffset);
       endOffset = Math.min(endOffset, other.logEndOffset);
       found = firstConflict(own.batches, other.batches);

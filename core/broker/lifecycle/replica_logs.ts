@@ -1,0 +1,223 @@
+// Decides which log each replica of this broker has: it creates, restores, retires and deletes them.
+//
+// A log is deleted here only if metadata at least as new as the log shows that the
+// replica was reassigned. Every other log without a replica is set aside; the trash
+// decides what becomes of it, and it is restored if the replica comes back.
+
+import { ERROR, INFO, stackOf } from "../../platform/base/logger.ts";
+import type { TopicConfig } from "../../platform/config/topic/topic_config.ts";
+import { topicConfigFromBroker } from "../../platform/config/topic/topic_defaults.ts";
+import type { ClusterMembership } from "../../replication/controller/cluster.ts";
+import type {
+  PartitionImage,
+  TopicImage,
+} from "../../replication/metadata/cluster_image.ts";
+import { isElectable } from "../../replication/metadata/eligible_replicas.ts";
+import type { Clock } from "../../platform/host/host.ts";
+import { ZERO_UUID } from "../../replication/metadata/uuid.ts";
+import type { LogDirs } from "../../log/directories/log_dirs.ts";
+import type { PartitionLog } from "../../log/partition_log.ts";
+import type { Logger } from "../api/broker.ts";
+import type { Configuration } from "../config/configuration.ts";
+import { Partition } from "../../replication/replicas/partition.ts";
+import type { Partitions } from "../../replication/replicas/partitions.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
+import type { DeletedTopics } from "../deleted_topics/deleted_topics.ts";
+
+export interface ReplicaLogsOptions {
+  readonly clock: Clock;
+  readonly cluster: ClusterMembership;
+  readonly logDirs: LogDirs;
+  readonly partitions: Partitions;
+  readonly configuration: Configuration;
+  /** Whether the metadata was recovered since the last run; its epochs then prove nothing. */
+  readonly wasRecovered: boolean;
+  readonly deleted: Pick<DeletedTopics, "hasTombstone" | "findRetired">;
+  readonly logger: Logger;
+}
+
+/** The delay before a failed creation of a log is retried. */
+const RETRY_MS = 1000;
+
+const NO_OVERRIDES: ReadonlyMap<string, string> = new Map();
+
+export class ReplicaLogs {
+  /** Topics that were deleted and recreated while this broker was offline, as far as its logs show it. */
+  readonly replacedTopics = new Set<string>();
+  readonly #options: ReplicaLogsOptions;
+  readonly #retry: () => void;
+  #stopRetry: (() => void) | null = null;
+  /** Leader epochs in which the controller has deleted this broker's replica. */
+  readonly #deletedIn = new Map<Partition, number>();
+
+  /** @param retry Asks for every partition's log again. */
+  constructor(options: ReplicaLogsOptions, retry: () => void) {
+    this.#options = options;
+    this.#retry = retry;
+  }
+
+  /** Gives a partition no log until it has a newer leader epoch. */
+  markDeleted(partition: Partition): void {
+    this.#deletedIn.set(partition, partition.leadership.leaderEpoch);
+  }
+
+  forget(partition: Partition): void {
+    this.#deletedIn.delete(partition);
+  }
+
+  stop(): void {
+    this.#stopRetry?.();
+  }
+
+  /**
+   * The log of a partition that this broker holds; `null` if it holds none, or has no
+   * place for it.
+   */
+  logFor(
+    topic: TopicImage,
+    image: PartitionImage,
+    isStarting: boolean,
+  ): PartitionLog | null {
+    const { cluster, logDirs, logger } = this.#options;
+    const existing = logDirs.log(topic.name, image.index);
+    const isOfAnother = existing !== undefined && existing.topicId !== null &&
+      existing.topicId !== topic.topicId;
+    if (isOfAnother && isStarting) this.replacedTopics.add(topic.name);
+    if (!image.replicas.includes(cluster.brokerId)) {
+      if (existing !== undefined) {
+        this.#leaveLog(existing, image, isOfAnother, isStarting);
+      }
+      return null;
+    }
+    this.#replaceCorrupt(topic, image);
+    if (logDirs.isOffline(topic.name, image.index)) return null;
+    if (this.#isDeleted(topic, image)) return null;
+    try {
+      if (existing !== undefined) {
+        if (!isOfAnother) {
+          if (existing.topicId === null && topic.topicId !== ZERO_UUID) {
+            existing.assignTopicId(topic.topicId);
+          }
+          return existing;
+        }
+        logDirs.retire(existing.topic, existing.partition);
+      }
+      const wanted = {
+        topic: topic.name,
+        partition: image.index,
+        topicId: topic.topicId === ZERO_UUID ? null : topic.topicId,
+        config: this.topicConfig(topic),
+        isNew: !isStarting || image.partitionEpoch === -1,
+      };
+      const retired = this.#options.deleted.findRetired(
+        topic.topicId,
+        image.index,
+      );
+      if (retired === undefined) return logDirs.createLog(wanted);
+      logger(
+        `Restoring ${topic.name}-${image.index} from "${retired.place.path}"`,
+        INFO,
+      );
+      return logDirs.restore(retired, wanted);
+    } catch (error) {
+      logger(
+        `No log for ${topic.name}-${image.index}: ${
+          error instanceof KafkaError ? error.message : stackOf(error)
+        }`,
+        ERROR,
+      );
+      this.#retryLater();
+      return null;
+    }
+  }
+
+  /** Sets a withheld log aside, once another broker leads and this one cannot be elected. */
+  #replaceCorrupt({ name }: TopicImage, image: PartitionImage): void {
+    const { cluster, logDirs, logger } = this.#options;
+    const { brokerId } = cluster;
+    const damaged = logDirs.withheld(name, image.index);
+    const isFollower = image.leader >= 0 && image.leader !== brokerId &&
+      !image.isr.includes(brokerId);
+    if (damaged === undefined || !isFollower) return;
+    const self = cluster.image.brokers.get(brokerId);
+    if (self !== undefined && isElectable(image, self)) return;
+    try {
+      const path = logDirs.setAside(damaged);
+      logger(
+        `${damaged.name} is replicated from broker ${image.leader}; the ` +
+          `corrupt log is kept in "${path}": remove it when it is no longer ` +
+          "needed",
+      );
+      // Otherwise the controller would keep the new replica out of the ISR.
+      cluster.replicasLost();
+    } catch (error) {
+      logger(`Cannot rename ${damaged.name}: ${stackOf(error)}`);
+    }
+  }
+
+  /** No event reports that a full disk has free space again. */
+  #retryLater(): void {
+    this.#stopRetry ??= this.#options.clock.after(RETRY_MS, () => {
+      this.#stopRetry = null;
+      this.#retry();
+    });
+  }
+
+  #isDeleted({ name }: TopicImage, { index, leaderEpoch }: PartitionImage) {
+    const partition = this.#options.partitions.find(name, index);
+    const deletedIn = partition && this.#deletedIn.get(partition);
+    if (partition === undefined || deletedIn === undefined) return false;
+    if (leaderEpoch <= deletedIn) return true;
+    this.#deletedIn.delete(partition);
+    return false;
+  }
+
+  /** A topic's configuration over the broker's as it is now. */
+  topicConfig(topic: TopicImage | undefined): TopicConfig {
+    return topicConfigFromBroker(
+      this.#options.configuration.config,
+      topic?.config ?? NO_OVERRIDES,
+    );
+  }
+
+  /** Deletes or retires a log of which this broker has no replica. */
+  #leaveLog(
+    log: PartitionLog,
+    image: PartitionImage,
+    isOfAnother: boolean,
+    isStarting: boolean,
+  ): void {
+    const { wasRecovered, logger } = this.#options;
+    const isProven = !isOfAnother && !(isStarting && wasRecovered) &&
+      image.replicas.length > 0 &&
+      image.leaderEpoch >= log.leaderEpochs.latestEpoch;
+    if (!isProven) return this.retire(log.topic, log.partition);
+    logger(
+      `Deleting the log of ${log.name}: it was reassigned to brokers ${
+        image.replicas.join(", ")
+      }`,
+      INFO,
+    );
+    this.delete(log.topic, log.partition);
+  }
+
+  retire(topic: string, partition: number): void {
+    try {
+      this.#options.logDirs.retire(topic, partition);
+    } catch (error) {
+      this.#options.logger(
+        `Cannot set the log of ${topic}-${partition} aside: ${stackOf(error)}`,
+      );
+    }
+  }
+
+  delete(topic: string, partition: number): void {
+    try {
+      this.#options.logDirs.deleteLog(topic, partition);
+    } catch (error) {
+      this.#options.logger(
+        `Cannot delete the log of ${topic}-${partition}: ${stackOf(error)}`,
+      );
+    }
+  }
+}

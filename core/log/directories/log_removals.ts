@@ -1,0 +1,171 @@
+// Takes logs of one log directory out of service: deleted, set aside, or retired so that
+// they can be restored. It owns the retired logs.
+
+import { Serial } from "../../platform/base/serial.ts";
+import { noteFileChange } from "../../platform/host/file_changes.ts";
+import type { Disk, Host } from "../../platform/host/host.ts";
+import { JobTurn } from "../../platform/host/job_turns.ts";
+import type { Place } from "../segment/file_pool.ts";
+import { removeFolder } from "./remove_folder.ts";
+import { LogDirectoryState } from "./log_directory_state.ts";
+import { deletedName, strayName } from "../partition_files.ts";
+import type { PartitionLog } from "../partition_log.ts";
+import {
+  markRetired,
+  RETIRED_FILE,
+  type RetiredLog,
+  syncRetired,
+} from "./retired_logs.ts";
+
+interface LogRemovalsOptions {
+  readonly host: Host;
+  readonly path: string;
+  readonly state: LogDirectoryState;
+  /** Orders the directory's background writes. */
+  readonly writes: Serial;
+  /** Whether this process holds the directory's lock. */
+  isOpen(): boolean;
+  /** Called when a log's folder no longer has its name. */
+  onRemoved(log: PartitionLog): void;
+  syncNamesSoon(): void;
+}
+
+export function removeIfThere(disk: Disk, path: string): void {
+  if (disk.stat(path) !== null) disk.remove(path);
+}
+
+export class LogRemovals {
+  /** Logs that are set aside or in the trash. */
+  readonly retired = new Set<RetiredLog>();
+  /** Logs whose files stay open for `file.delete.delay.ms`, by their place. */
+  readonly #removals = new Map<Place, { log: PartitionLog; cancel(): void }>();
+  readonly #options: LogRemovalsOptions;
+
+  constructor(options: LogRemovalsOptions) {
+    this.#options = options;
+  }
+
+  /** Closes the files that are still open, and removes nothing. */
+  abandon(): void {
+    for (const { cancel, log } of this.#removals.values()) {
+      cancel();
+      log.abandon();
+    }
+    this.#removals.clear();
+  }
+
+  /**
+   * Deletes a log: its folder is renamed now, and removed when its topic's
+   * `file.delete.delay.ms` has passed.
+   *
+   * @throws {KafkaError} KAFKA_STORAGE_ERROR.
+   */
+  delete(log: PartitionLog): void {
+    const { clock } = this.#options.host;
+    this.#rename(log, deletedName);
+    const cancel = clock.after(log.config["file.delete.delay.ms"], () => {
+      this.#removals.delete(log.place);
+      void this.#options.writes.run(() => this.#remove(log));
+    });
+    this.#removals.set(log.place, { log, cancel });
+  }
+
+  /**
+   * Sets aside a log that belongs to no topic of the cluster: its folder is renamed,
+   * and stays until an operator removes it.
+   *
+   * @returns Where it is now.
+   * @throws {KafkaError} KAFKA_STORAGE_ERROR.
+   */
+  setAside(log: PartitionLog): string {
+    this.#rename(log, strayName);
+    log.abandon();
+    return log.place.path;
+  }
+
+  /**
+   * Sets a log aside so that it can be restored; see `retired_logs.ts`.
+   *
+   * @throws {KafkaError} KAFKA_STORAGE_ERROR.
+   */
+  retire(log: PartitionLog): void {
+    const { clock, disk } = this.#options.host;
+    this.#rename(log, strayName);
+    const retired = markRetired(disk, log, clock.wallMs());
+    this.retired.add(retired);
+    const cancel = clock.after(log.config["file.delete.delay.ms"], () => {
+      this.#removals.delete(log.place);
+      if (this.retired.has(retired)) log.abandon();
+      else void this.#options.writes.run(() => this.#remove(log));
+    });
+    this.#removals.set(log.place, { log, cancel });
+  }
+
+  /** Moves a log that is set aside to the trash. @throws {KafkaError} KAFKA_STORAGE_ERROR. */
+  async moveToTrash(retired: RetiredLog): Promise<void> {
+    const { host } = this.#options;
+    await syncRetired(host.disk, retired.place.path);
+    if (!this.retired.has(retired) || !this.#options.isOpen()) return;
+    const name = deletedName(retired, host.randomBytes(16).toHex());
+    const path = `${this.#options.path}/${name}`;
+    this.#options.state.guard(() => host.disk.rename(retired.place.path, path));
+    retired.place.path = path;
+    noteFileChange();
+    this.#options.syncNamesSoon();
+  }
+
+  /**
+   * Deletes a log in the trash for good.
+   *
+   * @param isUrgent Does not wait for `file.delete.delay.ms`.
+   * @throws {KafkaError} KAFKA_STORAGE_ERROR.
+   */
+  async discard(retired: RetiredLog, isUrgent: boolean): Promise<void> {
+    const { disk } = this.#options.host;
+    if (!this.#options.isOpen() || !this.retired.delete(retired)) return;
+    const { path } = retired.place;
+    this.#options.state.guard(() =>
+      removeIfThere(disk, `${path}/${RETIRED_FILE}`)
+    );
+    if (this.#removals.has(retired.place) && !isUrgent) return;
+    this.closeRetired(retired);
+    await this.#options.writes.run(() => removeFolder(disk, path)).catch(
+      (error) => {
+        throw this.#options.state.taken(error);
+      },
+    );
+  }
+
+  closeRetired({ place }: RetiredLog): void {
+    const removal = this.#removals.get(place);
+    removal?.cancel();
+    removal?.log.abandon();
+    this.#removals.delete(place);
+  }
+
+  /** Renames a log's folder, and forgets the log. */
+  #rename(log: PartitionLog, nameOf: typeof deletedName): void {
+    const { host } = this.#options;
+    const unique = host.randomBytes(16).toHex();
+    const path = `${this.#options.path}/${nameOf(log, unique)}`;
+    this.#options.state.guard(() => host.disk.rename(log.place.path, path));
+    log.place.path = path;
+    noteFileChange();
+    log.markDeleted();
+    this.#options.onRemoved(log);
+  }
+
+  async #remove(log: PartitionLog): Promise<void> {
+    const { clock, disk } = this.#options.host;
+    const turn = new JobTurn(clock);
+    log.abandon();
+    if (!this.#options.state.isOnline) return;
+    try {
+      await removeFolder(disk, log.place.path);
+    } catch (error) {
+      this.#options.state.taken(error);
+    }
+    // Many removals may be queued behind this one.
+    if (turn.isOver()) await turn.next();
+  }
+}

@@ -1,0 +1,95 @@
+// The lookups in a partition's log that return no records: offsets by time, and checksums.
+
+import type { Int64 } from "../platform/base/int64.ts";
+import {
+  findByTimestamp,
+  findMaxTimestamp,
+  prefetchSearch,
+} from "./log_search.ts";
+import type { TimestampedOffset } from "./log_search.ts";
+import type { SegmentList } from "./segment/segment_list.ts";
+import {
+  type ChecksumRange,
+  type LogChecksums,
+  readChecksums,
+} from "./batch_checksums.ts";
+
+/** For the index, for the batches, and once more if the segment has changed. */
+const COLD_READS_MAX = 3;
+
+type SearchedLog = Parameters<typeof readChecksums>[0] & {
+  readonly segments: SegmentList;
+  readonly logStartOffset: number;
+};
+
+/** The log's own guards around a read. */
+interface LogAccess {
+  assertUsable(): void;
+  onDisk<T>(run: () => T): T;
+}
+
+export class LogLookups {
+  readonly #log: SearchedLog;
+  readonly #access: LogAccess;
+
+  constructor(log: SearchedLog, access: LogAccess) {
+    this.#log = log;
+    this.#access = access;
+  }
+
+  /**
+   * The first record whose timestamp is at or after another; `null` for none.
+   *
+   * @throws {KafkaError} CORRUPT_MESSAGE, KAFKA_STORAGE_ERROR.
+   */
+  offsetForTimestamp(timestampMs: Int64): TimestampedOffset | null {
+    this.#access.assertUsable();
+    return this.#access.onDisk(() =>
+      findByTimestamp(
+        this.#log.segments.all(),
+        timestampMs,
+        this.#log.logStartOffset,
+      )
+    );
+  }
+
+  /** The first record with the largest timestamp; `null` in an empty log. */
+  offsetOfMaxTimestamp(): TimestampedOffset | null {
+    this.#access.assertUsable();
+    return this.#access.onDisk(() =>
+      findMaxTimestamp(this.#log.segments.all())
+    );
+  }
+
+  /**
+   * Loads what `offsetForTimestamp` reads, off the event loop.
+   *
+   * @param timestampMs `null` for `offsetOfMaxTimestamp`.
+   * @throws {KafkaError} As they do.
+   */
+  async prefetchSearch(timestampMs: Int64 | null): Promise<void> {
+    const steps = prefetchSearch(this.#log.segments.all(), timestampMs);
+    for (;;) {
+      this.#access.assertUsable();
+      const { done, value: loaded } = this.#access.onDisk(() => steps.next());
+      if (done) return;
+      if (loaded) await loaded;
+    }
+  }
+
+  /**
+   * The checksums of a range's first batches, to compare with another replica.
+   *
+   * @throws {KafkaError} KAFKA_STORAGE_ERROR, NOT_LEADER_OR_FOLLOWER.
+   */
+  async checksums(range: ChecksumRange): Promise<LogChecksums> {
+    for (let mayWait = COLD_READS_MAX;; mayWait--) {
+      this.#access.assertUsable();
+      const read = this.#access.onDisk(() =>
+        readChecksums(this.#log, range, mayWait > 0)
+      );
+      if (!("loaded" in read)) return read;
+      await read.loaded;
+    }
+  }
+}
