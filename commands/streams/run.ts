@@ -1,5 +1,7 @@
 // kq streams run
 
+import { INFO, STATUS, WARN } from "../../core/platform/base/logger.ts";
+import { withLog } from "../shared/server_monitoring.ts";
 import { speedUpCrc32c } from "../../core/platform/base/crc32c.ts";
 import { buildInfo } from "../../core/tools/cli/build_info.ts";
 import { command, type CommandContext } from "../../core/tools/cli/command.ts";
@@ -109,7 +111,7 @@ export default command({
   },
 });
 
-/** The program's own hooks, and lines for whoever has started it. */
+/** The program's own hooks, which also log state changes and warnings. */
 function tellingHooks(
   context: CommandContext,
   config: ReadonlyMap<string, string>,
@@ -119,18 +121,20 @@ function tellingHooks(
   const ready =
     `kq ${buildInfo().version}: application ${application} ready on ` +
     config.get("bootstrap.servers");
+  const { note } = withLog(context, "text", {
+    logger: "streams",
+    identity: () => ({}),
+  });
   return {
     ...own,
     onState(now, before) {
-      context.note(
-        now === "RUNNING"
-          ? ready
-          : `${application}: ${now.toLowerCase().replace("_", " ")}`,
-      );
+      const state = `${application}: ${now.toLowerCase().replace("_", " ")}`;
+      if (now === "RUNNING") note(ready, STATUS);
+      else note(state, now === "NOT_RUNNING" ? STATUS : INFO);
       own.onState?.(now, before);
     },
     onWarning(message) {
-      context.note(`${application}: ${message}`);
+      note(`${application}: ${message}`, WARN);
       own.onWarning?.(message);
     },
   };

@@ -49,7 +49,8 @@ Deno.test("the example that copies exactly once does so under kill -9", async ()
     Array.from({ length: ORDERS }, (_, i) => i).filter((i) => i % 10 > 0),
   );
   strictEqual(await second.stop(), 0);
-  match(second.output, /order-check: not running/);
+  match(second.output, /^order-check: not running/m);
+  match(second.output, /^\S+Z INFO order-check: pending shutdown/m);
   await broker.stop();
   Deno.removeSync(folder, { recursive: true });
 });
