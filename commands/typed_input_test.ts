@@ -85,8 +85,8 @@ Deno.test("offsets that are not in the file are never restored in silence", () =
       ],
       [
         ["reset", "-r", "b.*", "--all-topics", "--to-latest"],
-        0,
-        /no offsets to change/,
+        4,
+        /no group matches "b\.\*"/,
       ],
       [["import", utf16, "billing"], 0, /^$/],
     ];

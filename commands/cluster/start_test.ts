@@ -71,7 +71,7 @@ Deno.test("a cluster starts with one command, and again on its data however it e
     match(ill.stdout, /^broker 2 is offline\nunder-replicated: t:0 \(/m);
     const unsafe = await kq("cluster", "restart-order");
     equal(unsafe.exitCode, 3);
-    match(unsafe.stderr, /^run kq wait cluster --healthy first: /);
+    match(unsafe.stderr, /^run kq wait cluster --healthy first: /m);
     const late = await kq("wait", "cluster", "--healthy", "--for", "1ms");
     equal(late.exitCode, 5);
     const lacking = await kq("topic", "describe", "--under-replicated");

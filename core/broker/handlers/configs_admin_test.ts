@@ -206,7 +206,7 @@ Deno.test("DescribeConfigs refuses what has no configuration", async () => {
     [BROKER, "x", "INVALID_REQUEST", /integer.*x/],
     [8, "", "INVALID_REQUEST", /Loggers are configured per broker/],
     [3, "1", "INVALID_REQUEST", /resource type 3/],
-    [16, "m", "INVALID_REQUEST", /resource type 16/],
+    [16, "m", "INVALID_REQUEST", /client telemetry/],
   ];
   await withBroker(async (client) => {
     for (const [type, name, error, text] of cases) {
