@@ -109,6 +109,10 @@ export default command({
     ];
     const loaded = namedBrokerConfig(given, path, { ...flags, override });
     if (flags["print-config"]) {
+      if (loaded.container) {
+        given.note(describeImageRules(loaded.container.image));
+        for (const line of loaded.doubts) given.note(line, WARN);
+      }
       for (const line of propertyLines(loaded.texts)) {
         await given.out.line(line);
       }

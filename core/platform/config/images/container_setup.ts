@@ -23,6 +23,7 @@ import {
   deriveApacheDefaults,
   deriveSampleFile,
   hasApacheDefaultData,
+  unsetSampleSettings,
 } from "./default_files.ts";
 import { dropEmptyVariables } from "./empty_variables.ts";
 import { readListenerMechanisms } from "./listener_mechanisms.ts";
@@ -94,7 +95,8 @@ export function containerSetup(
     variables.setting("ZOOKEEPER_CONNECT") ??
       variables.get("ZOOKEEPER_CONNECT"),
   );
-  if (!hasFile && follows("bitnami", "wurstmeister", "debezium")) {
+  if (!hasFile) warnOfRivalDefaults(variables, image);
+  if (!hasFile && candidatesOf(image).every(hasSampleFile)) {
     deriveSampleFile(variables, !hasZookeeper);
   } else if (
     !hasFile && !hasZookeeper && !variables.setting("PROCESS_ROLES") &&
@@ -140,6 +142,45 @@ export function containerSetup(
     initialControllers,
     remarks: variables.remarks,
   };
+}
+
+function candidatesOf({ name, rival }: ReplacedImage): ImageName[] {
+  return rival === undefined ? [name] : [name, rival];
+}
+
+function hasSampleFile(name: ImageName): boolean {
+  return ["bitnami", "wurstmeister", "debezium"].includes(name);
+}
+
+/** Warns if two images fit the variables and have different defaults. */
+function warnOfRivalDefaults(variables: Variables, image: ReplacedImage): void {
+  const candidates = candidatesOf(image);
+  const single = candidates.find(hasSampleFile);
+  if (single === undefined || candidates.every(hasSampleFile)) return;
+  const choices = candidates.map((name) => `${REPLACES}=${name}`).join(" or ");
+  const warn = (text: string) =>
+    variables.remarks.push(`${text}. Set ${choices} to choose`);
+  const unset = unsetSampleSettings(variables);
+  if (unset.length > 0) {
+    warn(
+      `${unset.join(", ")}: 1 in ${
+        IMAGE_NAMES[single]
+      }, but two images fit the variables, so kq keeps Kafka's higher defaults`,
+    );
+  }
+  const derived = listenersOfAdvertised(
+    variables.get("KAFKA_ADVERTISED_LISTENERS"),
+  );
+  if (
+    single === "bitnami" && !variables.setting("LISTENERS") &&
+    derived !== undefined && !derived.endsWith(":9092")
+  ) {
+    warn(
+      `listeners: ${IMAGE_NAMES.bitnami} listens on port 9092, and ${IMAGE_NAMES.confluent} on the advertised port. kq follows ${
+        IMAGE_NAMES[image.name]
+      }`,
+    );
+  }
 }
 
 /** For the log and for `kq doctor`: whose rules apply. */

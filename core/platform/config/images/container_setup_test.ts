@@ -384,6 +384,11 @@ const prefixed = (prefix: string): Texts =>
 const APACHE = prefixed("KAFKA_");
 const BITNAMI = prefixed("KAFKA_CFG_");
 const ZOOKEEPER = { KAFKA_ZOOKEEPER_CONNECT: "zk" };
+/** Both Bitnami's image and Confluent's start with these. */
+const ADVERTISED = {
+  ...ZOOKEEPER,
+  KAFKA_ADVERTISED_LISTENERS: "PLAINTEXT://kafka:9092",
+};
 
 Deno.test("the replaced image is the one that starts with the variables", () => {
   const cases: [string, Texts][] = [
@@ -527,7 +532,7 @@ Deno.test("the data of apache/kafka without variables gets that image's KRaft se
 });
 
 Deno.test("if two images start with the variables, they must agree on retention", () => {
-  const env = { ...ZOOKEEPER, KAFKA_CFG_LOG_RETENTION_MINUTES: "5" };
+  const env = { ...ADVERTISED, KAFKA_CFG_LOG_RETENTION_MINUTES: "5" };
   throws(
     () => setup(env),
     /is "5", but confluentinc.cp-kafka ignores it: .* KQ_REPLACES=bitnami or KQ_REPLACES=confluent/,
@@ -546,4 +551,83 @@ Deno.test("if two images start with the variables, they must agree on retention"
     () => setup({ KAFKA_CFG_LOG_RETENTION_MINUTES: "5" }, mounted, ""),
     /apache.kafka ignores it/,
   );
+});
+
+Deno.test("a variable that Bitnami's image ignores stops the start, also if another image fits better", () => {
+  const env = {
+    ...ADVERTISED,
+    ALLOW_PLAINTEXT_LISTENER: "yes",
+    KAFKA_COMPRESSION_TYPE: "lz4",
+  };
+  for (
+    const [name, text] of [
+      ["KAFKA_LOG_RETENTION_MINUTES", "5"],
+      ["KAFKA_ALLOW_EVERYONE_IF_NO_ACL_FOUND", "true"],
+    ]
+  ) {
+    throws(
+      () => setup({ ...env, [name]: text }),
+      new RegExp(
+        `${name} .* bitnami.kafka ignores it: .*=confluent or KQ_REPLACES=bitnami`,
+      ),
+    );
+  }
+  const { config, warnings } = setup({
+    ...env,
+    KAFKA_LOG_RETENTION_MS: "5",
+    KQ_REPLACES: "confluent",
+  });
+  deepStrictEqual([Number(config["log.retention.ms"]), warnings], [5, []]);
+});
+
+Deno.test("an image that would not start with the listeners is no candidate", () => {
+  expectSettings(
+    {
+      ...ZOOKEEPER,
+      ALLOW_PLAINTEXT_LISTENER: "yes",
+      KAFKA_ADVERTISED_LISTENERS:
+        "PLAINTEXT://kafka:29092,HOST://localhost:9092",
+      KAFKA_LISTENER_SECURITY_PROTOCOL_MAP:
+        "PLAINTEXT:PLAINTEXT,HOST:PLAINTEXT",
+      KAFKA_LOG_RETENTION_MS: "-1",
+    },
+    {},
+    {
+      "listeners": "PLAINTEXT://0.0.0.0:29092,HOST://0.0.0.0:9092",
+      "log.retention.ms": "-1",
+    },
+  );
+  expectSettings(
+    { ...ZOOKEEPER, KAFKA_CFG_LISTENERS: "PLAINTEXT://:9094" },
+    {},
+    {
+      "listeners": "PLAINTEXT://:9094",
+      "offsets.topic.replication.factor": "1",
+    },
+  );
+});
+
+Deno.test("a guess between two images does not lower the replicas of internal topics", () => {
+  const key = "offsets.topic.replication.factor";
+  const listeners = { ...ADVERTISED, KAFKA_LISTENERS: "PLAINTEXT://:9092" };
+  const cases: [string, Texts][] = [
+    ["wurstmeister", { ...listeners, KAFKA_CREATE_TOPICS: "a:1:1" }],
+    ["bitnami", { ...listeners, ALLOW_PLAINTEXT_LISTENER: "yes" }],
+  ];
+  for (const [name, env] of cases) {
+    const { image, config, remarks } = setup(env);
+    deepStrictEqual([image.name, config[key]], [name, 3]);
+    match(remarks.join(), /keeps Kafka's higher defaults/);
+    strictEqual(setup({ ...env, KQ_REPLACES: name }).config[key], 1);
+  }
+});
+
+Deno.test("two images that fit and listen on different ports get a warning", () => {
+  const warningsOf = (port: number) =>
+    setup({
+      ...ZOOKEEPER,
+      ALLOW_PLAINTEXT_LISTENER: "yes",
+      KAFKA_ADVERTISED_LISTENERS: `PLAINTEXT://kafka:${port}`,
+    }).remarks.filter((line) => line.startsWith("listeners:"));
+  deepStrictEqual([warningsOf(9092).length, warningsOf(29092).length], [0, 1]);
 });

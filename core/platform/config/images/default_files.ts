@@ -35,6 +35,13 @@ export function deriveSampleFile(variables: Variables, isKraft: boolean): void {
   }
 }
 
+/** The settings of the sample file that no variable replaces. */
+export function unsetSampleSettings(variables: Variables): string[] {
+  return SINGLE_REPLICA.filter((key) =>
+    !variables.setting(key.replaceAll(".", "_").toUpperCase())
+  );
+}
+
 /** Whether apache/kafka has run on this volume without variables, as a single KRaft node. */
 export function hasApacheDefaultData({ files }: Variables): boolean {
   return ["/tmp/kraft-combined-logs", "/tmp/kafka-logs"]

@@ -14,6 +14,7 @@ import { isBitnamiVariable } from "./bitnami.ts";
 import {
   IMAGE_NAMES,
   type ImageName,
+  isUnreadByBitnami,
   KQ_SETTINGS,
   REPLACES,
 } from "./replaced_image.ts";
@@ -68,26 +69,27 @@ interface Disagreement {
   readonly reason: string;
 }
 
-/** The settings in effect that only Bitnami's image reads, if another one is a candidate too. */
+/** The settings in effect that the other candidate would not read. */
 function ignoredByRival(
   { image: { rival }, ignored, settings }: ContainerSetup,
   { texts }: LoadedBrokerConfig,
 ): Disagreement[] {
   if (rival === undefined) return [];
+  const isUnread = rival === "bitnami" ? isUnreadByBitnami : isBitnamiVariable;
   return settings.flatMap((variable) => {
     const { key, text, source } = variable;
     const row = brokerConfig.row(baseKey(key));
-    const isApplied = isBitnamiVariable(source) && texts.get(key) === text &&
+    const isApplied = isUnread(source) && texts.get(key) === text &&
       row !== undefined && !KQ_SETTINGS.test(key);
     if (!isApplied) return [];
-    const plain = [...settings, ...ignored].findLast((each) =>
+    const read = [...settings, ...ignored].findLast((each) =>
       each.key === key && each.source.startsWith("KAFKA_") &&
-      !isBitnamiVariable(each.source)
+      !isUnread(each.source)
     );
     return disagreement(
       variable,
       rival,
-      plain ?? { text: defaultText(baseKey(key), row, texts) },
+      read ?? { text: defaultText(baseKey(key), row, texts) },
     );
   });
 }

@@ -13,7 +13,7 @@ import {
   isBitnamiVariable,
 } from "./bitnami.ts";
 import { isDebezium, overwrittenByDebezium } from "./debezium.ts";
-import { variableError, type Variables } from "./variables.ts";
+import { itemsOf, variableError, type Variables } from "./variables.ts";
 
 /** The variable that states the image. */
 export const REPLACES = "KQ_REPLACES";
@@ -35,13 +35,16 @@ export interface ReplacedImage {
   readonly name: ImageName;
   /** Whether `KQ_REPLACES` names it. */
   readonly isStated: boolean;
-  /** If Bitnami's image was detected: another one that also starts with these variables. */
+  /** If the image was detected: another one that also starts with these variables. */
   readonly rival?: ImageName;
 }
 
 const OF_CONFLUENT = /^KAFKA_(CONFLUENT_|SSL_\w+_(FILENAME|CREDENTIALS)$)/;
 const OF_WURSTMEISTER =
   /^(KAFKA_(CREATE_TOPICS|ADVERTISED_HOST_NAME)|(HOSTNAME|PORT)_VALUE|CUSTOM_INIT_SCRIPT)$/;
+/** With ZooKeeper, neither Confluent's image nor wurstmeister's starts without one of these. */
+const OF_ADDRESS =
+  /^(KAFKA_((ADVERTISED_)?LISTENERS|ADVERTISED_HOST_NAME)|HOSTNAME_(COMMAND|VALUE))$/;
 
 /** No image knows these settings, so a variable for one of them is meant for kq. */
 export const KQ_SETTINGS =
@@ -79,29 +82,58 @@ function detectImage(
   const other = imageWithoutPrefix(variables, hasFile);
   const names = variables.rest.map(([name]) => name);
   const bitnamiCount = names.filter(isBitnamiVariable).length;
-  if (bitnamiCount === 0) return { name: other };
+  const fitsConfluent = other === "wurstmeister" &&
+    startsAsConfluent(variables);
+  const asOther = {
+    name: other,
+    rival: fitsConfluent ? "confluent" as const : undefined,
+  };
+  if (bitnamiCount === 0) return asOther;
   // An image is a candidate if it starts a node with these variables.
-  const lacksControllerListener = !hasFile &&
-    variables.get("KAFKA_PROCESS_ROLES") &&
-    !variables.get("KAFKA_CONTROLLER_LISTENER_NAMES");
-  const startsAsOther = other !== "none" && !lacksControllerListener;
-  const startsAsBitnami = Boolean(
-    variables.setting("PROCESS_ROLES")
-      ? variables.get("KAFKA_CFG_CONTROLLER_LISTENER_NAMES")
-      : variables.setting("ZOOKEEPER_CONNECT"),
-  );
-  if (startsAsBitnami !== startsAsOther) {
-    return { name: startsAsBitnami ? "bitnami" : other };
+  const fitsOther = other !== "none" &&
+    (hasFile || startsWithoutPrefix(variables));
+  const fitsBitnami = startsAsBitnami(variables, hasFile);
+  if (fitsBitnami !== fitsOther) {
+    return fitsBitnami ? { name: "bitnami" } : asOther;
   }
   // Both or neither: the image that leaves fewer variables unread.
   const plainCount =
     names.filter((name) =>
       isUnreadByBitnami(name) && isKafkaSetting(name) || OF_CONFLUENT.test(name)
     ).length;
-  if (bitnamiCount < plainCount) {
-    return { name: startsAsOther ? other : "apache" };
+  const isBitnami = bitnamiCount >= plainCount;
+  if (!fitsOther) return { name: isBitnami ? "bitnami" : "apache" };
+  return isBitnami
+    ? { name: "bitnami", rival: asOther.rival ?? other }
+    : { name: other, rival: "bitnami" };
+}
+
+function startsAsBitnami(variables: Variables, hasFile: boolean): boolean {
+  if (variables.setting("PROCESS_ROLES")) {
+    return Boolean(variables.get("KAFKA_CFG_CONTROLLER_LISTENER_NAMES"));
   }
-  return { name: "bitnami", rival: startsAsOther ? other : undefined };
+  const hasOwnFile = hasFile &&
+    variables.files.exists("/opt/bitnami/kafka/config/server.properties");
+  // The image does not derive listeners, and its default listener is PLAINTEXT.
+  const lacksListener = !hasOwnFile && !variables.setting("LISTENERS") &&
+    itemsOf(variables.setting("ADVERTISED_LISTENERS"))
+      .some((listener) => !/^PLAINTEXT:/i.test(listener));
+  return Boolean(variables.setting("ZOOKEEPER_CONNECT")) && !lacksListener;
+}
+
+/** Whether the result of `imageWithoutPrefix` has the listeners that it requires. */
+function startsWithoutPrefix(variables: Variables): boolean {
+  if (variables.get("KAFKA_PROCESS_ROLES")) {
+    return Boolean(variables.get("KAFKA_CONTROLLER_LISTENER_NAMES"));
+  }
+  return !variables.get("KAFKA_ZOOKEEPER_CONNECT") ||
+    variables.rest.some(([name, text]) => text && OF_ADDRESS.test(name));
+}
+
+/** With ZooKeeper, Confluent's image requires advertised listeners and rejects the old port settings. */
+function startsAsConfluent(variables: Variables): boolean {
+  return Boolean(variables.get("KAFKA_ADVERTISED_LISTENERS")) &&
+    !variables.get("KAFKA_ADVERTISED_PORT") && !variables.get("KAFKA_PORT");
 }
 
 /** The best match among the images that read `KAFKA_*` without `CFG_`. */
@@ -163,7 +195,8 @@ export function ignoreUnreadVariables(
   }
 }
 
-function isUnreadByBitnami(name: string): boolean {
+/** Whether a variable lacks `CFG_`, and Bitnami's image has no alias for it. */
+export function isUnreadByBitnami(name: string): boolean {
   return /^KAFKA_(?!CFG_)/.test(name) &&
     !BITNAMI_ALIASES.includes(name.slice("KAFKA_".length));
 }
