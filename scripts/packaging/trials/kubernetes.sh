@@ -61,6 +61,16 @@ cp -R "$chart" shop/charts/
 rm shop/templates/deployment.yaml
 accepts "a subchart" install shop shop --set global.region=eu
 expect "a subchart has its own names" "shop shop-kq shop-kq-nodes" "$(names services shop)"
+
+# Chart 0.1.0 as a subchart with an alias: its names and labels ignore the alias.
+printf 'dependencies: [{ name: kq, version: "*", alias: kafka }]\n' >>shop/Chart.yaml
+rm shop/templates/service.yaml
+former=kafka.fullnameOverride=old,kafka.nameOverride=kq
+accepts "a subchart with an alias" install old shop --set "$former"
+quietly kubectl label statefulset old kq/chart-
+rejects "renaming a cluster of chart 0.1.0" "Set fullnameOverride=old and nameOverride=kq" upgrade old shop --reset-values
+accepts "keeping its names" upgrade old shop --set "$former"
+
 accepts "fullnameOverride" install other "$chart" --set fullnameOverride=kafka
 expect "fullnameOverride names the StatefulSet" kafka "$(names statefulsets other)"
 

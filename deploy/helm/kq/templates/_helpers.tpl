@@ -46,7 +46,10 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- range until (int .Values.controllers) -}}
 {{- $voters = append $voters (printf "%d@%s-%d.%s:9093" . (include "kq.name" $) . (include "kq.domain" $)) -}}
 {{- end -}}
-cluster.id: {{ printf "%s/%s" .Release.Namespace (include "kq.name" .) | sha256sum | trunc 21 | printf "%sA" | quote }}
+{{- /* Chart 0.1.0 derived the id from the whole name of the release, also where the objects' name is truncated. */ -}}
+{{- $identity := include "kq.name" . -}}
+{{- if eq $identity (.Release.Name | trunc 50 | trimSuffix "-") }}{{ $identity = .Release.Name }}{{ end -}}
+cluster.id: {{ printf "%s/%s" .Release.Namespace $identity | sha256sum | trunc 21 | printf "%sA" | quote }}
 controller.quorum.voters: {{ join "," $voters }}
 controller.listener.names: CONTROLLER
 inter.broker.listener.name: INTERNAL
@@ -113,10 +116,12 @@ timeoutSeconds: 5
 {{- if $root.Release.IsUpgrade -}}
 {{- range $set := (lookup "apps/v1" "StatefulSet" $root.Release.Namespace "").items -}}
 {{- $labels := $set.metadata.labels | default dict -}}
-{{- $chart := get $labels "kq/chart" | default (get $labels "app.kubernetes.io/name") -}}
-{{- if and (eq (get $labels "app.kubernetes.io/instance") $root.Release.Name) (eq $chart $root.Chart.Name) -}}
+{{- $app := get $labels "app.kubernetes.io/name" -}}
+{{- /* Chart 0.1.0 has no kq/chart label, and its name label is kq under any alias. */ -}}
+{{- $isOwn := hasKey $labels "kq/chart" | ternary (eq (get $labels "kq/chart") $root.Chart.Name) (eq $app "kq") -}}
+{{- if and (eq (get $labels "app.kubernetes.io/instance") $root.Release.Name) $isOwn -}}
 {{- if ne $set.metadata.name $name -}}
-{{- fail (printf "The upgrade would rename the StatefulSet %s to %s, which starts an empty cluster. Set fullnameOverride=%s" $set.metadata.name $name $set.metadata.name) -}}
+{{- fail (printf "The upgrade would rename the StatefulSet %s to %s, which starts an empty cluster. Set fullnameOverride=%s and nameOverride=%s" $set.metadata.name $name $set.metadata.name $app) -}}
 {{- end -}}
 {{- range $variable := (first $set.spec.template.spec.containers).env -}}
 {{- range $key, $values := $fixed -}}
