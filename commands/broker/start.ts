@@ -111,7 +111,7 @@ export default command({
     if (flags["print-config"]) {
       if (loaded.container) {
         given.note(describeImageRules(loaded.container.image));
-        for (const line of loaded.doubts) given.note(line, WARN);
+        for (const line of loaded.doubts) given.note(line);
       }
       for (const line of propertyLines(loaded.texts)) {
         await given.out.line(line);

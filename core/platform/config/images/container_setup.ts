@@ -23,6 +23,7 @@ import {
   deriveApacheDefaults,
   deriveSampleFile,
   hasApacheDefaultData,
+  rejectUnreadFile,
   unsetSampleSettings,
 } from "./default_files.ts";
 import { dropEmptyVariables } from "./empty_variables.ts";
@@ -95,6 +96,10 @@ export function containerSetup(
     variables.setting("ZOOKEEPER_CONNECT") ??
       variables.get("ZOOKEEPER_CONNECT"),
   );
+  // A file for wurstmeister's image may have no variable that tells it from Confluent's.
+  if (isImage && !hasFile && follows("wurstmeister", "debezium", "confluent")) {
+    rejectUnreadFile(variables);
+  }
   if (!hasFile) warnOfRivalDefaults(variables, image);
   if (!hasFile && candidatesOf(image).every(hasSampleFile)) {
     deriveSampleFile(variables, !hasZookeeper);

@@ -631,3 +631,24 @@ Deno.test("two images that fit and listen on different ports get a warning", () 
     }).remarks.filter((line) => line.startsWith("listeners:"));
   deepStrictEqual([warningsOf(9092).length, warningsOf(29092).length], [0, 1]);
 });
+
+Deno.test("a file that is mounted where wurstmeister's or Debezium's image reads it stops the start", () => {
+  const path = "/opt/kafka/config/server.properties";
+  const env = { ...ADVERTISED, KQ_IMAGE: "1" };
+  const mounted = "log.retention.ms=-1";
+  throws(() => setup(env, { [path]: mounted }), /Mount it at .mnt.shared/);
+  throws(
+    () =>
+      setup({ ZOOKEEPER_CONNECT: "zk", KQ_IMAGE: "1" }, {
+        "/kafka/config/server.properties": mounted,
+      }),
+    /Mount it at .mnt.shared/,
+  );
+  const sample = Deno.readTextFileSync(
+    new URL(
+      "../../../../scripts/packaging/image/server.properties",
+      import.meta.url,
+    ),
+  );
+  expectSettings(env, { [path]: sample }, { "process.roles": undefined });
+});

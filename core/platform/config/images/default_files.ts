@@ -3,7 +3,7 @@
 //
 // Source: config/server.properties and docker/server.properties of Apache Kafka.
 
-import type { Variables } from "./variables.ts";
+import { variableError, type Variables } from "./variables.ts";
 
 const SOURCE = "the image's server.properties";
 
@@ -54,4 +54,25 @@ export function deriveApacheDefaults(variables: Variables): void {
     variables.derive(SOURCE, key, text);
   }
   deriveSampleFile(variables, true);
+}
+
+/** The files that wurstmeister's image and Debezium's start with. Users mount their own there. */
+const EDITED_FILES = [
+  "/opt/kafka/config/server.properties",
+  "/kafka/config/server.properties",
+];
+
+/** From the first line of the sample file in kq's image. */
+const OWN_SAMPLE = "The image's own start does not read this file.";
+
+/** @throws {ConfigError} If a mounted file has settings that kq would not read. */
+export function rejectUnreadFile(variables: Variables): void {
+  for (const path of EDITED_FILES) {
+    if (!variables.files.exists(path)) continue;
+    if (variables.readFile(path, path).includes(OWN_SAMPLE)) continue;
+    throw variableError(
+      path,
+      "is not read by kq's image, so its settings would be lost. Mount it at /mnt/shared/config/server.properties, or remove it",
+    );
+  }
 }
