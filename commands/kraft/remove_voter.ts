@@ -7,13 +7,16 @@ import {
   removeRaftVoterResponse,
 } from "../../core/platform/wire/kafka/messages/remove_raft_voter.ts";
 import { ZERO_UUID } from "../../core/platform/wire/kafka/schema.ts";
+import { majorityOf } from "../../core/replication/metadata/quorum_voters.ts";
 import { withAdmin } from "../../core/tools/admin/connect.ts";
+import { readVoters, type Voter } from "../../core/tools/admin/quorum_health.ts";
 import {
   connectionFlags,
   dryRunFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { command } from "../../core/tools/cli/command.ts";
-import { UsageError } from "../../core/tools/cli/usage_error.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 
 const REMOVE_VOTER = exchange(removeRaftVoterRequest, removeRaftVoterResponse);
@@ -29,7 +32,10 @@ export default command({
     if (!/^\d{1,10}$/.test(id) || Number(id) >= 2 ** 31) {
       throw new UsageError(`ID: expected a node id, got ${JSON.stringify(id)}`);
     }
-    if (flags["dry-run"]) return noteDryRun(context, `remove voter ${id}`);
+    if (flags["dry-run"]) {
+      checkRemoval(await withAdmin(context, flags, readVoters), Number(id));
+      return noteDryRun(context, `remove voter ${id}`);
+    }
     const { errorCode, errorMessage } = await withAdmin(
       context,
       flags,
@@ -45,3 +51,22 @@ export default command({
     context.note(`controller ${id} is no longer a voter`);
   },
 });
+
+/** For a dry run: RemoveRaftVoter cannot only validate. @throws {ExitError} */
+function checkRemoval(voters: readonly Voter[], id: number): void {
+  const remaining = voters.filter((voter) => voter.id !== id);
+  const offline = remaining.filter(({ isOnline }) => !isOnline);
+  const failure = (message: string) => new ExitError(ExitCode.FAILED, message);
+  if (remaining.length === voters.length) {
+    throw failure(`Node ${id} is not a voter.`);
+  }
+  if (remaining.length === 0) {
+    throw failure(`Node ${id} is the last voter, so it cannot be removed.`);
+  }
+  if (remaining.length - offline.length < majorityOf(remaining.length)) {
+    const ids = offline.map((voter) => voter.id).join(", ");
+    throw failure(
+      `A majority of the remaining voters must be running (offline: ${ids}); start or remove the offline voters first.`,
+    );
+  }
+}

@@ -60,7 +60,8 @@ export async function quorumHealth(admin: Admin): Promise<QuorumHealth> {
   return { voters, problems: [problem] };
 }
 
-async function readVoters({ cluster }: Admin): Promise<Voter[]> {
+/** The voters by id, as the quorum's leader reports them. */
+export async function readVoters({ cluster }: Admin): Promise<Voter[]> {
   const { errorCode, errorMessage, topics, nodes } = await cluster.callAny(
     DESCRIBE_QUORUM,
     METADATA_QUORUM,
