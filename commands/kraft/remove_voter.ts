@@ -9,7 +9,10 @@ import {
 import { ZERO_UUID } from "../../core/platform/wire/kafka/schema.ts";
 import { majorityOf } from "../../core/replication/metadata/quorum_voters.ts";
 import { withAdmin } from "../../core/tools/admin/connect.ts";
-import { readVoters, type Voter } from "../../core/tools/admin/quorum_health.ts";
+import {
+  readVoters,
+  type Voter,
+} from "../../core/tools/admin/quorum_health.ts";
 import {
   connectionFlags,
   dryRunFlags,

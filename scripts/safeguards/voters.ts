@@ -13,6 +13,7 @@ const SAFEGUARDS: Readonly<Record<string, Safeguard>> = {
   "lineage": [GUARD, `verdict === "diverged"`, "false"],
   "committed-zxid": [GUARD, "writing !== null", "true"],
   "digest": [GUARD, "tree.digest !== digest", "false"],
+  "reload": [GUARD, "await this.#store.reloadIfCorrupt()", "false"],
   "set-aside": ["ensemble/quorum/learner_role.ts", "!guard.isDiverged", "true"],
   "found-with-all-voters": [
     "ensemble/quorum/peer.ts",

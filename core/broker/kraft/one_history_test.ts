@@ -4,6 +4,7 @@ import { encodeUtf8 } from "../../platform/base/bytes.ts";
 import { roleOf } from "../../ensemble/server/server_view.ts";
 import { sleep } from "../../platform/host/host.ts";
 import { until } from "../../testing/fixtures/broker_fixture.ts";
+import { runCommand } from "../../testing/fixtures/command_world.ts";
 import {
   type KraftWorld,
   withKraftWorld,
@@ -296,6 +297,44 @@ Deno.test("the only voter loses its disk, and the running brokers rebuild the me
       () =>
         world.ids.every((id) => roleOf(world.controller(id)!.view!) !== null),
     );
+  }));
+
+Deno.test("a follower with a corrupt tree reloads it before it wins an election", () =>
+  withKraftWorld(THREE, async (world) => {
+    await startWithTopic(world);
+    // Voter 3 returns as a follower, and wins every election among equal histories.
+    await world.stop(3);
+    await sleep(world.host.clock, 3000);
+    await world.start([3]);
+    await world.stop(1);
+    equal(world.controller(2)!.view!.peer!.state, "leading");
+    world.corruptTree(3);
+    await sleep(world.host.clock, 12_000);
+    equal(world.controller(3)!.view!.peer!.state, "leading");
+    match(logOf(world), /3: .*was reloaded from them/);
+    for (const id of [2, 3]) {
+      equal(world.controller(id)!.view!.store.tree.get("/brokers")!.version, 0);
+    }
+  }));
+
+Deno.test("a dry run of remove-voter fails where the removal would", () =>
+  withKraftWorld(THREE, async (world) => {
+    world.settingsOf = () => DYNAMIC;
+    await startWithTopic(world);
+    const dryRun = (id: number) =>
+      runCommand(
+        ["kraft", "remove-voter", `${id}`, "--dry-run", "-b", "n1:9092"],
+        { host: world.host },
+      );
+    match((await dryRun(9)).stderr, /Node 9 is not a voter/);
+    equal((await dryRun(2)).exitCode, 0);
+    await world.stop(3);
+    await sleep(world.host.clock, 15_000);
+    const { exitCode, stderr } = await dryRun(2);
+    equal(exitCode, 1);
+    match(stderr, /majority of the remaining voters .*offline: 3/);
+    equal((await dryRun(3)).exitCode, 0);
+    equal(world.controller(1)!.voters!.length, 3);
   }));
 
 for (const trigger of ["in the background", "on demand", "when it rejoins"]) {

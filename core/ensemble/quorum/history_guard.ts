@@ -40,6 +40,8 @@ export class HistoryGuard {
   #committedZxid: bigint;
   /** Why the history must be set aside at the next synchronization. */
   #divergence: string | null = null;
+  /** `mismatchCount` at the last `verifyTree`. */
+  #verifiedMismatchCount = 0;
 
   constructor(host: Host, store: ZnodeStore, logger: Logger) {
     this.#host = host;
@@ -116,6 +118,20 @@ export class HistoryGuard {
       ERROR,
     );
     return null;
+  }
+
+  /**
+   * Call it between roles. A server whose digest differed may win the next election, and
+   * would then replace every other tree with its own, so it checks that against its files.
+   */
+  async verifyTree(): Promise<void> {
+    if (this.#verifiedMismatchCount === this.mismatchCount) return;
+    this.#verifiedMismatchCount = this.mismatchCount;
+    if (!await this.#store.reloadIfCorrupt()) return;
+    this.#logger(
+      "This server's metadata in memory differed from its files, and was reloaded from them; check the machine's memory",
+      ERROR,
+    );
   }
 
   /** Keeps the diverged history in a folder of its own, and continues with the leader's tree. */

@@ -322,7 +322,10 @@ export class Peer {
       this.#role = null;
       clients.serve(null);
       this.#elector.settle("looking");
-      if (store.failure === null) await role.settle();
+      if (store.failure === null) {
+        await role.settle();
+        await this.guard.verifyTree();
+      }
     }
   }
 

@@ -18,7 +18,12 @@ import { History } from "../history.ts";
 import type { Proposal } from "../proposal.ts";
 import { purgeFiles } from "./purge.ts";
 import { logFiles, snapshotFiles, type SnapshotPacking } from "./data_files.ts";
-import { type Folders, recover, type Recovered } from "./recovery.ts";
+import {
+  type Folders,
+  readState,
+  recover,
+  type Recovered,
+} from "./recovery.ts";
 import { restrictDataFiles } from "./restrict_files.ts";
 import { listSetAside, moveAside, type SetAsideHistory } from "./set_aside.ts";
 import { writeSnapshot } from "./snapshot_file.ts";
@@ -327,6 +332,28 @@ export class ZnodeStore {
     this.#lastLoggedZxid = tree.lastZxid;
     this.#txnsSinceSnapshot = 0;
     this.history.reset(tree.lastZxid);
+  }
+
+  /**
+   * Rebuilds the tree from the files, and uses it if its digest differs from that of the
+   * tree in memory. Everything that was logged must be applied. Changes no file.
+   *
+   * @returns Whether the tree was replaced; `false` also if the files cannot be read.
+   */
+  async reloadIfCorrupt(): Promise<boolean> {
+    await this.settled();
+    let tree: ZnodeTree;
+    try {
+      const { disk } = this.#opened.host;
+      ({ tree } = readState(disk, this.files, { logDirectory: this.logs }));
+    } catch (error) {
+      if (error instanceof HostError) return false;
+      throw error;
+    }
+    if (tree.lastZxid !== this.#lastLoggedZxid) return false;
+    if (tree.digest === this.#tree.digest) return false;
+    this.#tree = tree;
+    return true;
   }
 
   /** As `replaceTree`, but keeps the files in another folder. @returns That folder. */

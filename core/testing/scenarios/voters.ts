@@ -5,6 +5,7 @@
 //   all are back   every node serves, with the same voters and an equal digest;
 //                  metadata changes and writes with acks=all succeed
 //   lost change    every node that had it has set its history aside
+//   corrupt tree   the follower finds it, and no other node takes it
 //   no rollback    nothing is set aside
 
 import { originIn } from "../../broker/kraft/bootstrap.ts";
@@ -144,15 +145,17 @@ class VoterDays {
       world.ids.filter((id) => id !== world.leaderId()),
     );
     this.#run.logger(`-- the tree of node ${id} rots`);
-    // If the leader needs this follower, the corrupt tree may win the next election.
-    const count = () =>
-      world.ids.reduce((sum, id) => sum + this.#setAsideCount(id), 0);
-    const before = count();
+    const { guard } = world.controller(id)!.view!.peer!;
+    const before = guard.mismatchCount;
     world.corruptTree(id);
     await this.#settle();
     check(
-      count() > before,
+      guard.mismatchCount > before,
       `Node ${id} replaced its tree in silence`,
+    );
+    check(
+      world.controller(id)!.view!.store.tree.get("/brokers")!.version === 0,
+      `The corrupt tree of node ${id} has replaced the others`,
     );
   }
 
