@@ -222,7 +222,24 @@ Deno.test("removing a resource's last ACL needs --force if that opens it", async
   );
   equal(exitCode, 3);
   match(stderr, /opens it to all users/);
-  await scene.kq("acl remove alice read --topic pay --yes --force");
+
+  // A literal ACL does not protect the other topics of a prefix.
+  await scene.kq("acl add bob read --topic pay --prefix");
+  const prefixed = await scene.run(
+    "acl remove bob read --topic pay --prefix --yes".split(" "),
+  );
+  match(prefixed.stderr, /the prefix "pay" would have no ACL left/);
+  await scene.kq("acl remove bob read --topic pay --prefix --yes --force");
+
+  const prune = "apply - --prune --yes";
+  const pruned = await scene.run(prune.split(" "), { stdin: "acls: []" });
+  equal(pruned.exitCode, 3);
+  match(pruned.stderr, /opens it to all users/);
+  await scene.kq(
+    prune,
+    "acls: [{principal: 'User:bob', operations: read, topic: pay}]",
+  );
+  await scene.kq(`${prune} --force`, "acls: []");
 });
 
 test(

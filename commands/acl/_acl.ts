@@ -24,11 +24,6 @@ import {
   resourceTypes,
   wordOf,
 } from "../../core/platform/security/acl/rule.ts";
-import type { AccessSettings } from "../../core/platform/security/acl/decide.ts";
-import { Admin } from "../../core/client/admin.ts";
-import type { CommandContext } from "../../core/tools/cli/command.ts";
-import { ConfigResourceType } from "../../core/client/admin/types.ts";
-import { superUsersOf } from "../../core/platform/config/broker/broker_checks.ts";
 
 export const resourceFlags = {
   topic: {
@@ -200,33 +195,6 @@ export function ruleText(entry: AclEntry): string {
     : `${resourceType} "${name}"`;
   return `${permission} ${principal} to ${operation} ${about}` +
     (host === "*" ? "" : ` from ${host}`);
-}
-
-export const SUPER_USERS = "super.users";
-export const WHERE_NO_RULE = "allow.everyone.if.no.acl.found";
-
-/** What the broker's configuration adds to the rules. */
-export async function settingsOf(
-  context: CommandContext,
-  admin: Admin,
-): Promise<AccessSettings> {
-  const { nodes: [{ id }] } = await admin.describeCluster();
-  const [{ error, entries }] = await admin.describeConfigs([{
-    type: ConfigResourceType.broker,
-    name: String(id),
-  }], { keys: [SUPER_USERS, WHERE_NO_RULE] });
-  const value = (key: string) =>
-    entries.find(({ name }) => name === key)?.value ?? null;
-  if (error !== null || value(SUPER_USERS) === null) {
-    context.note(
-      `Broker ${id} does not report ${SUPER_USERS} and ${WHERE_NO_RULE}: the ` +
-        "result is based on ACLs only",
-    );
-  }
-  return {
-    superUsers: superUsersOf(value(SUPER_USERS) ?? ""),
-    allowsWhereNoRule: value(WHERE_NO_RULE) === "true",
-  };
 }
 
 /** The pattern type of a filter for all ACLs that apply to a name. */

@@ -39,11 +39,13 @@ import {
   principalOf,
   resourceFlags,
   ruleText,
-  settingsOf,
-  SUPER_USERS,
-  WHERE_NO_RULE,
   WHO_ARGUMENT,
 } from "./_acl.ts";
+import {
+  accessSettingsOf,
+  SUPER_USERS,
+  WHERE_NO_RULE,
+} from "../shared/access_settings.ts";
 import {
   describeFeatures,
   featureLevel,
@@ -86,7 +88,7 @@ export default command({
         featureLevel(await describeFeatures(admin.cluster), METADATA_VERSION) >=
           FIRST_LEVEL_WITH.cidrAcls;
       const book = new RuleBook(byPattern(entries, hasRanges));
-      const settings = await settingsOf(context, admin);
+      const settings = await accessSettingsOf(context, admin);
       const rows = resources.map((resource): Row => {
         const { type: resourceType, name } = resource;
         const verdict = decide(

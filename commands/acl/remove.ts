@@ -1,6 +1,6 @@
 // kq acl remove
 
-import { command, type CommandContext } from "../../core/tools/cli/command.ts";
+import { command } from "../../core/tools/cli/command.ts";
 import {
   connectionFlags,
   dryRunFlags,
@@ -9,7 +9,6 @@ import {
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import {
   filterOf,
-  MATCH,
   neededResources,
   operationOf,
   PREFIX_FLAG,
@@ -18,8 +17,6 @@ import {
   RULE_SHAPE,
   ruleRow,
   ruleText,
-  settingsOf,
-  WHERE_NO_RULE,
   WHO_ARGUMENT,
 } from "./_acl.ts";
 import {
@@ -29,11 +26,10 @@ import {
   withAdmin,
 } from "../../core/tools/admin/connect.ts";
 import type { AclEntry } from "../../core/client/admin/acls_and_quotas.ts";
-import { Admin } from "../../core/client/admin.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { ExitError } from "../../core/tools/cli/usage_error.ts";
-import { aclName } from "../../core/tools/admin/acls.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
+import { checkStaysClosed } from "../shared/access_settings.ts";
 
 export default command({
   details:
@@ -128,28 +124,3 @@ export default command({
     });
   },
 });
-
-/** @throws {ExitError} If a resource would lose its last ACL, and the brokers then allow everything. */
-async function checkStaysClosed(
-  context: CommandContext,
-  admin: Admin,
-  removed: readonly AclEntry[],
-): Promise<void> {
-  const names = new Set(removed.map(aclName));
-  for (const { resourceType, resourceName } of removed) {
-    const applying = await admin.describeAcls({
-      ...filterOf({}),
-      resourceTypeFilter: resourceType,
-      resourceNameFilter: resourceName,
-      patternTypeFilter: MATCH,
-    });
-    if (applying.some((entry) => !names.has(aclName(entry)))) continue;
-    if (!(await settingsOf(context, admin)).allowsWhereNoRule) return;
-    throw new ExitError(
-      ExitCode.REFUSED,
-      `${
-        JSON.stringify(resourceName)
-      } would have no ACL left, and ${WHERE_NO_RULE}=true then opens it to all users: add another ACL first, or use --force`,
-    );
-  }
-}

@@ -23,6 +23,7 @@ import { readText, sourceName } from "../../core/tools/cli/read_text.ts";
 import { changeFactor } from "../shared/replication_factor.ts";
 import { parseDefinitions } from "../../core/tools/apply/definition.ts";
 import { requireVisible } from "../../core/tools/admin/visibility.ts";
+import { checkStaysClosed } from "../shared/access_settings.ts";
 
 export default command({
   details:
@@ -48,6 +49,10 @@ export default command({
       doc: "Set the passwords of existing users too",
     },
     yes: { kind: "switch", short: "y", doc: "Do not ask before deleting" },
+    force: {
+      kind: "switch",
+      doc: "Prune the last ACL of a resource even if that opens it to everyone",
+    },
     ...outputFlags,
     ...connectionFlags,
   },
@@ -110,6 +115,16 @@ export default command({
       }
       if (changes.length === 0) return note("no changes");
       checkKeepsOwnUser(changes, config);
+      if (!flags.force) {
+        const acls = (type: "createAcl" | "deleteAcl") =>
+          changes.flatMap(({ step }) => step.type === type ? [step.entry] : []);
+        await checkStaysClosed(
+          context,
+          admin,
+          acls("deleteAcl"),
+          acls("createAcl"),
+        );
+      }
 
       const execution = new Execution(context, admin, changes, (request) =>
         changeFactor(context, admin, request));
