@@ -8,7 +8,8 @@ import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import type { OffsetExpression } from "../../core/tools/cli/expressions/offset_expression.ts";
 import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import { Admin } from "../../core/client/admin.ts";
-import type { RecordChunk } from "../../core/client/consumer.ts";
+import { positionOf, type RecordChunk } from "../../core/client/consumer.ts";
+import type { MissingRange } from "../../core/client/range_reader.ts";
 import {
   createGroupConsumer,
   type GroupConsumer,
@@ -111,6 +112,10 @@ class GroupLoop {
   #offline: readonly TopicPartition[] = [];
   /** The ids of the topics that `#ends` belong to. */
   readonly #topicIds = new Map<string, string>();
+  /** Partitions of which this run has printed records. */
+  readonly #started = new Set<string>();
+  /** Offsets that were deleted during a read with an end. */
+  readonly #missing: MissingRange[] = [];
   #leftCount: number;
   #isAssigned = false;
   #commitAtMs = 0;
@@ -167,7 +172,7 @@ class GroupLoop {
     const offline = this.#leftCount > 0 ? this.#offline : [];
     return exitCodeOfRead(
       this.#context,
-      incompleteRead([], offline),
+      incompleteRead(this.#missing, offline),
       this.#request.allowsPartial,
     );
   }
@@ -244,6 +249,12 @@ class GroupLoop {
     this.#consumer.pause(
       added.filter((place) => this.#skipped.has(partitionKey(place))),
     );
+    for (const place of added) {
+      positionOf(this.#consumer, place).observer = {
+        onRecreated: () => {},
+        onJump: (before, after) => this.#onJump(place, before, after),
+      };
+    }
     const { from } = this.#request;
     if (added.length > 0 && from.kind !== "earliest") {
       const stored = await this.#stored(added);
@@ -254,6 +265,35 @@ class GroupLoop {
       if (from.kind === "latest") return this.#consumer.seekToEnd(open);
       const starts = open.length === 0 ? [] : await this.#resolve(open, from);
       open.forEach((place, i) => this.#consumer.seek(place, starts[i]));
+    }
+  }
+
+  /** A jump forward is a reset to the log start offset: this class only seeks back from a known position. */
+  #onJump(
+    { topic, partition }: TopicPartition,
+    from: number,
+    after: number,
+  ): void {
+    const key = partitionKey({ topic, partition });
+    const to = Math.min(after, this.#ends.get(key) ?? Infinity);
+    if (to <= from) return;
+    const reason = "records were deleted before they were read";
+    // Records that were already gone at the start are not part of this read.
+    if (this.#ends.has(key) && this.#started.has(key)) {
+      this.#missing.push({
+        topic,
+        partition,
+        from,
+        to,
+        cause: "deleted",
+        reason,
+      });
+    } else {
+      this.#context.note(
+        `warning: ${topic}:${partition} offsets ${from} to ${
+          to - 1
+        }: ${reason}`,
+      );
     }
   }
 
@@ -326,8 +366,11 @@ class GroupLoop {
     let hasPrinted = false;
     for (const chunk of chunks) {
       const count = await this.#printChunk(chunk);
-      if (count > 0) hasPrinted = true;
       const key = partitionKey(chunk);
+      if (count > 0) {
+        hasPrinted = true;
+        this.#started.add(key);
+      }
       if (count === chunk.records.length || cut.has(key)) continue;
       // The position is where the printing has stopped.
       cut.add(key);

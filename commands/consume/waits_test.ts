@@ -182,3 +182,25 @@ Deno.test("a member whose output waits stays one, then leaves, and says so", () 
     equal(await next.ended, 0);
     equal(next.process.stdout, "a\nb\n");
   }));
+
+Deno.test("consume --group reports records that were deleted before it read them", () =>
+  scene(async ({ sim, partition, consume }) => {
+    fill(partition, ...Array.from({ length: 200 }, (_, index) => `${index}`));
+    const flags = "t -g g --until-end -X max.partition.fetch.bytes=1";
+    const during = consume(flags);
+    while (during.process.stdout === "") await sleep(sim.host.clock, 1);
+    partition.logStartOffset = 199;
+    equal(await during.ended, 1);
+    match(
+      during.process.stderr,
+      /incomplete: .*t:0 offsets \d+ to 198 .*deleted/,
+    );
+    match(during.process.stdout, /\n199\n$/);
+
+    fill(partition, "a", "b", "c");
+    partition.logStartOffset = 202;
+    const before = consume(flags);
+    equal(await before.ended, 0);
+    match(before.process.stderr, /warning: t:0 offsets 200 to 201: .*deleted/);
+    equal(before.process.stdout, "c\n");
+  }));

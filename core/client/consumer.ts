@@ -112,7 +112,7 @@ export function createConsumer(
   return new Consumer(new Cluster(host, settings.client), settings);
 }
 
-/** The state of an assigned partition, for the range reader. Not part of the library's API. */
+/** The state of an assigned partition, to observe it. Not part of the library's API. */
 export let positionOf: (
   consumer: Consumer,
   partition: TopicPartition,
