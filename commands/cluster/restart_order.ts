@@ -54,6 +54,13 @@ export default command({
       nameField: "broker",
       rows,
     });
+    if (flags.output === "name") {
+      for (const { broker, hurts } of rows) {
+        if (hurts !== null) {
+          context.note(`while broker ${broker} restarts: ${hurts}`);
+        }
+      }
+    }
     for (const line of toleranceLines(health)) context.note(line);
     const controllers = health.voters.map(({ id }) => id).filter((id) =>
       !health.facts.liveBrokers.has(id)

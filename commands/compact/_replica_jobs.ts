@@ -88,6 +88,27 @@ export async function planJobs(
   });
 }
 
+/** For a dry run: fails the jobs that the brokers would reject because of `cleanup.policy`. */
+export async function failUncompacted(
+  admin: Admin,
+  jobs: readonly ReplicaJob[],
+): Promise<void> {
+  const open = jobs.filter(({ isOver }) => !isOver);
+  for (const [brokerId, own] of Map.groupBy(open, ({ broker }) => broker)) {
+    const described = await admin.describeCompaction(own, { brokerId });
+    described.forEach(({ error, value }, index) => {
+      if (value?.isCompacted) return;
+      end(
+        own[index],
+        error ?? new KafkaError(
+          "POLICY_VIOLATION",
+          `the topic's cleanup.policy does not include "compact"`,
+        ),
+      );
+    });
+  }
+}
+
 /** @throws {ExitError} If jobs are still open after `waitMs`. */
 export async function runJobs(
   context: CommandContext,

@@ -19,7 +19,12 @@ import {
 import { runFields } from "./_compaction.ts";
 import { partitionsOf } from "../../core/tools/admin/topic_partitions.ts";
 import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
-import { planJobs, type ReplicaJob, runJobs } from "./_replica_jobs.ts";
+import {
+  failUncompacted,
+  planJobs,
+  type ReplicaJob,
+  runJobs,
+} from "./_replica_jobs.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
 
@@ -53,6 +58,7 @@ export default command({
       const partitions = await partitionsOf(admin, specs);
       const jobs = await planJobs(admin, partitions);
       if (flags["dry-run"]) {
+        await failUncompacted(admin, jobs);
         noteDryRun(
           context,
           `compact ${jobs.filter(({ isOver }) => !isOver).length} replicas`,

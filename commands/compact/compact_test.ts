@@ -83,6 +83,7 @@ Deno.test("compact refuses what is not compacted, and names what is not there", 
     const plain = await broker.kq(["compact", "plain"]);
     equal(plain.exitCode, 3);
     match(plain.stderr, /plain:0 on broker \d+: .*cleanup\.policy is "delete"/);
+    equal((await broker.kq(["compact", "plain", "--dry-run"])).exitCode, 3);
     equal((await broker.kq(["compact", "none"])).exitCode, 4);
     equal((await broker.kq(["compact", "plain:7"])).exitCode, 4);
     equal((await broker.kq(["compact"])).exitCode, 2);

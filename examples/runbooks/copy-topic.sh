@@ -1,17 +1,39 @@
 #!/usr/bin/env bash
 # Copies the committed records of a topic to a new topic, and compares both. Stop the producers
-# first. Further arguments, such as -p 12 -r 3 -c cleanup.policy=compact, go to kq topic create.
+# first. The partition count, replication factor, cleanup policy, retention and maximum record size
+# are those of the source, unless -p, -r or -c sets them. --where copies only the matching records.
 set -euo pipefail
-[ $# -ge 2 ] || { echo "usage: $0 SOURCE TARGET [FLAG...]" >&2; exit 2; }
-source=$1 target=$2
+usage() { echo "usage: $0 SOURCE TARGET [-p N] [-r N] [-c KEY=VALUE]... [--where CONDITION]" >&2; exit 2; }
+[ $# -ge 2 ] || usage
+source=$1 target=$2 partitions= factor= configs=() read_source=("$1")
 shift 2
+while [ $# -gt 0 ]; do
+  [ -n "${2:-}" ] || usage
+  case $1 in
+    -p) partitions=$2 ;;
+    -r) factor=$2 ;;
+    -c) configs+=(-c "$2") ;;
+    --where) read_source+=(--where "$2") ;;
+    *) usage ;;
+  esac
+  shift 2
+done
 
 records() { kq consume "$@" --until-end --isolation-level read_committed; }
-digest() { records "$1" -f '%k{base64} %V %v{base64} %h{%k{base64}=%v{base64},}\n' | LC_ALL=C sort | cksum; }
+digest() { records "$@" -f '%k{base64} %V %v{base64} %h{%k{base64}=%v{base64},}\n' | LC_ALL=C sort | cksum; }
 
-before=$(digest "$source")
-kq topic create "$target" "$@"
-records "$source" -o ndjson | kq produce "$target" -i ndjson --partitioner key
+before=$(digest "${read_source[@]}")
+layout=$(kq topic list "$source" --internal -o csv | tail -n 1)
+IFS=, read -r _ source_partitions source_factor _ <<<"$layout"
+# Records keep their timestamps, so the default retention could delete them right after the copy.
+inherited=$(kq config get topic "$source" cleanup.policy retention.ms retention.bytes max.message.bytes -o ndjson |
+  sed -E 's/^\{"name":"([^"]*)","value":"([^"]*)".*/\1=\2/')
+for config in $inherited; do
+  [[ " ${configs[*]:-}" == *" ${config%%=*}="* ]] || configs+=(-c "$config")
+done
+
+kq topic create "$target" -p "${partitions:-$source_partitions}" -r "${factor:-$source_factor}" "${configs[@]}"
+records "${read_source[@]}" -o ndjson | kq produce "$target" -i ndjson --partitioner key
 after=$(digest "$target")
 [ "$before" = "$after" ] || { echo "$target differs from $source: were its producers running?" >&2; exit 1; }
 echo "copied and verified"

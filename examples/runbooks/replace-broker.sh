@@ -1,10 +1,11 @@
 #!/usr/bin/env bash
 # Moves all replicas off broker OLD, which may be dead, and gives the running broker NEW its share.
-# Further arguments, such as --throttle 30MB/s, go to both steps. Stop OLD afterwards.
+# Stop OLD afterwards.
 set -euo pipefail
-[ $# -ge 2 ] || { echo "usage: $0 OLD NEW [FLAG...]" >&2; exit 2; }
+[ $# -eq 2 ] || { [ $# -eq 4 ] && [ "$3" = --throttle ]; } || { echo "usage: $0 OLD NEW [--throttle RATE]" >&2; exit 2; }
 old=$1 new=$2
 shift 2
+[ "$old" != "$new" ] || { echo "OLD and NEW are the same broker" >&2; exit 2; }
 
 offline=$(kq topic describe --unavailable -o name)
 [ -z "$offline" ] || { echo "partitions without a leader cannot be moved, in:" $offline >&2; exit 1; }

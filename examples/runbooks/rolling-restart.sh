@@ -4,10 +4,20 @@
 set -euo pipefail
 [ $# -ge 1 ] || { echo "usage: $0 COMMAND..." >&2; exit 2; }
 
+start_time() { kq broker list -o ndjson | sed -nE "s/^\{\"id\":$1,.*\"startTimeMs\":([0-9]+).*/\1/p"; }
+
 # Fails if the cluster is unhealthy, or if a restart would make a partition unavailable.
 order=$(kq cluster restart-order -o name)
 for id in $order; do
+  before=$(start_time "$id")
+  [ -n "$before" ] || echo "warning: broker $id does not report its start time, so its restart is not verified" >&2
   "$@" "$id"
   kq wait cluster --brokers $(($(wc -w <<<"$order"))) --healthy --for 10m
+  # If the broker has yet to stop, the next restart would take two brokers offline.
+  after=$(start_time "$id")
+  if [ -n "$before" ] && [ "${after:-$before}" = "$before" ]; then
+    echo "broker $id has not restarted: the command must wait until the old process has stopped" >&2
+    exit 1
+  fi
 done
 kq election preferred
