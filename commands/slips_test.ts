@@ -296,3 +296,23 @@ Deno.test("kq --help fits one screen, and other tools' spellings get a hint", as
   );
   match((await runCommand(["topic", "list", "--json"])).stderr, /use -o json/);
 });
+
+test(
+  "a purge names offline replicas, and its dry run finds the trash",
+  async (cluster, expect) => {
+    await cluster.kq("topic create old t --replica-assignment 1:2:3");
+    await cluster.kq("topic delete old --yes");
+    await cluster.sleep(1000);
+    await expect("topic delete old --purge --dry-run", 0, /^$/);
+    equal(await cluster.kq("topic list --deleted -o name"), "old\n");
+
+    await cluster.kq("produce t", "a\n");
+    await cluster.kill([3]);
+    await cluster.sleep(30_000);
+    await expect(
+      "topic purge t --all --yes",
+      0,
+      /replicas on broker 3 are offline/,
+    );
+  },
+);

@@ -7,9 +7,14 @@ import { isUnsupported } from "../../core/client/client_error.ts";
 export async function purgeFromTrash(
   admin: Admin,
   names: readonly string[],
+  isDryRun = false,
 ): Promise<string[]> {
   try {
-    return await admin.purgeDeletedTopics(names);
+    if (!isDryRun) return await admin.purgeDeletedTopics(names);
+    const deleted = new Set(
+      (await admin.listDeletedTopics()).map(({ name }) => name),
+    );
+    return names.filter((name) => deleted.has(name));
   } catch (error) {
     if (isUnsupported(error)) return [];
     throw error;

@@ -65,8 +65,8 @@ export default command({
         : flags["dry-run"]
         ? await admin.describeTopics(names)
         : await admin.deleteTopics(names);
-      const purged = flags.purge && !flags["dry-run"]
-        ? await purge(admin, results)
+      const purged = flags.purge
+        ? await purge(admin, results, flags["dry-run"])
         : [];
       const items = results.map((result) =>
         purged.includes(result.name) ? { ...result, error: null } : result
@@ -90,9 +90,10 @@ export default command({
 async function purge(
   admin: Admin,
   results: readonly ItemResult[],
+  isDryRun: boolean,
 ): Promise<string[]> {
   const names = results.filter(({ error }) =>
     error === null || error.errorName === "UNKNOWN_TOPIC_OR_PARTITION"
   ).map(({ name }) => name);
-  return await purgeFromTrash(admin, names);
+  return await purgeFromTrash(admin, names, isDryRun);
 }

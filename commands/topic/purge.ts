@@ -96,6 +96,7 @@ export default command({
         }));
       }
       await checkOffsets(admin, targets);
+      await warnOfOfflineReplicas(context, admin, targets);
       const question = `Delete the records of ${targets.length} partitions?`;
       if (
         !flags["dry-run"]
@@ -128,6 +129,28 @@ export default command({
       );
     }),
 });
+
+/** Brokers acknowledge a purge without waiting for offline replicas. */
+async function warnOfOfflineReplicas(
+  context: CommandContext,
+  admin: Admin,
+  targets: readonly RecordsToDelete[],
+): Promise<void> {
+  const keys = new Set(targets.map(partitionKey));
+  const topics = await admin.describeTopics([
+    ...new Set(targets.map(({ topic }) => topic)),
+  ]);
+  const brokers = new Set(
+    topics.flatMap(({ partitions }) => partitions)
+      .filter((each) => keys.has(partitionKey(each)) && each.leader >= 0)
+      .flatMap(({ offlineReplicas }) => offlineReplicas),
+  );
+  for (const id of brokers) {
+    context.note(
+      `warning: the replicas on broker ${id} are offline, and keep the records until they are online again`,
+    );
+  }
+}
 
 /** Brokers reject these too, but only after the other partitions have been purged. */
 async function checkOffsets(
