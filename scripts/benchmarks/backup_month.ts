@@ -2,6 +2,7 @@
 // and reports the size of the location and the requests of a restore.
 //
 //   scripts/deno run -A scripts/benchmarks/backup_month.ts [HOURS [DIR]]
+// short: scripts/deno run -A scripts/benchmarks/backup_month.ts 24
 //
 // HOURS is the time between backups, 1 by default. With DIR, the location is written there, to measure real commands on it.
 

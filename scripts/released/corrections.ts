@@ -29,6 +29,10 @@ export const corrections: { readonly [loss: string]: string } = {
     "it was without effect, and now has the default of Kafka 4.4",
     ["broker key group.share.partition.max.record.locks: default 200"],
   ),
+  ...causedBy(
+    "a protected method; it took a record for processed even if no commit covered it",
+    ["library Consumer: noteFinished"],
+  ),
 };
 
 function causedBy(
