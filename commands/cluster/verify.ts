@@ -22,8 +22,9 @@ import { incompleteIfHidden } from "../../core/tools/admin/visibility.ts";
 export default command({
   details:
     "Reads every committed batch of each in-sync replica, checks its checksum, and compares\n" +
-    "it with the other replicas. No records cross the network. Changes nothing without\n" +
-    "--repair. Exits with 1 unless all replicas are equal or being rebuilt.",
+    "it with the other replicas. No records cross the network. Without --repair, a bad\n" +
+    "replica is only reported, also by kq cluster health. Exits with 1 unless all replicas\n" +
+    "are equal or being rebuilt.",
   args: [{
     name: "TOPIC",
     flag: "topic",

@@ -132,6 +132,9 @@ function readSegment(
     readBytes,
     batches,
   });
+  if (verifiesRecords && !segment.log.isLinked()) {
+    return result(startOffset, true);
+  }
   let position: number;
   try {
     position = segment.find(startOffset)?.position ?? segment.sizeBytes;

@@ -192,6 +192,7 @@ export class ReplicaLogs {
       image.replicas.length > 0 &&
       image.leaderEpoch >= log.leaderEpochs.latestEpoch;
     if (!isProven) return this.retire(log.topic, log.partition);
+    if (this.#missedRecovery(log, image, isStarting)) return this.#keep(log);
     logger(
       `Deleting the log of ${log.name}: it was reassigned to brokers ${
         image.replicas.join(", ")
@@ -199,6 +200,32 @@ export class ReplicaLogs {
       INFO,
     );
     this.delete(log.topic, log.partition);
+  }
+
+  /** Whether a leader that may lack this log's records was elected while this broker was offline. */
+  #missedRecovery(
+    log: PartitionLog,
+    { recoveryEpoch = -1 }: PartitionImage,
+    isStarting: boolean,
+  ): boolean {
+    const known = this.#options.partitions.find(log.topic, log.partition);
+    const seenEpoch = isStarting ? -1 : known?.leadership.leaderEpoch ?? -1;
+    return log.sizeBytes > 0 &&
+      Math.max(log.leaderEpochs.latestEpoch, seenEpoch) < recoveryEpoch;
+  }
+
+  #keep(log: PartitionLog): void {
+    const { logDirs, logger } = this.#options;
+    try {
+      const path = logDirs.setAside(log);
+      logger(
+        `${log.name} was reassigned after an unclean election, so this replica may have acknowledged ` +
+          `records that the others lack. It is kept in "${path}": remove it when it is no longer needed`,
+        ERROR,
+      );
+    } catch (error) {
+      logger(`Cannot rename ${log.name}: ${stackOf(error)}`);
+    }
   }
 
   retire(topic: string, partition: number): void {

@@ -134,6 +134,11 @@ export class PooledFile {
     return this.#file !== null || this.#pool.disk.stat(this.path) !== null;
   }
 
+  /** Whether the file has its name on disk. An open one stays readable after its deletion. */
+  isLinked(): boolean {
+    return this.#pool.disk.stat(this.path) !== null;
+  }
+
   /** Size in bytes; 0 if the file is missing. */
   size(): number {
     if (this.#file !== null) return this.#file.size();

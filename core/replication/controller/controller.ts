@@ -254,9 +254,14 @@ export class Controller {
             ? effectiveMinIsr(image, topic, partition)
             : null;
         },
-        isEligible: (_topic, _index, { brokerId, brokerEpoch }) =>
-          brokerEpoch === brokers.get(brokerId)?.epoch &&
-          this.#absent.mayJoin(brokerId),
+        isEligible: (topic, index, { brokerId, brokerEpoch }) => {
+          const image = this.#options.image();
+          // A lost replica would be removed again at once, each time in a new leader epoch.
+          const isLost = image.topics.has(topic) &&
+            this.#lostBy(image, topic, index).includes(brokerId);
+          return brokerEpoch === brokers.get(brokerId)?.epoch &&
+            this.#absent.mayJoin(brokerId) && !isLost;
+        },
       },
       leaderId,
       reported,

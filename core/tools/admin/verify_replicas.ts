@@ -58,13 +58,22 @@ export async function verifyReplicas(
     },
   });
   const { faults, skippedReplicas, readBytes } = result;
-  const obstacles = repairs
-    ? await reportFaults(brokers, compared, result)
-    : null;
+  const holdReason = repairs ? null : "run kq cluster verify --repair";
+  // Also without a repair, so that health and doctor show what was found.
+  const obstacles = await reportFaults(
+    brokers,
+    compared,
+    result,
+    () => holdReason,
+  )
+    .catch((error) => {
+      const isDenied = error instanceof KafkaError &&
+        error.errorName === "CLUSTER_AUTHORIZATION_FAILED";
+      if (repairs || !isDenied) throw error;
+      return faults.map(() => "a repair needs Alter on the cluster");
+    });
   const outcome = (index: number): string =>
-    obstacles === null
-      ? "--repair rebuilds it"
-      : obstacles[index] === null
+    obstacles[index] === null
       ? "it is being rebuilt"
       : `it is not rebuilt: ${obstacles[index]}`;
   const findings = [
@@ -80,7 +89,7 @@ export async function verifyReplicas(
       `broker ${id} is not in sync, and was not compared`
     ),
   ];
-  const isRebuilding = obstacles?.every((each) => each === null);
+  const isRebuilding = obstacles.every((each) => each === null);
   const state = faults.length > 0
     ? (isRebuilding ? "rebuilding" : "bad")
     : findings.length > 0

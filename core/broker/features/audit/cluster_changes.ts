@@ -165,6 +165,7 @@ export const CLUSTER_ROWS: readonly AuditRow[] = [
         topic,
         valuesOf([[partitionIndex, `${kind} at offset ${offset}`]]),
       ),
+    ({ holdReason }) => holdReason === null,
   ),
   auditRow("replicas.logdir", [
     alterReplicaLogDirsRequest,

@@ -60,6 +60,7 @@ export const reportBadReplica = serve(
         currentLeaderEpoch,
         offset,
         goodReplicas,
+        holdReason,
       } = request;
       const { broker, authorizer } = context;
       if (!isBroker(context)) authorizer.needCluster("Alter");
@@ -77,7 +78,7 @@ export const reportBadReplica = serve(
       const obstacle = broker.features.get(BadReplicas).report(partition, log, {
         kind,
         offset,
-      }, goodReplicas);
+      }, { goodReplicas, holdReason });
       if (obstacle !== null) {
         throw new KafkaError(
           "NOT_ENOUGH_REPLICAS",

@@ -18,6 +18,8 @@ import type { Broker } from "../../api/broker.ts";
 const POLL_MAX_MS = 10 * MINUTE_MS;
 /** A read of a few bytes still costs a request and a seek. */
 const READ_COST_MIN_BYTES = 16 * 1024;
+const NO_MAJORITY =
+  "no majority shows which replica is right (kq cluster verify --repair keeps the leader's records)";
 
 export class BackgroundCheck {
   /** Both count from the broker's start. */
@@ -95,7 +97,12 @@ export class BackgroundCheck {
         );
       },
     });
-    const obstacles = await reportFaults(this.#peers, compared, result);
+    const obstacles = await reportFaults(
+      this.#peers,
+      compared,
+      result,
+      ({ isTie }) => isTie ? NO_MAJORITY : null,
+    );
     this.checkedPartitionCount++;
     // After a rebuild, the next poll checks the new replica, and goes on with the next bad one.
     if (!obstacles.includes(null)) {

@@ -43,10 +43,14 @@ export class BadReplicas {
     partition: Partition,
     log: PartitionLog,
     fault: Omit<ReplicaFault, "brokerId">,
-    goodReplicas: readonly number[],
+    { goodReplicas, holdReason }: {
+      readonly goodReplicas: readonly number[];
+      readonly holdReason: string | null;
+    },
   ): string | null {
     const { host, replicas, metrics, logger } = this.#broker;
-    const obstacle = this.#whyNotRebuild(partition, log, goodReplicas);
+    const obstacle = this.#whyNotRebuild(partition, log, goodReplicas) ??
+      holdReason;
     const message = `The replica of ${log.name} ${describeFault(fault)}; ` +
       (obstacle === null
         ? "it is set aside in a -stray folder and rebuilt from another replica"
@@ -78,7 +82,7 @@ export class BadReplicas {
     log: PartitionLog,
     goodReplicas: readonly number[],
   ): string | null {
-    const { brokerId } = this.#broker;
+    const { brokerId, host } = this.#broker;
     const others = isr.filter((id) => id !== brokerId);
     // Any other member of the ISR may succeed this broker as leader.
     const sources = leaderId === brokerId ? others : [leaderId];
@@ -90,6 +94,9 @@ export class BadReplicas {
     }
     if (others.length < log.config["min.insync.replicas"]) {
       return "the ISR would fall below min.insync.replicas";
+    }
+    if (host.disk.stat(log.place.path) === null) {
+      return `its folder "${log.place.path}" is missing (check the mount, then restart the broker)`;
     }
     return log.room?.hasRoomToReplicate(log.sizeBytes) === false
       ? `"${log.directoryPath}" has no space for a second copy`

@@ -2,6 +2,7 @@ import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { createAdmin } from "../../../client/admin.ts";
 import { sleep } from "../../../platform/host/host.ts";
 import {
+  CRC_POSITION,
   setBaseOffset,
   setPartitionLeaderEpoch,
 } from "../../../platform/record/batch_header.ts";
@@ -121,6 +122,9 @@ async function expectRepaired(world: BrokerWorld, id: number): Promise<void> {
     world.broker(id).broker.partitions.get("t", 0).leadership.isr.length,
     3,
   );
+  const { leaderEpoch } =
+    world.broker(id).broker.partitions.get("t", 0).leadership;
+  ok(leaderEpoch <= 4, `The ISR has flapped up to leader epoch ${leaderEpoch}`);
   for (const { disk } of world.machines) {
     deepEqual(segmentValues(disk.readFile(LOG)), VALUES);
   }
@@ -178,6 +182,10 @@ for (const id of [1, 2]) {
         ),
       );
       deepEqual(strayValues(world, id), []);
+      match(
+        await dataProblems(),
+        /not rebuilt: run kq cluster verify --repair/,
+      );
       equal((await verify(true)).state, "rebuilding");
       await expectRepaired(world, id);
       ok(strayValues(world, id).includes("b020"));
@@ -198,6 +206,57 @@ Deno.test("without a good replica nothing is set aside, and health names the cor
     );
     for (const id of [1, 2, 3]) deepEqual(strayValues(world, id), []);
   }, { "replica.check.interval.ms": 5000 }));
+
+Deno.test("without a majority, only an explicit repair rebuilds a replica", () =>
+  withRecords(async ({ world, verify, dataProblems }) => {
+    await world.broker(3).stop();
+    replaceBatches(world, 1, 20, 21);
+    await sleep(world.zk.host.clock, 12_000);
+    match(await dataProblems(), /differs .* not rebuilt: no majority/);
+    for (const id of [1, 2]) deepEqual(strayValues(world, id), []);
+    equal((await verify(true)).state, "rebuilding");
+  }, { "replica.check.interval.ms": 5000, "min.insync.replicas": 1 }));
+
+Deno.test("a follower that joins keeps its records if the leader's batch header is corrupt", () =>
+  withRecords(async ({ world }) => {
+    await world.broker(3).stop();
+    const position = (RECORD_COUNT - 3) * BATCH_BYTES + CRC_POSITION;
+    world.machines[0].disk.flipBit(LOG, position, 3);
+    await world.start(3);
+    await sleep(world.zk.host.clock, 3000);
+    deepEqual(segmentValues(world.machines[2].disk.readFile(LOG)), VALUES);
+    equal(
+      world.broker(1).broker.partitions.get("t", 0).leadership.isr.length,
+      3,
+    );
+  }));
+
+Deno.test("a segment file that was deleted under a running broker is rebuilt", () =>
+  withRecords(async ({ world, verify }) => {
+    world.host(2).disk.remove(LOG);
+    equal((await verify(true)).state, "rebuilding");
+    await expectRepaired(world, 2);
+  }));
+
+Deno.test("a replica that missed an unclean election is kept if it was reassigned meanwhile", () =>
+  withRecords(async ({ world }) => {
+    await world.broker(2).stop();
+    await world.broker(3).stop();
+    const client = await world.broker(1).connect();
+    await produceOne(client, "t", batchOf(["last"], { key: "k" }));
+    await world.broker(1).stop();
+    await world.start(2);
+    const { cluster, partitions } = world.broker(2).broker;
+    await sleep(world.zk.host.clock, 10_000);
+    ok(partitions.get("t", 0).isLeader);
+    await cluster.moveReplicas(
+      new Map([["t", [{ index: 0, replicas: [2] }]]]),
+      1e9,
+    );
+    await sleep(world.zk.host.clock, 1000);
+    await world.start(1);
+    deepEqual(strayValues(world, 1), [...VALUES, "last"]);
+  }, { "min.insync.replicas": 1, "unclean.leader.election.enable": "true" }));
 
 Deno.test("a rebuild never takes the ISR below min.insync.replicas", () =>
   withRecords(async ({ world, verify }) => {

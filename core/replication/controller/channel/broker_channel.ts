@@ -191,9 +191,8 @@ export class BrokerChannel {
           ),
         );
         check(response.errorCode);
-        for (const replica of replicaResults(order.topics, response)) {
-          this.#options.onReplica(replica);
-        }
+        const results = replicaResults(order.topics, response, broker.isKq);
+        for (const replica of results) this.#options.onReplica(replica);
         return;
       }
       case "metadata": {

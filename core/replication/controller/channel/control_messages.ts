@@ -94,12 +94,15 @@ export interface ReplicaResult {
 }
 
 /**
- * What a response to `leaderAndIsrOf` says; of replicas that were asked for too late,
- * nothing.
+ * The replica states in a response to `leaderAndIsrOf`.
+ *
+ * @param isKq A kq broker reads the znodes itself, so it may know a newer leader epoch than
+ *   the request. It reports that only for a usable replica.
  */
 export function replicaResults(
   asked: readonly TopicPart[],
   { partitionErrors, topics }: LeaderAndIsrResponse,
+  isKq = false,
 ): ReplicaResult[] {
   const ids = new Map(asked.map(({ topic }) => [topic.name, topic.topicId]));
   const all = [
@@ -112,11 +115,13 @@ export function replicaResults(
     ),
   ];
   return all.filter(({ errorCode }) =>
-    errorCode === ErrorCode.NONE || errorCode === ErrorCode.KAFKA_STORAGE_ERROR
+    errorCode === ErrorCode.NONE ||
+    errorCode === ErrorCode.KAFKA_STORAGE_ERROR ||
+    (isKq && errorCode === ErrorCode.STALE_CONTROLLER_EPOCH)
   ).map(({ topicId, partitionIndex, errorCode }) => ({
     topicId,
     index: partitionIndex,
-    isUsable: errorCode === ErrorCode.NONE,
+    isUsable: errorCode !== ErrorCode.KAFKA_STORAGE_ERROR,
   }));
 }
 

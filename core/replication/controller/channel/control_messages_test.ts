@@ -217,5 +217,9 @@ Deno.test("a broker says by the topic's name or its id whether it has its replic
       { topicId: A.topicId, index: 0, isUsable: true },
       { topicId: A.topicId, index: 1, isUsable: false },
     ]);
+    deepStrictEqual(
+      replicaResults(PARTS, response, true).map(({ isUsable }) => isUsable),
+      [true, false, true],
+    );
   }
 });

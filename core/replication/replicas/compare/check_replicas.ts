@@ -15,6 +15,8 @@ export interface ReplicaFault {
   /** The first offset that is wrong. */
   readonly offset: number;
   readonly kind: typeof FAULT_KINDS[number];
+  /** Set if as many replicas agree with this one as with the winner, which may be the wrong one. */
+  readonly isTie?: boolean;
 }
 
 export interface CheckResult {
@@ -115,7 +117,12 @@ function judge(logs: ReadonlyMap<number, LogChecksums>): ReplicaFault[] {
     }
     const conflict = firstConflict(log.batches, winner.batches);
     if (conflict !== null) {
-      return [{ brokerId, offset: conflict.own.baseOffset, kind: "different" }];
+      return [{
+        brokerId,
+        offset: conflict.own.baseOffset,
+        kind: "different",
+        isTie: agreeing(log).length === agreeing(winner).length,
+      }];
     }
     const [offset] = agreeing(log).flatMap((other) =>
       other === log ? [] : firstMissing(log, other) ?? []

@@ -43,8 +43,12 @@ export async function findDivergence(
     let found: Conflict | null = null;
     for (let startOffset = from; startOffset < endOffset && found === null;) {
       const range = { startOffset, endOffset, verifiesRecords: false };
-      const other = await leader.checksums(range);
+      let other = await leader.checksums(range);
       const own = await log.lookups.checksums(range);
+      // A corrupt header on the leader must not make a good follower truncate.
+      if (firstConflict(own.batches, other.batches) !== null) {
+        other = await leader.checksums({ ...range, verifiesRecords: true });
+      }
       floor = Math.max(floor, other.logStartOffset);
       endOffset = Math.min(endOffset, other.logEndOffset);
       found = firstConflict(own.batches, other.batches);

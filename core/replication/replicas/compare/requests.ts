@@ -13,7 +13,7 @@ import {
   reportBadReplicaResponse,
 } from "../../../platform/wire/kafka/messages/replica_checks.ts";
 import type { PeerBrokers } from "../peer_brokers.ts";
-import type { CheckResult } from "./check_replicas.ts";
+import type { CheckResult, ReplicaFault } from "./check_replicas.ts";
 
 const READ_BATCH_CHECKSUMS = exchange(
   readBatchChecksumsRequest,
@@ -49,32 +49,31 @@ export async function remoteChecksums(
  * Notifies the brokers whose replicas are wrong. Only one of them may rebuild its replica,
  * so that the ISR loses one member at a time.
  *
+ * @param holdReasonOf Why the caller wants no rebuild; `null` if it wants one.
  * @returns For each fault, why the replica is not being rebuilt; `null` if it is.
  */
 export async function reportFaults(
   brokers: BrokerCalls,
   partition: ComparedPartition,
   { faults, goodReplicas }: CheckResult,
+  holdReasonOf: (fault: ReplicaFault) => string | null,
 ): Promise<(string | null)[]> {
   const obstacles: (string | null)[] = [];
-  for (const { brokerId, offset, kind } of faults) {
-    const isBusy = obstacles.includes(null);
+  for (const fault of faults) {
+    const { brokerId, offset, kind } = fault;
+    const holdReason = obstacles.includes(null)
+      ? "another replica is being rebuilt first"
+      : holdReasonOf(fault);
     const { errorCode, errorMessage } = await brokers.ask(
       brokerId,
       REPORT_BAD_REPLICA,
-      {
-        ...partition,
-        offset,
-        kind,
-        goodReplicas: isBusy ? [] : goodReplicas,
-      },
+      { ...partition, offset, kind, goodReplicas, holdReason },
     );
-    if (errorCode === ErrorCode.NONE) obstacles.push(null);
-    else if (errorCode !== ErrorCode.NOT_ENOUGH_REPLICAS) {
+    const isHeld = errorCode === ErrorCode.NOT_ENOUGH_REPLICAS;
+    if (errorCode !== ErrorCode.NONE && !isHeld) {
       throw KafkaError.ofCode(errorCode, errorMessage);
-    } else {obstacles.push(
-        isBusy ? "another replica is being rebuilt first" : errorMessage!,
-      );}
+    }
+    obstacles.push(isHeld ? errorMessage! : null);
   }
   return obstacles;
 }

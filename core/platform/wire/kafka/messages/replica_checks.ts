@@ -64,6 +64,8 @@ export const reportBadReplicaRequest = message({
     kind: "string",
     /** The in-sync replicas in which the comparison found no fault. */
     goodReplicas: { array: "int32" },
+    /** Why the sender wants no rebuild now. The broker then only lists the replica as bad. */
+    holdReason: { type: "string", nullableSince: 0, default: null },
   },
 });
 
