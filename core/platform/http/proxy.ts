@@ -35,7 +35,7 @@ export function proxyFor(
       `${name} must be http://[USER:PASSWORD@]HOST[:PORT]`,
     );
   }
-  const user = [url.username, url.password].map(decodeURIComponent).join(":");
+  const user = [url.username, url.password].map(percentDecoded).join(":");
   return {
     host: url.hostname.replace(/^\[(.*)\]$/, "$1"),
     port: Number(url.port) || 80,
@@ -43,4 +43,13 @@ export function proxyFor(
       ? null
       : `Basic ${encodeBase64(encodeUtf8(user))}`,
   };
+}
+
+/** A password may have a `%` that starts no escape. */
+function percentDecoded(text: string): string {
+  try {
+    return decodeURIComponent(text);
+  } catch {
+    return text;
+  }
 }

@@ -464,4 +464,9 @@ Deno.test("https goes through a proxy's tunnel, and is verified end to end", asy
     ["a.example.com", "x.internal", "notexample.com"].map(isProxied),
     [false, false, true],
   );
+  const { authorization } = proxyFor(
+    new URL("https://store.test"),
+    (key) => key === "https_proxy" ? "http://a%40b:100%@proxy.test" : undefined,
+  )!;
+  assert.equal(authorization, `Basic ${btoa("a@b:100%")}`);
 });
