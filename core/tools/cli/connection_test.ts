@@ -170,6 +170,7 @@ Deno.test("clientConfig() stops where a misspelt name would lead to another clus
     [{ [PATH]: 'current = "far"' }, ENV, {}, /no profile "far"/],
     [{}, { KQ_BOOTSTRAP_SERVERS: "far:1" }, {}, /mean KQ_BOOTSTRAP_SERVER\?/],
     [{}, { KQ_BOOTSTAP_SERVER: "far:1" }, {}, /mean KQ_BOOTSTRAP_SERVER\?/],
+    [{}, { KQ_BOOTSTRAP_SERVER: "" }, {}, /KQ_BOOTSTRAP_SERVER is empty/],
     [{}, { KQ_BROKERS: "far:1" }, {}, /mean KQ_BOOTSTRAP_SERVER\?/],
     [{}, { KQ_PROFILE: "far" }, {}, /mean KQ_BOOTSTRAP_SERVER\?/],
     [

@@ -18,8 +18,8 @@ const OTHERS = /^KQ_(TEST|BENCH)_|_(SERVICE|PORT)(_|$)/;
 /**
  * The servers that a variable names.
  *
- * @returns `undefined` if it is not set, or empty.
- * @throws {UsageError} If it is not set and another looks like it.
+ * @returns `undefined` if it is not set.
+ * @throws {UsageError} If it is empty, or if it is not set and another looks like it.
  */
 export function serversOfEnvironment(
   process: Process,
@@ -27,6 +27,11 @@ export function serversOfEnvironment(
 ): string | undefined {
   const text = process.env(name);
   if (text) return text;
+  if (text === "") {
+    throw new UsageError(
+      `${name} is empty: set it to HOST:PORT, or unset it to use the default`,
+    );
+  }
   const meant = process.envNames().find((other) =>
     other.startsWith("KQ_") && !(other in ALIASES) && !OTHERS.test(other) &&
     (ALIASES[name].test(other) || nearestName(other, [name.toLowerCase()]))

@@ -107,7 +107,7 @@ export class CommandScene {
       ],
       env: {
         KQ_BOOTSTRAP_SERVER: this.bootstrap,
-        KQ_ZOOKEEPER: this.zookeeper ?? "",
+        ...this.zookeeper ? { KQ_ZOOKEEPER: this.zookeeper } : {},
         NO_COLOR: "1",
       },
       signal,

@@ -1,9 +1,13 @@
 // Starts an image with Testcontainers' Kafka module, writes one record from outside the
 // container, and prints the log end offset.
 
+import { createRequire } from "node:module";
 import process from "node:process";
-import { KafkaContainer } from "@testcontainers/kafka";
-import kafkajs from "kafkajs";
+
+// These are installed next to a copy of this file, and are no dependencies of kq.
+const require = createRequire(import.meta.url);
+const { KafkaContainer } = require("@testcontainers/kafka");
+const kafkajs = require("kafkajs");
 
 const container = await new KafkaContainer(process.argv[2]).withKraft().start();
 const kafka = new kafkajs.Kafka({

@@ -5,10 +5,13 @@
 
 import { execFile } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
+import { createRequire } from "node:module";
 import { promisify } from "node:util";
-import { transformSync } from "esbuild";
 import { createAdmin } from "kq";
 import { startBroker } from "kq/testing";
+
+// It is installed next to a copy of this file, and is no dependency of kq.
+const { transformSync } = createRequire(import.meta.url)("esbuild");
 
 const PAGES = ["library", "queues", "streams", "use-in-tests"];
 
