@@ -42,6 +42,9 @@ test(
       2,
       /use --replication-factor 2/,
     );
+    const before = await cluster.kq("topic list -o json");
+    await expect("topic alter pay.v1 -p 6 --replication-factor 9", 3, /9/);
+    equal(await cluster.kq("topic list -o json"), before);
     await expect(
       "topic delete -r pay.* typo --yes",
       4,

@@ -11,23 +11,14 @@ import { checkedPlan } from "../../core/tools/reassignment/execute.ts";
 import { readPlacement } from "../../core/tools/reassignment/placement.ts";
 import { withPlanErrors } from "../../core/tools/reassignment/plan_errors.ts";
 
-/**
- * Begins it; the new replicas are copied after that.
- *
- * @returns Why topics are rejected, by name.
- * @throws {ExitError} If that many replicas cannot be placed.
- */
-export async function changeFactor(
-  context: CommandContext,
+/** @throws {ExitError} If that many replicas cannot be placed. */
+export async function planFactor(
   admin: Admin,
-  { names, factor, validateOnly }: {
-    readonly names: readonly string[];
-    readonly factor: number;
-    readonly validateOnly: boolean;
-  },
-): Promise<Map<string, Error>> {
+  names: readonly string[],
+  factor: number,
+): Promise<ReturnType<typeof planReassignment>> {
   const { brokers, partitions } = await readPlacement(admin);
-  const plan = withPlanErrors(() =>
+  return withPlanErrors(() =>
     planReassignment(
       partitions.map((each) =>
         names.includes(each.topic) ? each : { ...each, isFixed: true }
@@ -45,6 +36,24 @@ export async function changeFactor(
       },
     )
   );
+}
+
+/**
+ * Starts the reassignment, and does not wait for the new replicas.
+ *
+ * @returns Why topics are rejected, by name.
+ * @throws {ExitError} If that many replicas cannot be placed.
+ */
+export async function changeFactor(
+  context: CommandContext,
+  admin: Admin,
+  { names, factor, validateOnly }: {
+    readonly names: readonly string[];
+    readonly factor: number;
+    readonly validateOnly: boolean;
+  },
+): Promise<Map<string, Error>> {
+  const plan = await planFactor(admin, names, factor);
   const wanted = await checkedPlan(
     admin,
     plan.moves.map(({ topic, partition, to }) => ({

@@ -19,7 +19,7 @@ import {
   withAdmin,
 } from "../../core/tools/admin/connect.ts";
 import { configItems } from "../shared/config_items.ts";
-import { changeFactor } from "../shared/replication_factor.ts";
+import { changeFactor, planFactor } from "../shared/replication_factor.ts";
 import { replicaCounts, warnOfReplicas } from "./_replica_counts.ts";
 import { chosenTopics } from "../../core/tools/admin/name_patterns.ts";
 
@@ -111,6 +111,10 @@ export default command({
       flags,
       async (admin) => {
         const names = await chosenTopics(context, admin, args, flags);
+        if (factor !== undefined && flags.partitions !== undefined) {
+          // Added partitions cannot be removed, so an impossible factor must fail first.
+          await planFactor(admin, names, factor);
+        }
         const items = await alter(admin, names, {
           changes,
           partitionCount: flags.partitions,
