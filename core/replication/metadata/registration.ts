@@ -241,10 +241,21 @@ function waitUntilGone(
   { path, timeoutMs }: { path: string; timeoutMs: number },
 ): Promise<boolean> {
   return new Promise((resolve, reject) => {
-    const stop = host.clock.after(Math.max(0, timeoutMs), () => resolve(false));
-    const settle = () => {
+    const cancel = host.clock.after(
+      Math.max(0, timeoutMs),
+      () => settle(false),
+    );
+    // A new session does not have the watch of the expired one.
+    const stopListening = znodes.onState((state) => {
+      if (state === "connected") look();
+    });
+    const stop = () => {
+      cancel();
+      stopListening();
+    };
+    const settle = (isGone = true) => {
       stop();
-      resolve(true);
+      resolve(isGone);
     };
     const look = () => {
       znodes.exists(
