@@ -28,7 +28,7 @@ export const API_ROWS: Readonly<Record<string, ApiRow | null>> = {
   AlterConfigs: {
     needs: "AlterConfigs Topic",
     note:
-      "on the group or cluster for their settings; naming a dead-letter topic needs Write on it",
+      "on the group or cluster for their settings; naming a dead-letter topic needs Write on it; that and enabling its copy settings need Read on the group and its topics",
   },
   AlterPartition: { needs: "ClusterAction Cluster" },
   AlterPartitionReassignments: { needs: "Alter Cluster" },
@@ -109,7 +109,7 @@ export const API_ROWS: Readonly<Record<string, ApiRow | null>> = {
   IncrementalAlterConfigs: {
     needs: "AlterConfigs Topic",
     note:
-      "on the group or cluster for their settings; naming a dead-letter topic needs Write on it",
+      "on the group or cluster for their settings; naming a dead-letter topic needs Write on it; that and enabling its copy settings need Read on the group and its topics",
   },
   InitProducerId: {
     needs: "Write TransactionalId",

@@ -100,7 +100,7 @@ async function useFeatures(
   await step(
     "config set",
     "group @q errors.deadletterqueue.topic.name=dlq.@t share.auto.offset.reset=earliest",
-    { needs: "AlterConfigs Group @q, Write Topic dlq.@t" },
+    { needs: "AlterConfigs Group @q, Read Group @q, Write Topic dlq.@t" },
   );
   await granted(
     "Read Group @q, DescribeConfigs Group @q, Read Topic",

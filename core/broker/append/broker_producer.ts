@@ -35,16 +35,19 @@ interface BrokerProducerOptions extends PeerBrokersOptions {
 
 export class BrokerProducer {
   readonly #options: BrokerProducerOptions;
-  /** Not shared: a Produce that waits for replicas delays the later responses of its connection. */
-  readonly #peers: PeerBrokers;
+  /**
+   * Connections with `BROKER_CLIENT_ID`. Not for urgent requests: a Produce that waits for
+   * replicas delays the later responses of its connection.
+   */
+  readonly peers: PeerBrokers;
 
   constructor(options: BrokerProducerOptions) {
     this.#options = options;
-    this.#peers = new PeerBrokers({ ...options, clientId: BROKER_CLIENT_ID });
+    this.peers = new PeerBrokers({ ...options, clientId: BROKER_CLIENT_ID });
   }
 
   close(): void {
-    this.#peers.close();
+    this.peers.close();
   }
 
   /**
@@ -87,7 +90,7 @@ export class BrokerProducer {
         timeoutMs: TIMEOUT_MS,
       });
     }
-    const { responses } = await this.#peers.ask(leader, PRODUCE, {
+    const { responses } = await this.peers.ask(leader, PRODUCE, {
       transactionalId: null,
       acks: -1,
       timeoutMs: TIMEOUT_MS,

@@ -94,6 +94,13 @@ export class Authorizer {
     this.#who = who;
   }
 
+  /** Whether every operation is allowed: authorization is off, or this is a super user. */
+  get isUnrestricted(): boolean {
+    const { access } = this.#options;
+    return access === null ||
+      access.settings.superUsers.has(this.#who.principal);
+  }
+
   /** Whether the operation is allowed. A denial is logged. */
   may(operation: Operation, resourceType: ResourceType, name: string): boolean {
     return this.#ask(operation, resourceType, name, true);

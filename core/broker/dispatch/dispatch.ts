@@ -31,7 +31,10 @@ import { codecFor } from "../../platform/wire/kafka/codec.ts";
 import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import { encodeResponseFrame } from "../../platform/wire/kafka/frames.ts";
 import { decodeRequestHeader } from "../../platform/wire/kafka/headers.ts";
-import { produceRequest } from "../../platform/wire/kafka/messages/produce.ts";
+import {
+  type ProduceRequest,
+  produceRequest,
+} from "../../platform/wire/kafka/messages/produce.ts";
 import type { MessageSchema } from "../../platform/wire/kafka/schema.ts";
 import { DecodeError, type Reader } from "../../platform/wire/reader.ts";
 import {
@@ -63,7 +66,11 @@ import {
   waitAfter,
 } from "../quotas/client_throttle.ts";
 import { apiKeys } from "../../platform/wire/kafka/api_keys.ts";
-import { ALLOW_ALL, isBrokerTraffic } from "../auth/broker_traffic.ts";
+import {
+  ALLOW_ALL,
+  isBrokerTraffic,
+  isWrittenByBrokers,
+} from "../auth/broker_traffic.ts";
 import { requestReader } from "./request_limits.ts";
 
 /** API key, version and correlation id: what every header starts with. */
@@ -199,7 +206,7 @@ class Call implements Completion {
   readonly #frame: Uint8Array;
   readonly #connection: BrokerConnection;
   readonly #api: ServedApi;
-  readonly #context: RequestContext;
+  #context: RequestContext;
   readonly #reader: Reader;
   readonly #watch: RequestWatch;
   /** When the work on it began, where it counts for a quota. */
@@ -304,8 +311,20 @@ class Call implements Completion {
       this.#image = this.#broker.cluster.image;
       this.#topicIds.addNames(body as never, this.#image);
     }
+    if (this.#context.isFromBroker && key === produceRequest.key) {
+      this.#checkBrokerProduce(body as ProduceRequest);
+    }
     this.#watch.decoded(body);
     return this.#serve(body);
+  }
+
+  /** ACLs and quotas apply if the request names a topic that brokers do not write. */
+  #checkBrokerProduce({ topicData }: ProduceRequest): void {
+    const { cluster: { image }, quotas, host } = this.#broker;
+    if (topicData.every(({ name }) => isWrittenByBrokers(name, image))) return;
+    const { authorizer } = this.#connection;
+    this.#context = { ...this.#context, authorizer, isFromBroker: false };
+    if (isLimited(this.#api, quotas)) this.#beganMs = host.clock.monotonicMs();
   }
 
   /** The response for a client that must finish authenticating first. */

@@ -12,11 +12,14 @@ import { createAdmin } from "../../client/admin.ts";
 import { HOUR_MS } from "../../platform/base/units.ts";
 import { batchOf } from "../../testing/fixtures/broker_fixture.ts";
 import {
+  type Grant,
   tenantGrants,
   type TenantWorld,
   withTenants,
 } from "../../testing/fixtures/tenant_world.ts";
 import { loadLazyModules } from "../../testing/lazy_modules.ts";
+import { Authorizer } from "../auth/authorizer.ts";
+import { deadLetterCheck } from "../handlers/configs/dead_letter_access.ts";
 import { TrashAdmin } from "./trash/trash_admin.ts";
 import { BrokerSchemas } from "./validation/broker_schemas.ts";
 import { registryUser } from "./validation/registry_access.ts";
@@ -114,10 +117,110 @@ Deno.test("naming a dead-letter topic needs Write on it", () =>
     );
   }));
 
+Deno.test("dead-letter settings need Read on the group and its topics, on every broker", () =>
+  withTenants(2, {
+    "offsets.topic.replication.factor": 1,
+    "share.coordinator.state.topic.replication.factor": 1,
+    "share.coordinator.state.topic.min.isr": 1,
+  }, async (world) => {
+    await world.must("admin", "topic create b-t");
+    await world.must("admin", "produce b-t", "x\n");
+    await world.must(
+      "admin",
+      "config set group g share.auto.offset.reset=earliest",
+    );
+    await world.must("admin", "consume b-t --share --group g -n 1");
+    const alter = async (id: number, key: string, value: string) => {
+      const { broker } = world.cluster.broker(id);
+      const who = { principal: "User:alice", peerHost: "10.0.0.1" };
+      const check = await deadLetterCheck(
+        broker,
+        new Authorizer(broker, who),
+        "g",
+        [key],
+      );
+      check!(new Map(), new Map([[key, value]]));
+    };
+    const topicKey = "errors.deadletterqueue.topic.name";
+    const line = `config set group g ${topicKey}=dlq.a`;
+    const grants: Grant[] = [["AlterConfigs", "Group", "g"], [
+      "Write",
+      "Topic",
+      "dlq.a",
+    ]];
+    await world.setGrants("alice", grants);
+    await fails(world, "alice", line, /Read on group g/);
+    grants.push(["Read", "Group", "g"]);
+    await world.setGrants("alice", grants);
+    await fails(world, "alice", line, /Read on every topic/);
+    for (const id of [1, 2]) {
+      await rejects(alter(id, topicKey, "dlq.a"), /Read on every topic/);
+      for (const part of ["record", "headers"]) {
+        const key = `errors.deadletterqueue.copy.${part}.enable`;
+        await rejects(alter(id, key, "TRUE"), /Read on every topic/);
+        await alter(id, key, "false");
+      }
+    }
+    await world.setGrants("alice", [...grants, ["Read", "Topic", "b-t"]]);
+    for (const id of [1, 2]) await alter(id, topicKey, "dlq.a");
+    await world.must("alice", line);
+
+    const { image } = world.cluster.broker(1).broker.cluster;
+    const { leader } = image.topics.get("__consumer_offsets")!.partitions[0];
+    await world.cluster.broker(leader).stop();
+    await rejects(alter(3 - leader, topicKey, "dlq.a"), {
+      errorName: "COORDINATOR_NOT_AVAILABLE",
+    });
+  }));
+
+Deno.test("the brokers' client id needs Write on a topic that brokers do not write", () =>
+  withTenants(1, {}, async (world) => {
+    await world.must("admin", "topic create t");
+    const line =
+      "produce t -X client.id=__kq_broker -X enable.idempotence=false";
+    const grants: Grant[] = [["ClusterAction", "Cluster", "kafka-cluster"], [
+      "Describe",
+      "Topic",
+      "t",
+    ]];
+    await world.setGrants("bob", grants);
+    await fails(world, "bob", line, DENIED, "x\n");
+    await world.setGrants("bob", [...grants, ["Write", "Topic", "t"]]);
+    await world.must("bob", line, "x\n");
+    await world.setGrants("bob", grants);
+    await world.must(
+      "admin",
+      "config set topic t errors.deadletterqueue.group.enable=true",
+    );
+    await world.must("bob", line, "x\n");
+  }));
+
+Deno.test("the audit topic cannot be compacted", () =>
+  withTenants(1, {
+    "audit.topic.enable": "true",
+    "log.cleanup.policy": "compact",
+  }, async (world) => {
+    await world.must("admin", "topic create t");
+    await world.settle();
+    for (
+      const line of [
+        "config set topic __kq_audit cleanup.policy=compact",
+        "config set topic __kq_audit cleanup.policy=delete,compact",
+        "config unset topic __kq_audit cleanup.policy",
+      ]
+    ) await fails(world, "admin", line, /cannot be compacted/);
+    await world.must("admin", "config set topic __kq_audit retention.ms=-1");
+  }));
+
 Deno.test("brokers write and read their own records with ClusterAction alone, and without quotas", () =>
   withTenants(2, { "offsets.topic.replication.factor": 1 }, async (world) => {
     const { cluster } = world;
     await cluster.createTopic("dlq.t", [1, 2]);
+    await world.must(
+      "admin",
+      "config set topic dlq.t errors.deadletterqueue.group.enable=true",
+    );
+    await world.settle();
     await world.must(
       "admin",
       "quota set --user-defaults produce=10 consume=10",

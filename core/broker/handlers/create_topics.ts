@@ -170,7 +170,7 @@ function checkName(
 
 /** @throws {KafkaError} INVALID_CONFIG. */
 function configOf(
-  { configs }: TopicRequest,
+  { name: topic, configs }: TopicRequest,
   broker: Broker,
 ): Map<string, string> {
   const config = new Map<string, string>();
@@ -183,7 +183,7 @@ function configOf(
     }
     config.set(name, value);
   }
-  checkTopicConfig(broker, config);
+  checkTopicConfig(broker, topic, config);
   return config;
 }
 

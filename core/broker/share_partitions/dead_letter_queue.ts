@@ -1,7 +1,7 @@
 // Writes a share group's rejected and exhausted records to its dead-letter topic.
 //
 // The broker writes as itself. A topic therefore has to opt in and to have the configured
-// prefix, and naming it in a group's settings needs Write on it.
+// prefix, and `dead_letter_access.ts` authorizes the group's settings.
 //
 // Source: KIP-1191.
 
@@ -22,9 +22,12 @@ import type { InFlightRange } from "../../coordinators/share/in_flight_ranges.ts
 import type { RemoteLogs } from "../common/remote_logs.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { BrokerProducer } from "../append/broker_producer.ts";
+import {
+  acceptsDeadLetters,
+  DEAD_LETTER_OPT_IN,
+} from "../auth/broker_traffic.ts";
 import { createImplicitly } from "../common/internal_topic.ts";
 
-const OPT_IN = "errors.deadletterqueue.group.enable";
 const BATCH_BYTES = 512 * 1024;
 
 interface DeadLetterQueueOptions {
@@ -104,20 +107,20 @@ export class DeadLetterQueue {
         name,
         partitionCount: config["num.partitions"],
         replicationFactor: config["default.replication.factor"],
-        config: new Map([[OPT_IN, "true"]]),
+        config: new Map([[DEAD_LETTER_OPT_IN, "true"]]),
       });
     }
     const topic = cluster.image.topics.get(name);
     if (topic === undefined) {
       throw new KafkaError(
         "UNKNOWN_TOPIC_OR_PARTITION",
-        `Topic ${name} does not exist; create it with ${OPT_IN}=true.`,
+        `Topic ${name} does not exist; create it with ${DEAD_LETTER_OPT_IN}=true.`,
       );
     }
-    if (topic.config.get(OPT_IN)?.trim().toLowerCase() === "true") return topic;
+    if (acceptsDeadLetters(topic)) return topic;
     throw new KafkaError(
       "INVALID_CONFIG",
-      `Topic ${name} does not accept dead letters; set ${OPT_IN}=true on it.`,
+      `Topic ${name} does not accept dead letters; set ${DEAD_LETTER_OPT_IN}=true on it.`,
     );
   }
 

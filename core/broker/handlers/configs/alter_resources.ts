@@ -17,7 +17,7 @@ import {
 import type { RequestContext } from "../../api/context.ts";
 import type { Failure } from "../../common/error_response.ts";
 import { rejectionOf } from "../../common/error_response.ts";
-import type { Authorizer } from "../../auth/authorizer.ts";
+import { deadLetterCheck } from "./dead_letter_access.ts";
 
 /** A resource, and keys to change of it. */
 interface ResourceChange extends ConfigResource {
@@ -86,16 +86,18 @@ async function alterOne<R extends ResourceChange>(
       );
     }
     needConfigRight(authorizer, "AlterConfigs", resource);
-    rejectRepeated("configuration key", configs.map(({ name }) => name));
+    const keys = configs.map(({ name }) => name);
+    rejectRepeated("configuration key", keys);
+    const checkDeadLetters = resourceType === ResourceType.GROUP
+      ? await deadLetterCheck(broker, authorizer, resourceName, keys)
+      : null;
     await changeConfig(broker, resource, {
       decide: (current) => {
         const wanted = decide(resource, current);
-        if (resourceType === ResourceType.GROUP) {
-          authorizeDeadLetters(authorizer, current, wanted);
-        }
+        checkDeadLetters?.(current, wanted);
         return wanted;
       },
-      keys: configs.map(({ name }) => name),
+      keys,
       validateOnly: request.validateOnly,
     });
     return { errorCode: ErrorCode.NONE, errorMessage: null, ...named };
@@ -103,22 +105,6 @@ async function alterOne<R extends ResourceChange>(
     const action = `alter the configuration of "${resourceName}"`;
     return { ...rejectionOf(error, broker, action), ...named };
   }
-}
-
-/** Brokers write dead letters on behalf of the principal that chose their topic. */
-function authorizeDeadLetters(
-  authorizer: Authorizer,
-  current: ConfigOverrides,
-  wanted: ConfigOverrides,
-): void {
-  const key = "errors.deadletterqueue.topic.name";
-  const topic = wanted.get(key)?.trim();
-  if (!topic || topic === current.get(key)?.trim()) return;
-  if (authorizer.may("Write", "Topic", topic)) return;
-  throw new KafkaError(
-    "TOPIC_AUTHORIZATION_FAILED",
-    `Setting ${key} needs the permission Write on topic ${topic}.`,
-  );
 }
 
 /** @throws {KafkaError} INVALID_REQUEST where a key has no value. */

@@ -10,6 +10,7 @@
 
 import { changeLoggers } from "../../monitor/loggers.ts";
 import type { Authorizer } from "../../auth/authorizer.ts";
+import { AUDIT_TOPIC } from "../../../platform/base/audit_event.ts";
 import { invalidValueMessage } from "../../../platform/config/broker/broker_layers.ts";
 import { ConfigError } from "../../../platform/config/config_error.ts";
 import { checkDynamicConfig } from "../../../platform/config/broker/dynamic_checks.ts";
@@ -278,7 +279,9 @@ function checkOverrides(
   wanted: ConfigOverrides,
   current: ConfigOverrides,
 ): void {
-  if (target.kind === "topic") return checkTopicConfig(broker, wanted, current);
+  if (target.kind === "topic") {
+    return checkTopicConfig(broker, target.name, wanted, current);
+  }
   if (target.kind === "group") {
     try {
       return checkGroupOverrides(broker.config, wanted);
@@ -307,18 +310,28 @@ function checkOverrides(
 }
 
 /**
- * Rejects overrides that no topic can have.
+ * Rejects overrides that the topic cannot have.
  *
  * @throws {KafkaError} INVALID_CONFIG.
  */
 export function checkTopicConfig(
   { config, tiered }: Broker,
+  name: string,
   wanted: ConfigOverrides,
   current: ConfigOverrides = new Map(),
 ): void {
   try {
     checkTopicOverrides(wanted);
-    checkTiering(topicConfigFromBroker(config, wanted), {
+    const effective = topicConfigFromBroker(config, wanted);
+    if (
+      name === AUDIT_TOPIC && effective["cleanup.policy"].includes("compact")
+    ) {
+      throw new KafkaError(
+        "INVALID_CONFIG",
+        `Topic ${name} cannot be compacted, because audit events have no record key; set cleanup.policy=delete.`,
+      );
+    }
+    checkTiering(effective, {
       hasStore: tiered.isEnabled,
       wasEnabled: /true/i.test(current.get("remote.storage.enable") ?? ""),
     });
