@@ -88,7 +88,11 @@ Deno.test("offsets that are not in the file are never restored in silence", () =
         4,
         /no group matches "b\.\*"/,
       ],
-      [["import", utf16, "billing"], 0, /^$/],
+      [
+        ["import", utf16, "billing"],
+        0,
+        /^warning: group billing does not exist yet\n$/,
+      ],
     ];
     for (const [argv, code, said] of cases) {
       const result = await broker.kq(["offset", ...argv, "--execute"]);
