@@ -1,6 +1,7 @@
 // Finds the topics that `kq backup restore` has begun and not finished.
 
 import { type Admin, ConfigResourceType } from "../../client/admin.ts";
+import { ifAvailable } from "./replica_status.ts";
 
 /** A restore with translated offsets keeps its labels in the offsets of this group. */
 export const LABEL_GROUP = "kq-restore";
@@ -29,7 +30,7 @@ export async function unfinishedRestores(
     name,
   }));
   const [described, groups] = await Promise.all([
-    admin.describeConfigs(resources, { keys: ["mirror.source"] }),
+    ifAvailable(admin.describeConfigs(resources, { keys: ["mirror.source"] })),
     // Other checks report brokers and group coordinators that are offline.
     admin.listGroups({ timeoutMs: LIST_TIMEOUT_MS }).catch(() => []),
   ]);
