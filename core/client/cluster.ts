@@ -198,17 +198,22 @@ export class Cluster {
     const tried = new Set<string>();
     let last: Error | null = null;
     for (let round = 1;; round++) {
-      for (const address of this.#candidates()) {
+      const candidates = this.#candidates();
+      const connectMaxMs = candidates.length === 1 ? Infinity : Math.min(
+        NEXT_BROKER_MS * round,
+        (options.deadlineMs - startMs) / candidates.length,
+      );
+      for (const address of candidates) {
         if (this.host.clock.monotonicMs() >= options.deadlineMs) break;
         tried.add(formatAddress(address));
         if (last === null) {
           wait.text = `${formatAddress(address)} has not answered yet`;
         }
         try {
-          const connection = await this.#pool.connection(
+          const connection = await this.#connect(
             address,
-            options.lane ?? "main",
-            options.deadlineMs,
+            options,
+            connectMaxMs,
           );
           const response = await this.#send(connection, call, options);
           if (!options.isTooEarly?.(response)) return response;
@@ -230,6 +235,28 @@ export class Cluster {
       const timeoutMs = options.deadlineMs - startMs;
       throw new ClusterUnreachableError([...tried], timeoutMs, last);
     }
+  }
+
+  /**
+   * Waits at most `waitMs`, so that a broker that hangs does not use up the deadline. The
+   * attempt continues in the pool, so a later round still gets a slow connection.
+   */
+  #connect(
+    address: Address,
+    { lane = "main", deadlineMs }: CallOptions,
+    waitMs: number,
+  ): Promise<KafkaConnection> {
+    const isOpen = this.#pool.existing(address, lane) !== null;
+    const connecting = this.#pool.connection(address, lane, deadlineMs);
+    if (isOpen || waitMs === Infinity) return connecting;
+    return new Promise((resolve, reject) => {
+      const text = `${formatAddress(address)} has not responded`;
+      const cancel = this.host.clock.after(
+        Math.min(waitMs, deadlineMs - this.host.clock.monotonicMs()),
+        () => reject(new HostError("timedOut", text)),
+      );
+      connecting.then(resolve, reject).finally(cancel);
+    });
   }
 
   /**
@@ -390,6 +417,9 @@ export class Cluster {
 }
 
 const NOT_CONTROLLER_CODE = 41;
+
+/** How long a call to any broker first waits for a connection before it tries the next broker. */
+const NEXT_BROKER_MS = 2000;
 
 function shuffled<T>(items: readonly T[], random: () => number): T[] {
   const copy = [...items];

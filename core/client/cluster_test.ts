@@ -41,6 +41,24 @@ Deno.test("Cluster.callAny() goes on to the next bootstrap server where one is d
   }
 });
 
+Deno.test("Cluster.callAny() goes on to the next bootstrap server if one hangs", async () => {
+  for (let seed = 1; seed < 6; seed++) {
+    const sim = simHost(seed);
+    const fake = new FakeCluster(sim, 3);
+    await sim.run(async () => {
+      await fake.start();
+      for (const id of [1, 3]) {
+        fake.broker(id).script(apiKeys.ApiVersions, "silence");
+      }
+      const cluster = clusterOf(sim, fake.bootstrap);
+      await cluster.refreshNodes(cluster.deadline(seed * 1500));
+      strictEqual(cluster.metadata.nodes.size, 3);
+      cluster.close();
+    });
+    fake.stop();
+  }
+});
+
 Deno.test("Cluster.callAny() names everything it tried, within the time", async () => {
   const sim = simHost(1);
   await sim.run(async () => {
