@@ -7,7 +7,7 @@ import {
   startHttpServer,
 } from "../../core/platform/http/http_server.ts";
 import { only } from "../../core/platform/monitor/mbean.ts";
-import { Pace } from "../../core/platform/monitor/pace.ts";
+import { JobTurn } from "../../core/platform/host/job_turns.ts";
 import {
   kindOf,
   metricsReply,
@@ -55,7 +55,7 @@ export function serveMetrics(
   return startHttpServer(host, address, ({ path }) =>
     Promise.resolve(
       path === "/metrics"
-        ? metricsReply(text, new Pace(host.clock))
+        ? metricsReply(text, new JobTurn(host.clock))
         : plainReply(404, "not found; use /metrics"),
     ));
 }

@@ -32,9 +32,9 @@ import {
   KafkaError,
 } from "../../core/platform/wire/kafka/errors.ts";
 import type { ServerContext } from "../shared/server_monitoring.ts";
+import { BACKGROUND_BACKOFF_MS } from "../../core/platform/base/backoff.ts";
 
 const SALT_BYTES = 32;
-const RETRY_BACKOFF_MS = 1000;
 /** As long as wurstmeister/kafka waits for its broker. */
 const TOPICS_TIMEOUT_MS = 600_000;
 
@@ -146,11 +146,11 @@ async function retryTopics(
   topics: readonly StartupTopic[],
 ): Promise<void> {
   const { host: { clock }, interrupted } = context;
-  for (let waitedMs = 0; topics.length > 0; waitedMs += RETRY_BACKOFF_MS) {
+  for (let waitedMs = 0; topics.length > 0; waitedMs += BACKGROUND_BACKOFF_MS) {
     if (waitedMs >= TOPICS_TIMEOUT_MS) {
       throw new Error("there are fewer brokers than replicas");
     }
-    await sleep(clock, RETRY_BACKOFF_MS);
+    await sleep(clock, BACKGROUND_BACKOFF_MS);
     if (interrupted.aborted) return;
     topics = await createTopics(context, admin, topics);
   }

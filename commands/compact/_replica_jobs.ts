@@ -13,7 +13,10 @@ import {
 } from "../../core/client/metadata.ts";
 import { asError } from "../../core/client/client_error.ts";
 import { boundsOf } from "../../core/tools/admin/groups.ts";
-import { nextBackoffMs } from "../../core/platform/base/backoff.ts";
+import {
+  BACKGROUND_BACKOFF_MS,
+  nextBackoffMs,
+} from "../../core/platform/base/backoff.ts";
 import { servedByKq } from "./_compaction.ts";
 import { sleep } from "../../core/platform/host/host.ts";
 
@@ -34,7 +37,6 @@ export interface ReplicaJob extends TopicPartition {
 
 /** The cleaner skips a segment with uncommitted records, and a follower's high watermark lags by one fetch. */
 const ATTEMPTS_MAX = 3;
-const RETRY_MS = 1000;
 const PROGRESS_EVERY_MS = 1000;
 
 /** One job for each replica. Those that cannot run have their error already. */
@@ -193,7 +195,7 @@ function update(
     requestError !== null || cleanOffset < 0 || cleanOffset >= job.goalOffset
   ) return end(job, requestError);
   job.requestId = 0;
-  job.retryAtMs = nowMs + RETRY_MS;
+  job.retryAtMs = nowMs + BACKGROUND_BACKOFF_MS;
   if (job.attemptCount < ATTEMPTS_MAX) return;
   end(
     job,

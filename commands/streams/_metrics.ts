@@ -13,7 +13,7 @@ import {
   startHttpServer,
 } from "../../core/platform/http/http_server.ts";
 import { only } from "../../core/platform/monitor/mbean.ts";
-import { Pace } from "../../core/platform/monitor/pace.ts";
+import { JobTurn } from "../../core/platform/host/job_turns.ts";
 import {
   metricsReply,
   metricsText,
@@ -34,15 +34,16 @@ export function serveMetrics(
   return startHttpServer(
     host,
     address,
-    ({ path }) => Promise.resolve(replyTo(path, streams, new Pace(host.clock))),
+    ({ path }) =>
+      Promise.resolve(replyTo(path, streams, new JobTurn(host.clock))),
   );
 }
 
-function replyTo(path: string, streams: Streams, pace: Pace): HttpReply {
+function replyTo(path: string, streams: Streams, turn: JobTurn): HttpReply {
   const { state } = streams;
   switch (path) {
     case "/metrics":
-      return metricsReply(metricsText(streams.metrics().map(asSeries)), pace);
+      return metricsReply(metricsText(streams.metrics().map(asSeries)), turn);
     case "/readyz":
       return plainReply(state === "RUNNING" ? 200 : 503, state);
     default:

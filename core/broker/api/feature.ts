@@ -23,6 +23,8 @@ import type { ServedApi } from "./context.ts";
 export interface BrokerFeature<Opened = unknown> {
   /** Their handlers find the feature's state with `broker.features.get`. */
   readonly apis?: readonly ServedApi[];
+  /** Topic settings that hold the feature's state. Tools never export, change or prune them. */
+  readonly managedSettings?: readonly string[];
   /** Runs before the broker touches its data: binds ports and checks settings. */
   open?(setup: FeatureSetup): Promise<Opened>;
   /** Runs before the first request is served, with the result of `open`. */

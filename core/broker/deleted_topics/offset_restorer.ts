@@ -27,10 +27,10 @@ import {
   partPrefix,
   restoringCommits,
 } from "./saved_offsets.ts";
+import { BACKGROUND_BACKOFF_MS } from "../../platform/base/backoff.ts";
 
 /** How often it checks on shards that are loading or still saving the offsets. */
 const POLL_MS = 20;
-const RETRY_MS = 1000;
 const ROWS_PER_STEP = 200;
 
 interface OffsetRestorerOptions {
@@ -116,7 +116,7 @@ export class OffsetRestorer {
       if (errors.length > 0 && !this.#hasFailed) this.#report(errors[0]);
       this.#hasFailed = errors.length > 0;
       this.#cancelRun = null;
-      this.#schedule(this.#hasFailed ? RETRY_MS : POLL_MS);
+      this.#schedule(this.#hasFailed ? BACKGROUND_BACKOFF_MS : POLL_MS);
     });
   }
 

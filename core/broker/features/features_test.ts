@@ -20,6 +20,8 @@ import { simHost } from "../../testing/sim/host.ts";
 import { serve, topLevelFailure } from "../api/context.ts";
 import type { BrokerFeature } from "../api/feature.ts";
 import { brokerMbeans } from "../monitor/broker_mbeans.ts";
+import { builtInFeatures } from "./mod.ts";
+import { MANAGED_TOPIC_SETTINGS } from "./managed_settings.ts";
 
 class Freezer {
   isFrozen = false;
@@ -113,4 +115,11 @@ Deno.test("a failed startup closes the features that it has opened", async () =>
     );
     deepEqual(events, ["open", "close"]);
   });
+});
+
+Deno.test("tools know the managed settings of every feature", () => {
+  const declared = builtInFeatures().flatMap((feature) =>
+    feature.managedSettings ?? []
+  );
+  deepEqual(MANAGED_TOPIC_SETTINGS, new Set(declared));
 });

@@ -1,8 +1,7 @@
-// Topic settings that only a feature's own commands may change.
+// The `managedSettings` of all built-in features, for tools that must not load a broker.
 
-/** Tools must not export, change or prune these. They hold a mirror topic's state. */
-export const MANAGED_TOPIC_SETTINGS: ReadonlySet<string> = new Set([
-  "mirror.promoted.offsets",
-  "mirror.source",
-  "mirror.state",
-]);
+import { MIRROR_STATE_SETTINGS } from "./mirror_topics/managed_settings.ts";
+
+export const MANAGED_TOPIC_SETTINGS: ReadonlySet<string> = new Set(
+  MIRROR_STATE_SETTINGS,
+);

@@ -36,13 +36,13 @@ import { collectVoterStates } from "./voter_states.ts";
 import type { NodeContext } from "./node_context.ts";
 import { ANY_NODE, asHostError, type QuorumNet } from "./quorum_net.ts";
 import { WaitLog } from "./wait_log.ts";
+import { RETRY_BACKOFF_MS } from "../../platform/base/backoff.ts";
 
 /** How long one attempt to open a session lasts. */
 const SESSION_ATTEMPT_MS = 2000;
 /** How long a forwarded request looks for the leader. */
 const FIND_LEADER_MS = 10_000;
 const REQUEST_TIMEOUT_MS = 25_000;
-const RETRY_MS = 100;
 /** The session's server list; each entry stands for "the next controller". */
 const SESSION_SERVERS = "controller,controller,controller";
 
@@ -131,7 +131,7 @@ export class QuorumClient implements ControllerQuorum {
         const response = await this.#send(address, api, version, request);
         if (response !== null) return response as InferInput<R>;
       }
-      await sleep(clock, RETRY_MS);
+      await sleep(clock, RETRY_BACKOFF_MS);
     } while (clock.monotonicMs() < deadlineMs);
     throw new KafkaError(
       "REQUEST_TIMED_OUT",

@@ -15,6 +15,7 @@ import {
 import type { Partition } from "../../replication/replicas/partition.ts";
 import type { Partitions } from "../../replication/replicas/partitions.ts";
 import type { PeerBrokers } from "../../replication/replicas/peer_brokers.ts";
+import { RETRY_BACKOFF_MS } from "../../platform/base/backoff.ts";
 
 const CONTROLLED_SHUTDOWN = exchange(
   controlledShutdownRequest,
@@ -68,7 +69,7 @@ export async function controlledShutdown(
         clock,
         Math.min(
           config["controlled.shutdown.retry.backoff.ms"],
-          RETRY_MS * tries,
+          RETRY_BACKOFF_MS * tries,
         ),
       );
     }
@@ -83,8 +84,6 @@ export async function controlledShutdown(
     }
   }
 }
-
-const RETRY_MS = 100;
 
 /** @throws {KafkaError} REQUEST_TIMED_OUT; whatever `work` throws. */
 function inTime<T>(clock: Clock, untilMs: number, work: Promise<T>) {

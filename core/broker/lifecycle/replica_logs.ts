@@ -23,6 +23,7 @@ import { Partition } from "../../replication/replicas/partition.ts";
 import type { Partitions } from "../../replication/replicas/partitions.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { DeletedTopics } from "../deleted_topics/deleted_topics.ts";
+import { BACKGROUND_BACKOFF_MS } from "../../platform/base/backoff.ts";
 
 export interface ReplicaLogsOptions {
   readonly clock: Clock;
@@ -35,9 +36,6 @@ export interface ReplicaLogsOptions {
   readonly deleted: Pick<DeletedTopics, "hasTombstone" | "findRetired">;
   readonly logger: Logger;
 }
-
-/** The delay before a failed creation of a log is retried. */
-const RETRY_MS = 1000;
 
 const NO_OVERRIDES: ReadonlyMap<string, string> = new Map();
 
@@ -157,7 +155,7 @@ export class ReplicaLogs {
 
   /** No event reports that a full disk has free space again. */
   #retryLater(): void {
-    this.#stopRetry ??= this.#options.clock.after(RETRY_MS, () => {
+    this.#stopRetry ??= this.#options.clock.after(BACKGROUND_BACKOFF_MS, () => {
       this.#stopRetry = null;
       this.#retry();
     });

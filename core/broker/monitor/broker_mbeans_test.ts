@@ -8,7 +8,7 @@ import { sleep } from "../../platform/host/host.ts";
 import type { Span } from "../../platform/host/spans.ts";
 import { only, sumOf } from "../../platform/monitor/mbean.ts";
 import { parseName } from "../../platform/monitor/object_name.ts";
-import { Pace } from "../../platform/monitor/pace.ts";
+import { JobTurn } from "../../platform/host/job_turns.ts";
 import { seriesOf } from "../../platform/monitor/prometheus.ts";
 import { UNSECURED } from "../../platform/rpc/client.ts";
 import {
@@ -49,7 +49,7 @@ async function read(
   for (const { broker } of brokers) {
     const found = await brokerMbeans(broker).query(
       parseName(`*:type=*,name=${name}`),
-      new Pace(broker.host.clock),
+      new JobTurn(broker.host.clock),
     );
     sum += sumOf(
       found,

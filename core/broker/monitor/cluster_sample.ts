@@ -4,7 +4,7 @@
 import type { TopicImage } from "../../replication/metadata/cluster_image.ts";
 import type { Group } from "../../coordinators/groups/group.ts";
 import { only, sumOf } from "../../platform/monitor/mbean.ts";
-import type { Pace } from "../../platform/monitor/pace.ts";
+import type { JobTurn } from "../../platform/host/job_turns.ts";
 import { type Series, seriesOf } from "../../platform/monitor/prometheus.ts";
 import type { Broker } from "../api/broker.ts";
 import type { Partition } from "../../replication/replicas/partition.ts";
@@ -42,7 +42,7 @@ export interface Detail {
 export async function clusterSample(
   broker: Broker,
   ends: EndOffsets,
-  pace: Pace,
+  turn: JobTurn,
 ): Promise<ClusterSample> {
   const groups = [];
   const positions: Position[][] = [];
@@ -69,11 +69,11 @@ export async function clusterSample(
       if (inTopic.length > 0) positions.push(inTopic);
     }
     groups.push({ group, commitCount: offsets.commitCountOf(groupId) });
-    if (pace.isDue) await pace.rest();
+    if (turn.isOver()) await turn.next();
   }
   await ends.refresh(wanted);
   for (const [topic, indexes] of wanted) {
-    if (pace.isDue) await pace.rest();
+    if (turn.isOver()) await turn.next();
     for (const [index, end] of indexes) end.offset = ends.of(topic, index);
   }
   return {

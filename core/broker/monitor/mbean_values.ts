@@ -7,7 +7,7 @@ import {
   type NamePattern,
   parseName,
 } from "../../platform/monitor/object_name.ts";
-import { Pace } from "../../platform/monitor/pace.ts";
+import { JobTurn } from "../../platform/host/job_turns.ts";
 import { CLUSTER_NAME } from "../../platform/security/acl/rule.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { RequestContext } from "../api/context.ts";
@@ -21,14 +21,14 @@ export async function mbeanValues(
   patterns: readonly string[],
   { broker, authorizer }: RequestContext,
 ) {
-  const pace = new Pace(broker.host.clock);
+  const turn = new JobTurn(broker.host.clock);
   const byName = new Map<string, ReturnType<typeof valuesOf>>();
   for (const pattern of parsed(patterns)) {
-    for (const mbean of await brokerMbeans(broker).query(pattern, pace)) {
+    for (const mbean of await brokerMbeans(broker).query(pattern, turn)) {
       if (isSeen(mbean.keys, authorizer)) {
         byName.set(mbean.name, valuesOf(mbean));
       }
-      if (pace.isDue) await pace.rest();
+      if (turn.isOver()) await turn.next();
     }
   }
   return [...byName.values()];

@@ -16,7 +16,7 @@ import {
   strimziKeepingCase,
   strimziLinted,
 } from "../../platform/monitor/kafka_names.ts";
-import { Pace } from "../../platform/monitor/pace.ts";
+import { JobTurn } from "../../platform/host/job_turns.ts";
 import { processSeries } from "../../platform/monitor/process_mbeans.ts";
 import {
   mbeanSeries,
@@ -68,12 +68,12 @@ function metricsRoute({ broker, peers }: Monitored): HttpRoute {
       some: SAMPLES_MAX,
       all: Infinity,
     });
-    const pace = new Pace(broker.host.clock);
-    const sample = await clusterSample(broker, ends, pace);
+    const turn = new JobTurn(broker.host.clock);
+    const sample = await clusterSample(broker, ends, turn);
     if (dialect === null) {
       return metricsReply(
         metricsText(kminionSeries(broker, sample, samplesMax)),
-        pace,
+        turn,
       );
     }
     if (!named.has(dialect)) named.set(dialect, ownSeries(broker, dialect));
@@ -81,7 +81,7 @@ function metricsRoute({ broker, peers }: Monitored): HttpRoute {
       ...named.get(dialect)!,
       ...exporterSeries(broker, sample, samplesMax),
     ];
-    return metricsReply(metricsText(series, dialect.labelOf), pace);
+    return metricsReply(metricsText(series, dialect.labelOf), turn);
   };
 }
 

@@ -41,11 +41,11 @@ import {
   searchCoordinators,
 } from "./search_coordinators.ts";
 import type { LocalMarkers } from "./transaction_markers.ts";
+import { type Backoff, backoffMs } from "../../platform/base/backoff.ts";
 
 const RECONCILE_LOGS = exchange(reconcileLogsRequest, reconcileLogsResponse);
 
-const RETRY_MIN_MS = 20;
-const RETRY_MAX_MS = 2000;
+const BACKOFF: Backoff = { firstMs: 20, maxMs: 2000 };
 /** How many segments are searched for a producer's previous marker. */
 const SEARCHED_SEGMENTS = 2;
 
@@ -181,8 +181,8 @@ export class LogReconciler {
   async #run(): Promise<void> {
     const { host, logger } = this.#options;
     this.#isRunning = true;
-    for (let waitMs = RETRY_MIN_MS; this.#hasWork; waitMs *= 2) {
-      await sleep(host.clock, Math.min(waitMs, RETRY_MAX_MS));
+    for (let attempt = 1; this.#hasWork; attempt++) {
+      await sleep(host.clock, backoffMs(BACKOFF, attempt));
       if (!this.#hasWork) break;
       await this.#askCoordinators().catch((error) =>
         logger(`Cannot reconcile recovered logs: ${stackOf(error)}`, ERROR)

@@ -10,8 +10,7 @@ import { tombstoneSteps } from "./deleted_offset_tombstones.ts";
 import type { DeletedOffsets } from "./deleted_offsets.ts";
 import type { GroupShard } from "./group_content.ts";
 import type { TopicDeletions } from "./topic_deletions.ts";
-
-const RETRY_MS = 1000;
+import { BACKGROUND_BACKOFF_MS } from "../../platform/base/backoff.ts";
 
 /** Resolves when the offsets are stored durably, or need not be. It may be called again with the same offsets. */
 export type SaveOffsets = (
@@ -104,10 +103,13 @@ export class OffsetCleaner {
   #retryLater(shard: GroupShard): void {
     if (this.#isClosed) return;
     this.#delayed.add(shard);
-    this.#cancelRetry ??= this.#options.clock.after(RETRY_MS, () => {
-      this.#cancelRetry = null;
-      for (const each of this.#delayed) this.add(each);
-      this.#delayed.clear();
-    });
+    this.#cancelRetry ??= this.#options.clock.after(
+      BACKGROUND_BACKOFF_MS,
+      () => {
+        this.#cancelRetry = null;
+        for (const each of this.#delayed) this.add(each);
+        this.#delayed.clear();
+      },
+    );
   }
 }

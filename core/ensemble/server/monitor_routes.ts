@@ -10,7 +10,7 @@ import { expectMethod } from "../../platform/http/http_request.ts";
 import type { HttpRoute } from "../../platform/http/http_server.ts";
 import { jolokiaRoute } from "../../platform/monitor/jolokia.ts";
 import { only } from "../../platform/monitor/mbean.ts";
-import { Pace } from "../../platform/monitor/pace.ts";
+import { JobTurn } from "../../platform/host/job_turns.ts";
 import { processSeries } from "../../platform/monitor/process_mbeans.ts";
 import {
   mbeanSeries,
@@ -39,7 +39,7 @@ export function monitorRoutes(view: ServerView): HttpRoute {
       case "/metrics":
         return metricsReply(
           metricsText([...providerSeries(view), ...lasting]),
-          new Pace(clock),
+          new JobTurn(clock),
         );
       case "/livez":
         return plainReply(200, "alive");

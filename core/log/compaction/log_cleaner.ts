@@ -32,6 +32,7 @@ import {
 import type { DirtyRange } from "./dirty_range.ts";
 import { Rests } from "./rests.ts";
 import { Throttle } from "./throttle.ts";
+import { RETRY_BACKOFF_MS } from "../../platform/base/backoff.ts";
 
 interface LogCleanerOptions {
   readonly host: Host;
@@ -256,7 +257,7 @@ export class LogCleaner {
             "deleted, truncated or moved concurrently.",
         );
       }
-      await this.#rests.rest(RETRY_MS);
+      await this.#rests.rest(RETRY_BACKOFF_MS);
     }
   }
 
@@ -373,6 +374,5 @@ const UNTOUCHED: CompactionState = new LogCompaction();
 const FIRST_LOOK_MS = 1000;
 const FOREVER_MS = 2 ** 31 - 1;
 const THROTTLE_STEP_MS = 200;
-const RETRY_MS = 100;
 /** Runs that are begun again where others change the log meanwhile. */
 const ATTEMPTS_MAX = 20;

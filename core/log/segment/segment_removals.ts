@@ -19,6 +19,7 @@ import { finalSync } from "../final_sync.ts";
 import type { LogDirectoryState } from "../directories/log_directory_state.ts";
 import type { Segment } from "./segment.ts";
 import type { TimeSlices } from "../time_slices.ts";
+import { BACKGROUND_BACKOFF_MS } from "../../platform/base/backoff.ts";
 
 /** What a removal needs of its log. */
 interface RemovalsOptions {
@@ -37,8 +38,6 @@ interface RemovalsOptions {
   /** Called when segments that left at the front were renamed. */
   readonly onRenamed: () => void;
 }
-
-const RETRY_MS = 1000;
 
 /** The segments of one log that wait to be unlinked. */
 export class SegmentRemovals {
@@ -102,7 +101,10 @@ export class SegmentRemovals {
       this.#options.directory.taken(error);
       if (!this.#goesOn) return;
       // Too many open files, say.
-      this.#after(RETRY_MS, () => this.#startLettingGo(segments, delayMs));
+      this.#after(
+        BACKGROUND_BACKOFF_MS,
+        () => this.#startLettingGo(segments, delayMs),
+      );
     }).finally(() => this.#lettingGo.delete(running));
     this.#lettingGo.add(running);
   }

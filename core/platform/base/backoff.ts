@@ -1,4 +1,12 @@
-// Exponential backoff: a delay that doubles after each failure, up to a limit.
+// Delays between retries: three fixed ones, and exponential backoff, which doubles the
+// delay after each failure up to a limit.
+
+/** While a peer is briefly busy with an earlier change. */
+export const BUSY_BACKOFF_MS = 20;
+/** After a failed request. This is the default of Kafka's `retry.backoff.ms`. */
+export const RETRY_BACKOFF_MS = 100;
+/** After failed work that no request waits for. */
+export const BACKGROUND_BACKOFF_MS = 1000;
 
 /** The delay after the first failure, and the longest delay. */
 export interface Backoff {

@@ -16,7 +16,8 @@ import {
 import { type Attribute, JAVA_TYPES } from "./mbean.ts";
 import type { Mbean, MbeanTable } from "./mbean_table.ts";
 import { keysText, MalformedNameError, parseName } from "./object_name.ts";
-import { Pace } from "./pace.ts";
+import { JobTurn } from "../host/job_turns.ts";
+import { responsePieces } from "./response_pieces.ts";
 
 const VERSION = {
   agent: "1.7.2",
@@ -42,13 +43,13 @@ export function jolokiaRoute(table: MbeanTable, clock: Clock): HttpRoute {
 
 /** The work on one request of HTTP. */
 class Agent {
-  readonly #pace: Pace;
+  readonly #turn: JobTurn;
 
   constructor(
     private readonly table: MbeanTable,
     private readonly clock: Clock,
   ) {
-    this.#pace = new Pace(clock);
+    this.#turn = new JobTurn(clock);
   }
 
   async *respondToAll(asked: unknown): AsyncGenerator<string> {
@@ -58,8 +59,9 @@ class Agent {
       if (index > 0) yield ",";
       const timestamp = Math.floor(this.clock.wallMs() / 1000);
       const response = { request, ...await this.#outcome(request), timestamp };
-      yield* this.#pace.pieces(
+      yield* responsePieces(
         jsonParts(new Entries(Object.entries(response))),
+        this.#turn,
       );
     }
     if (isBulk) yield "]";
@@ -93,7 +95,7 @@ class Agent {
   }
 
   #query(pattern: string): Promise<Mbean[]> {
-    return this.table.query(parseName(pattern), this.#pace);
+    return this.table.query(parseName(pattern), this.#turn);
   }
 
   async #read(

@@ -2,7 +2,7 @@
 
 import type { Attribute, MbeanRow, Value } from "./mbean.ts";
 import { fits, type Keys, keysText, type NamePattern } from "./object_name.ts";
-import type { Pace } from "./pace.ts";
+import type { JobTurn } from "../host/job_turns.ts";
 
 /** One MBean: a row, and what it is about. */
 export class Mbean {
@@ -60,7 +60,7 @@ export class MbeanTable {
   }
 
   /** All that fit, row by row. */
-  async query(pattern: NamePattern, pace: Pace): Promise<Mbean[]> {
+  async query(pattern: NamePattern, turn: JobTurn): Promise<Mbean[]> {
     if (pattern.isExact) {
       return [this.find(pattern)].filter((one) => one !== null);
     }
@@ -76,7 +76,7 @@ export class MbeanTable {
             fits(wanted[at], value)
           );
         if (isWanted) found.push(new Mbean(row, subject));
-        if (pace.isDue) await pace.rest();
+        if (turn.isOver()) await turn.next();
       }
     }
     return found;

@@ -9,10 +9,10 @@ import {
 import { samplesOf } from "../../testing/fixtures/samples.ts";
 import { strimzi } from "./kafka_names.ts";
 import { fits, MalformedNameError, parseName } from "./object_name.ts";
-import { Pace } from "./pace.ts";
+import { JobTurn } from "../host/job_turns.ts";
 import { mbeanSeries, metricsReply, metricsText } from "./prometheus.ts";
 
-const pace = new Pace(systemHost.clock);
+const turn = new JobTurn(systemHost.clock);
 
 Deno.test("patterns find what they find in Java", async () => {
   const counts = {
@@ -27,7 +27,7 @@ Deno.test("patterns find what they find in Java", async () => {
   };
   for (const [pattern, count] of Object.entries(counts)) {
     equal(
-      (await smallTable().query(parseName(pattern), pace)).length,
+      (await smallTable().query(parseName(pattern), turn)).length,
       count,
       pattern,
     );
@@ -62,12 +62,12 @@ Deno.test("whatever a client is called, it has one MBean by its name, and one sa
       fc.string({ unit: fc.constantFrom(...ODD_TEXT) }),
       async (text) => {
         const table = smallTable([text]);
-        const [{ name }] = await table.query(parseName("kafka.log:*"), pace);
+        const [{ name }] = await table.query(parseName("kafka.log:*"), turn);
         equal(table.find(parseName(name))?.name, name);
         const lines = await textOf(
           metricsReply(
             metricsText(mbeanSeries(table.rows, strimzi.naming)),
-            pace,
+            turn,
           ),
         );
         deepEqual([...samplesOf(lines).values()], [text.length]);
@@ -81,6 +81,6 @@ Deno.test("of an answer that is not read, no more is made", async () => {
   );
   const [series] = mbeanSeries(table.rows, strimzi.naming);
   let readCount = 0;
-  await metricsText([{ ...series, read: () => readCount++ }])(pace).next();
+  await metricsText([{ ...series, read: () => readCount++ }])(turn).next();
   ok(readCount > 0 && readCount < 2000, `${readCount} were read`);
 });

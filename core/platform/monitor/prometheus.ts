@@ -6,7 +6,8 @@ import { encodeUtf8 } from "../base/bytes.ts";
 import type { HttpReply } from "../http/http_reply.ts";
 import type { Attribute, MbeanRow, Subjects } from "./mbean.ts";
 import { type Keys, keysText } from "./object_name.ts";
-import { type Pace, PIECE_LENGTH } from "./pace.ts";
+import type { JobTurn } from "../host/job_turns.ts";
+import { PIECE_LENGTH } from "./response_pieces.ts";
 import { escaped, TextBytes } from "./text_bytes.ts";
 
 /** What samples are called. */
@@ -85,24 +86,24 @@ export function kindOf(name: string): SeriesName["kind"] {
 }
 
 /** A text that is made only as it is read. */
-type MetricsText = (pace: Pace) => AsyncGenerator<Uint8Array>;
+type MetricsText = (turn: JobTurn) => AsyncGenerator<Uint8Array>;
 
 export function metricsText(
   all: readonly Series[],
   labelOf: LabelOf = (tag) => tag,
 ): MetricsText {
-  return (pace) => pieces(all, pace, labelOf);
+  return (turn) => pieces(all, turn, labelOf);
 }
 
 /** The response to a scrape. */
-export function metricsReply(text: MetricsText, pace: Pace): HttpReply {
-  return { status: 200, type: METRICS_TYPE, body: text(pace) };
+export function metricsReply(text: MetricsText, turn: JobTurn): HttpReply {
+  return { status: 200, type: METRICS_TYPE, body: text(turn) };
 }
 
 /** Samples of one name stand together, as the format wants it. A piece holds until the next is asked for. */
 async function* pieces(
   all: readonly Series[],
-  pace: Pace,
+  turn: JobTurn,
   labelOf: LabelOf,
 ): AsyncGenerator<Uint8Array> {
   const out = new TextBytes();
@@ -113,14 +114,14 @@ async function* pieces(
     }\n`;
     for (const series of same) {
       const list = lists.get(series.subjects) ??
-        await labelled(series, pace, labelOf);
+        await labelled(series, turn, labelOf);
       lists.set(series.subjects, list);
       for (let at = 0; at < list.subjects.length; at += SUBJECTS_AT_ONCE) {
         out.addAscii(head);
         head = "";
         addLines(out, series, list, at);
         if (out.length >= PIECE_LENGTH) yield out.take();
-        if (pace.isDue) await pace.rest();
+        if (turn.isOver()) await turn.next();
       }
     }
   }
@@ -138,7 +139,7 @@ interface Labelled {
 
 async function labelled(
   { subjects, name }: Series,
-  pace: Pace,
+  turn: JobTurn,
   labelOf: LabelOf,
 ): Promise<Labelled> {
   const leads = subjects.tags.map((tag, at) =>
@@ -149,7 +150,7 @@ async function labelled(
     addLabels(list.labels, leads, subjects.valuesOf(subject));
     list.starts.push(list.labels.length);
     const count = list.subjects.push(subject);
-    if (count % SUBJECTS_AT_ONCE === 0 && pace.isDue) await pace.rest();
+    if (count % SUBJECTS_AT_ONCE === 0 && turn.isOver()) await turn.next();
   }
   return list;
 }

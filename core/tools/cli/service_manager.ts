@@ -2,13 +2,15 @@
 //
 // Source: sd_notify(3), sd_watchdog_enabled(3).
 
-import { nextBackoffMs } from "../../platform/base/backoff.ts";
+import {
+  nextBackoffMs,
+  RETRY_BACKOFF_MS,
+} from "../../platform/base/backoff.ts";
 import type { Clock, Process } from "../../platform/host/host.ts";
 
 /** Nothing is told while one log is recovered, so each is given this long. */
 const ONE_LOG_US = 600_000_000;
 const PROGRESS_EVERY_MS = 500;
-const RETRY_MS = 100;
 
 export class ServiceManager {
   readonly #clock: Clock;
@@ -39,11 +41,11 @@ export class ServiceManager {
   }
 
   /** Said until it is taken: the manager's queue may be full while a machine boots. */
-  ready(line: string, retryMs = RETRY_MS): void {
+  ready(line: string, retryMs = RETRY_BACKOFF_MS): void {
     if (this.#send(`READY=1\n${status(line)}`)) return this.#stayAlive();
     this.#cancel = this.#clock.after(
       retryMs,
-      () => this.ready(line, nextBackoffMs(retryMs, 100 * RETRY_MS)),
+      () => this.ready(line, nextBackoffMs(retryMs, 100 * RETRY_BACKOFF_MS)),
     );
   }
 

@@ -11,9 +11,9 @@ import {
 } from "../../../platform/wire/kafka/messages/inject_fault.ts";
 import { invalid } from "./rules.ts";
 import type { ActiveFault, FaultOperation } from "./types.ts";
+import { BUSY_BACKOFF_MS } from "../../../platform/base/backoff.ts";
 
 const INJECT_FAULT = exchange(injectFaultRequest, injectFaultResponse);
-const RETRY_MS = 20;
 
 /** Sends an operation to one broker, or to any if `brokerId` is `null`. */
 export async function sendFault(
@@ -93,7 +93,7 @@ export async function moveLeader(
   while (clock.monotonicMs() < deadlineMs) {
     await admin.electLeaders("preferred", [{ topic, partition }]);
     if ((await describe()).leader === target) return target;
-    await sleep(clock, RETRY_MS);
+    await sleep(clock, BUSY_BACKOFF_MS);
   }
   const message = `Broker ${target} did not become the leader of ${name}`;
   throw new KafkaError("REQUEST_TIMED_OUT", message);

@@ -5,9 +5,11 @@ import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import type { BrokerFeature } from "../../api/feature.ts";
 import type { AppendSource } from "../../append/admission.ts";
 import { mirrorPartitions } from "./mirror_partitions.ts";
+import { MIRROR_STATE_SETTINGS } from "./managed_settings.ts";
 
 export const mirrorTopicsFeature: BrokerFeature = {
   apis: [mirrorPartitions],
+  managedSettings: MIRROR_STATE_SETTINGS,
   start: () => ({ appendCheck: { name: "Mirroring", check: checkWritable } }),
 };
 

@@ -2,7 +2,6 @@
 // in the object store, and then continues after the records that are there.
 
 import { WARN } from "../../../platform/base/logger.ts";
-import { SECOND_MS } from "../../../platform/base/units.ts";
 import type { PartitionLog } from "../../../log/partition_log.ts";
 import { ObjectStoreError } from "../../../platform/objects/object_store.ts";
 import type { Partition } from "../../../replication/replicas/partition.ts";
@@ -10,8 +9,7 @@ import { openPartition } from "./bucket_reader.ts";
 import { partitionFolder } from "./layout.ts";
 import type { PartitionContext } from "./tiered_partition.ts";
 import type { ClusterImage } from "../../../replication/metadata/cluster_image.ts";
-
-const RETRY_MS = SECOND_MS;
+import { BACKGROUND_BACKOFF_MS } from "../../../platform/base/backoff.ts";
 
 interface Lookup {
   readonly leadershipId: number;
@@ -56,7 +54,9 @@ export class LostLogs {
       this.#resume(partition, log).then(
         (isDone) => lookup.isDone = isDone,
         (error) => this.#onError(partition, error),
-      ).finally(() => lookup.retryAtMs = clock.monotonicMs() + RETRY_MS);
+      ).finally(() =>
+        lookup.retryAtMs = clock.monotonicMs() + BACKGROUND_BACKOFF_MS
+      );
     }
     return !lookup.isDone;
   }

@@ -46,10 +46,9 @@ import {
   readIndex,
   trimBatches,
 } from "./segment_objects.ts";
+import { BACKGROUND_BACKOFF_MS } from "../../../platform/base/backoff.ts";
 
 const INDEXES_MAX = 128;
-/** Before a block that could not be loaded is requested again. */
-const BACKOFF_MS = 1000;
 /** A block that is not read for this long leaves the cache. */
 const IDLE_MS = MINUTE_MS;
 
@@ -263,7 +262,7 @@ export class RemoteReader {
         }),
       (error) => {
         if (!(error instanceof KafkaError)) throw error;
-        const untilMs = host.clock.monotonicMs() + BACKOFF_MS;
+        const untilMs = host.clock.monotonicMs() + BACKGROUND_BACKOFF_MS;
         state.failures.set(offset, { error, untilMs });
       },
     ).finally(() => {

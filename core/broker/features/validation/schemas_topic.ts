@@ -37,6 +37,7 @@ import { InternalTopic } from "../../common/internal_topic.ts";
 import { localNet } from "../../dispatch/local_net.ts";
 import type { Served } from "../../api/feature.ts";
 import { BROKER_CLIENT_ID } from "../../auth/broker_traffic.ts";
+import { RETRY_BACKOFF_MS } from "../../../platform/base/backoff.ts";
 
 const FETCH = {
   key: 1,
@@ -60,7 +61,6 @@ const LIST = {
 const BY_NAME = { versionMax: 12 };
 const EARLIEST = -2;
 const TIMEOUT_MS = 5000;
-const BACKOFF_MS = 100;
 
 export class SchemasTopic implements SchemaLog {
   readonly #topic: InternalTopic;
@@ -187,7 +187,7 @@ export class SchemasTopic implements SchemaLog {
           clock.monotonicMs() >= deadlineMs;
         if (isFinal) throw this.#unavailable(error);
       }
-      await sleep(clock, BACKOFF_MS);
+      await sleep(clock, RETRY_BACKOFF_MS);
     }
   }
 

@@ -23,6 +23,7 @@ import {
 import { alterPartitionReassignments } from "./alter_partition_reassignments.ts";
 import { electLeaders } from "./elect_leaders.ts";
 import { listPartitionReassignments } from "./list_partition_reassignments.ts";
+import { RETRY_BACKOFF_MS } from "../../../platform/base/backoff.ts";
 
 const FORWARDED: readonly ServedApi[] = [
   electLeaders,
@@ -34,8 +35,6 @@ const FORWARD = exchange(
   forwardToControllerRequest,
   forwardToControllerResponse,
 );
-
-const RETRY_BACKOFF_MS = 100;
 
 /** The errors of a controller failover. */
 const RETRIED: readonly number[] = [

@@ -15,6 +15,7 @@ import type { VerificationGuard } from "../../../log/producers/verifications.ts"
 import type { TopicPartition } from "../../../coordinators/transactions/marker_writer.ts";
 import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import type { Broker } from "../../api/broker.ts";
+import { BUSY_BACKOFF_MS } from "../../../platform/base/backoff.ts";
 
 /** What a request is about to append to a partition. */
 interface PartitionToVerify extends TopicPartition {
@@ -46,7 +47,6 @@ export type Verdict =
 
 /** The end of the transaction before is only waited for so often, and so long each time. */
 const RETRIES_MAX = 5;
-const RETRY_PAUSE_MS = 20;
 
 /** Refusals after which the same append may come again, and its place before others is kept. */
 const RETRIABLE: ReadonlySet<number> = new Set([
@@ -95,7 +95,7 @@ async function verifyPatiently(
     logOf(broker, request.partitions[index])
         ?.producers.isVerificationCurrent(verdict.guard) === false;
   for (let i = 0; i < RETRIES_MAX; i++) {
-    if (verdicts.some(isEarly)) await sleep(broker.host.clock, RETRY_PAUSE_MS);
+    if (verdicts.some(isEarly)) await sleep(broker.host.clock, BUSY_BACKOFF_MS);
     else if (!verdicts.some(isVoid)) break;
     verdicts = await verifyOnce(broker, request);
   }

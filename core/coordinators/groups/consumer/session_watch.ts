@@ -7,9 +7,7 @@ import { ConsumerGroup } from "./consumer_group.ts";
 import { type ConsumerMember, MemberState } from "./consumer_member.ts";
 import type { ConsumerSettings } from "./consumer_settings.ts";
 import { removal, removed } from "./remove_members.ts";
-
-/** Between two tries to end silent members where the log refuses it. */
-const RETRY_MS = 1000;
+import { BACKGROUND_BACKOFF_MS } from "../../../platform/base/backoff.ts";
 
 /** Sets the deadlines apart from those of a classic group of the same id. */
 const TIMER_PREFIX = "\0consumer:";
@@ -111,7 +109,7 @@ export class SessionWatch {
         `Cannot remove ${overdue.size} timed-out members of group ` +
           `"${group.groupId}": ${error.message}`,
       );
-      const again = shard.now().monotonicMs + RETRY_MS;
+      const again = shard.now().monotonicMs + BACKGROUND_BACKOFF_MS;
       for (const memberId of overdue) {
         group.deadlines.renew(memberId, again);
         group.deadlines.expectRelease(memberId, Infinity);

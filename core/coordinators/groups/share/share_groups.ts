@@ -47,6 +47,7 @@ import {
   topicsWithState,
   uninitializedPartitions,
 } from "./state_partitions.ts";
+import { BACKGROUND_BACKOFF_MS } from "../../../platform/base/backoff.ts";
 
 interface ShareGroupsOptions {
   readonly clock: Clock;
@@ -65,8 +66,6 @@ const INITIALIZE_WAIT_MS = 1000;
 const INITIALIZE_POLL_MS = 250;
 /** How often the state of a group with members is checked for loss. */
 const STATE_CHECK_MS = MINUTE_MS;
-/** After the log rejected the removal of timed-out members. */
-const RETRY_MS = 1000;
 /** Long after loading, so that a topic that this broker does not know is certainly deleted. */
 const FORGET_TOPICS_MS = 10 * MINUTE_MS;
 
@@ -311,7 +310,7 @@ export class ShareGroups {
         error,
       );
       for (const memberId of overdue) {
-        group.deadlines.renew(memberId, monotonicMs + RETRY_MS);
+        group.deadlines.renew(memberId, monotonicMs + BACKGROUND_BACKOFF_MS);
       }
     }
   }

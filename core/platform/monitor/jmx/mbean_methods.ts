@@ -54,8 +54,8 @@ export function mbeanMethods(table: () => MbeanTable) {
 }
 
 function searching(table: () => MbeanTable): Methods {
-  const query = (name: unknown, { pace }: RemoteCall) =>
-    table().query(patternOf(name), pace);
+  const query = (name: unknown, { turn }: RemoteCall) =>
+    table().query(patternOf(name), turn);
   return {
     [`getConnectionId()${STRING}`]: (_, { peer }) => `rmi://${peer}  1`,
     "close()V": () => {},

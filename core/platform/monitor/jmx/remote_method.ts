@@ -5,7 +5,7 @@
 import { hash } from "../../base/hash.ts";
 import type { Connection } from "../../host/host.ts";
 import { Reader } from "../../wire/reader.ts";
-import type { Pace } from "../pace.ts";
+import type { JobTurn } from "../../host/job_turns.ts";
 import { writeUtf } from "./java_stream.ts";
 import { block, type JavaClass, type JavaValue } from "./java_writer.ts";
 
@@ -14,7 +14,7 @@ export interface RemoteCall
   extends Pick<Connection, "peer" | "local" | "certificate"> {
   /** The arguments before the first object. */
   readonly primitives: Reader;
-  readonly pace: Pace;
+  readonly turn: JobTurn;
   /** Ends early where the connection is closed. */
   wait(delayMs: number): Promise<void>;
 }

@@ -7,7 +7,7 @@ import { concatBytes, NO_BYTES } from "../../base/bytes.ts";
 import { KIB } from "../../base/units.ts";
 import { type Clock, type Connection, HostError } from "../../host/host.ts";
 import { DecodeError, Reader } from "../../wire/reader.ts";
-import { Pace } from "../pace.ts";
+import { JobTurn } from "../../host/job_turns.ts";
 import { JavaReader, RmiError } from "./java_reader.ts";
 import { readUtf, writeUtf } from "./java_stream.ts";
 import { block, type JavaValue, serialized } from "./java_writer.ts";
@@ -63,7 +63,7 @@ export class RmiConnection {
       for (;;) await this.#serveOne();
     } catch (error) {
       // Of a call that is not known, nobody knows where it ends.
-      await this.#throw(error, new Pace(this.#clock));
+      await this.#throw(error, new JobTurn(this.#clock));
     }
   }
 
@@ -105,7 +105,7 @@ export class RmiConnection {
       this.#parseCall(reader)
     );
     const { peer, local, certificate } = this.#io;
-    const pace = new Pace(this.#clock);
+    const turn = new JobTurn(this.#clock);
     const wait = (delayMs: number) => this.#wait(delayMs);
     try {
       const value = await method.respond(given, {
@@ -113,19 +113,19 @@ export class RmiConnection {
         local,
         certificate,
         primitives,
-        pace,
+        turn,
         wait,
       });
       await this.#return(
         Outcome.VALUE,
         value === undefined ? [] : [value],
-        pace,
+        turn,
       );
     } catch (error) {
-      await this.#throw(error, pace);
+      await this.#throw(error, turn);
     }
     // Java waits for each response; who does not shall not have the loop for itself.
-    if (this.#unread.length > 0) await pace.rest();
+    if (this.#unread.length > 0) await turn.next();
   }
 
   #parseCall(reader: Reader) {
@@ -146,22 +146,22 @@ export class RmiConnection {
     return { method, given, primitives };
   }
 
-  #throw(error: unknown, pace: Pace): Promise<void> {
+  #throw(error: unknown, turn: JobTurn): Promise<void> {
     if (!(error instanceof JavaException)) throw error;
     const thrown = { of: error.of, fields: { detailMessage: error.message } };
-    return this.#return(Outcome.EXCEPTION, [thrown], pace);
+    return this.#return(Outcome.EXCEPTION, [thrown], turn);
   }
 
   async #return(
     outcome: number,
     values: JavaValue[],
-    pace: Pace,
+    turn: JobTurn,
   ): Promise<void> {
     const head = new Uint8Array(1 + UID_BYTES).fill(outcome, 0, 1);
     for (const piece of serialized(Message.RETURN, [head, ...values])) {
       await this.#io.write(piece);
       this.movedMs = this.#clock.monotonicMs();
-      if (pace.isDue) await pace.rest();
+      if (turn.isOver()) await turn.next();
     }
   }
 

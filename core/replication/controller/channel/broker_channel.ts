@@ -44,13 +44,12 @@ import {
   controlRequestsFor,
   type ControlState,
 } from "./control_requests.ts";
+import { RETRY_BACKOFF_MS } from "../../../platform/base/backoff.ts";
 
 const LEADER_AND_ISR = exchange(leaderAndIsrRequest, leaderAndIsrResponse);
 const STOP_REPLICA = exchange(stopReplicaRequest, stopReplicaResponse);
 const UPDATE_METADATA = exchange(updateMetadataRequest, updateMetadataResponse);
 
-/** Before a broker that did not answer is asked again. */
-const RETRY_MS = 100;
 /** How many consecutive failures occur before one is logged. */
 const FAILURES_LOGGED = 50;
 const CONNECT_TIMEOUT_MS = 5000;
@@ -161,7 +160,7 @@ export class BrokerChannel {
               `${broker.id}, retrying: ${why}`,
           );
         }
-        await sleep(host.clock, RETRY_MS);
+        await sleep(host.clock, RETRY_BACKOFF_MS);
       }
     }
     this.#isRunning = false;

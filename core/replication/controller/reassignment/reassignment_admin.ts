@@ -24,10 +24,10 @@ import { writeMoves } from "./reassignment_writes.ts";
 import type { ReassignmentThrottles } from "./reassignment_throttles.ts";
 import type { ControllerEpoch } from "../fenced_writes.ts";
 import { deleteTopicPath } from "../../metadata/znode_layout.ts";
+import { BUSY_BACKOFF_MS } from "../../../platform/base/backoff.ts";
 
 /** Others change the same partitions meanwhile: their leaders, and who is in sync. */
 const TRIES_MAX = 50;
-const RETRY_MS = 20;
 /** How long the metadata update for a reassignment may take to arrive here. */
 const SEEN_MS = 5000;
 
@@ -189,7 +189,7 @@ async function tryToWrite(
   write: () => Promise<boolean>,
 ): Promise<boolean> {
   for (let tries = 0; tries < TRIES_MAX; tries++) {
-    if (tries > 0) await sleep(clock, RETRY_MS);
+    if (tries > 0) await sleep(clock, BUSY_BACKOFF_MS);
     try {
       if (await write()) return true;
     } catch (error) {

@@ -56,6 +56,7 @@ import { type Divergence, findDivergence } from "../compare/find_divergence.ts";
 import { type BrokerCalls, remoteChecksums } from "../compare/requests.ts";
 import { Serial } from "../../../platform/base/serial.ts";
 import { isUnsupported } from "../../../client/client_error.ts";
+import { RETRY_BACKOFF_MS } from "../../../platform/base/backoff.ts";
 
 const FETCH = exchange(fetchRequest, fetchResponse);
 const LIST_OFFSETS = exchange(listOffsetsRequest, listOffsetsResponse);
@@ -194,7 +195,7 @@ export class ReplicaFetcher {
         // The leader is unreachable, or does not know yet that it leads.
         (error instanceof KafkaError || error instanceof HostError) &&
           !isLoginFailure(error)
-          ? this.#backoff(RETRY_MS)
+          ? this.#backoff(RETRY_BACKOFF_MS)
           : this.#rest(partition, error)
       ),
     );
@@ -277,7 +278,7 @@ export class ReplicaFetcher {
         this.#session.lost();
         await sleep(
           host.clock,
-          Math.min(config()["replica.fetch.backoff.ms"], RETRY_MS),
+          Math.min(config()["replica.fetch.backoff.ms"], RETRY_BACKOFF_MS),
         );
       }
     }
@@ -632,9 +633,6 @@ const SOON_MS = 20;
 
 /** How long a fetch waits for partitions whose records are being written or synced. */
 const WORK_WAIT_MS = 100;
-
-/** How soon a leader that cannot be reached is retried. */
-const RETRY_MS = 100;
 
 /** How often a replica on a full disk checks for free space. */
 const SPACE_CHECK_MS = 2000;

@@ -20,13 +20,12 @@ import {
 } from "../../../platform/wire/kafka/messages/alter_partition.ts";
 import type { Partition } from "../partition.ts";
 import type { PeerBrokers } from "../peer_brokers.ts";
+import { RETRY_BACKOFF_MS } from "../../../platform/base/backoff.ts";
 
 const ALTER_PARTITION = exchange(alterPartitionRequest, alterPartitionResponse);
 
 /** First version with the registrations of the in-sync replicas. */
 const MEMBER_EPOCHS_SINCE = 3;
-/** Before a controller that could not be asked is asked again. */
-const RETRY_MS = 100;
 
 /**
  * Before a follower is proposed again that was rejected: it is about to stop, or was
@@ -141,7 +140,7 @@ export class AlterPartitionManager {
         });
       }
     }
-    if (isAgain) await sleep(this.#options.clock, RETRY_MS);
+    if (isAgain) await sleep(this.#options.clock, RETRY_BACKOFF_MS);
   }
 
   #count(growths: readonly number[], outcomes: readonly IsrOutcome[]): void {
