@@ -67,6 +67,8 @@ const ADMIN_CLIENT_ID = "__admin_client";
 export interface AppendSource {
   /** `null` for a broker, this one or another. */
   readonly client: AppendClient | null;
+  /** The connection of the broker that sent the records, if a request brought them. */
+  readonly peer?: ClientIdentity | null;
   /** A mirror replicates batches that its source cluster has accepted already. */
   readonly isMirror: boolean;
   /** The result of `Admission.review`. */

@@ -12,7 +12,7 @@ import type { Broker } from "../api/broker.ts";
 import type { ClientConnection, ServedApi } from "../api/context.ts";
 import { failureOf } from "../common/error_response.ts";
 import { topicIdMapping } from "./topic_ids.ts";
-import { ALLOW_ALL, isBrokerTraffic } from "../auth/broker_traffic.ts";
+import { ALLOW_ALL, BROKER_CLIENT_ID } from "../auth/broker_traffic.ts";
 
 /** @param listenerName Metadata responses carry the addresses of this listener. */
 export function localNet(
@@ -71,7 +71,7 @@ async function respond(
     apiVersion,
     correlationId,
     clientId,
-    isFromBroker: isBrokerTraffic(apiKey, clientId, ALLOW_ALL),
+    isFromBroker: clientId === BROKER_CLIENT_ID,
   };
   const request = codecFor(api.request, apiVersion).decode(reader);
   const { image } = broker.cluster;

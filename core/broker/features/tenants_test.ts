@@ -195,6 +195,27 @@ Deno.test("the brokers' client id needs Write on a topic that brokers do not wri
     await world.must("bob", line, "x\n");
   }));
 
+Deno.test("the brokers' client id grants no transaction and no other topic's records, and the audit topic names its writers", () =>
+  withTenants(1, { "audit.topic.enable": "true" }, async (world) => {
+    const asBroker = "-X client.id=__kq_broker";
+    await world.must("admin", "topic create t");
+    await world.must("admin", "produce t", "x\n");
+    await world.setGrants("bob", [
+      ["ClusterAction", "Cluster", "kafka-cluster"],
+      ["Describe", "Topic", "*"],
+      ["Write", "TransactionalId", "x"],
+    ]);
+    await fails(world, "bob", `consume t --until-end ${asBroker}`, DENIED);
+    const write = `produce __kq_audit ${asBroker}`;
+    await fails(world, "bob", `${write} --transactional-id x`, DENIED, "{}\n");
+    await world.must("bob", `${write} -X enable.idempotence=false`, "{}\n");
+    await world.settle();
+    match(
+      await world.must("admin", "consume __kq_audit --until-end"),
+      /"principal":"User:bob".*"action":"audit.write"/,
+    );
+  }));
+
 Deno.test("the audit topic cannot be compacted", () =>
   withTenants(1, {
     "audit.topic.enable": "true",

@@ -5,7 +5,7 @@ import {
   describeConnectionsResponse,
 } from "../../platform/wire/kafka/messages/describe_connections.ts";
 import { serve } from "../api/context.ts";
-import type { BrokerConnection } from "../dispatch/dispatch.ts";
+import type { BrokerConnection } from "../dispatch/broker_connection.ts";
 
 export const describeConnections = serve(
   describeConnectionsRequest,

@@ -247,6 +247,7 @@ function appendOptions(
   return {
     context,
     client: context.isFromBroker ? null : context,
+    peer: context.isFromBroker ? context.connection : null,
     isMirror: false,
     transaction,
     reviews,

@@ -5,7 +5,7 @@ import { SCRAM_MECHANISMS } from "../../platform/security/sasl/scram_credential.
 import type { ConfigOverrides } from "../../replication/metadata/cluster_image.ts";
 import type { ClientEntityConfig } from "../../replication/metadata/entity_admin.ts";
 import type { Broker } from "../api/broker.ts";
-import type { BrokerConnection } from "../dispatch/dispatch.ts";
+import type { BrokerConnection } from "../dispatch/broker_connection.ts";
 
 function hasPassword(config: ConfigOverrides): boolean {
   return SCRAM_MECHANISMS.some(({ name }) => config.has(name));

@@ -8,6 +8,7 @@ import type {
   ClientQuotas,
   QuotaUser,
 } from "../../platform/security/quotas/client_quotas.ts";
+import { CLUSTER_NAME } from "../../platform/security/acl/rule.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { FetchRequest } from "../../platform/wire/kafka/messages/fetch.ts";
 import type { RequestContext, ServedApi } from "../api/context.ts";
@@ -60,14 +61,25 @@ export function quotaUserOf(
 
 /** Whether any quota is set that applies to requests of this API. */
 export function isLimited(api: ServedApi, quotas: ClientQuotas): boolean {
-  if (api.isBetweenBrokers) return false;
   return quotas.has("request_percentage") ||
     (APPENDS.has(api.key) && quotas.has("producer_byte_rate")) ||
     (FETCHES.has(api.key) && quotas.has("consumer_byte_rate")) ||
     (MUTATIONS.has(api.key) && quotas.has("controller_mutation_rate"));
 }
 
-/** Whether this is a follower's request, which client quotas do not throttle. */
+/** Brokers are never throttled. A client that only imitates one is. */
+export function isThrottled(
+  api: ServedApi,
+  body: unknown,
+  { isFromBroker, authorizer }: RequestContext,
+): boolean {
+  if (isFromBroker) return false;
+  return !(api.isBetweenBrokers ||
+    (body !== null && isOfFollower(api, body))) ||
+    !authorizer.sees("ClusterAction", "Cluster", CLUSTER_NAME);
+}
+
+/** Whether this is a follower's Fetch request. */
 export function isOfFollower({ key }: ServedApi, body: unknown): boolean {
   if (key !== apiKeys.Fetch) return false;
   const { replicaId, replicaState } = body as FetchRequest;

@@ -4,6 +4,7 @@
 import type { BrokerFeature } from "../../api/feature.ts";
 import { AuditTopic } from "./audit_topic.ts";
 import { audited } from "./audited_api.ts";
+import { recordWriters } from "./topic_writers.ts";
 
 export const auditFeature: BrokerFeature = {
   start: ({ broker }) => {
@@ -12,6 +13,7 @@ export const auditFeature: BrokerFeature = {
       : null;
     broker.log.onAudit = topic && ((event) => topic.add(event));
     return {
+      appendCheck: recordWriters(broker.logger),
       wrapApis: (apis) => apis.map(audited),
       stop: () => topic?.stop(),
     };

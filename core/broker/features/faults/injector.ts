@@ -8,7 +8,7 @@ import type {
   RequestContext,
   ServedApi,
 } from "../../api/context.ts";
-import type { BrokerConnection } from "../../dispatch/dispatch.ts";
+import type { BrokerConnection } from "../../dispatch/broker_connection.ts";
 import { isOfFollower } from "../../quotas/client_throttle.ts";
 import { ClassicGroup } from "../../../coordinators/groups/classic/classic_group.ts";
 import { leaveGroup } from "../../../coordinators/groups/classic/classic_protocol.ts";

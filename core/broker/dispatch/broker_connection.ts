@@ -1,0 +1,86 @@
+// The state of one client connection: its identity, its authorizer and its totals.
+
+import type { ServerConnection } from "../../platform/rpc/server_connection.ts";
+import type { Broker } from "../api/broker.ts";
+import type { ClientConnection } from "../api/context.ts";
+import {
+  ANONYMOUS,
+  type SaslAuthenticator,
+} from "../auth/sasl_authenticator.ts";
+import { Authorizer } from "../auth/authorizer.ts";
+
+/** A connection as request handlers see it. */
+export class BrokerConnection implements ClientConnection {
+  /** Of the latest request. This and the totals are for `kq client list`. */
+  clientId = "";
+  requestCount = 0;
+  bytesIn = 0;
+  bytesOut = 0;
+  readonly firstRequestMs: number;
+  clientSoftwareName = "";
+  clientSoftwareVersion = "";
+  readonly login: SaslAuthenticator | null;
+  readonly authorizer: Authorizer;
+  /** The principal of the client certificate, for a listener without SASL. */
+  readonly #certified: string;
+  readonly #connection: ServerConnection;
+
+  constructor(
+    connection: ServerConnection,
+    login: SaslAuthenticator | null,
+    certified: string | null,
+    broker: Broker,
+  ) {
+    this.#connection = connection;
+    this.firstRequestMs = connection.beganMs;
+    this.login = login;
+    this.#certified = certified ?? ANONYMOUS;
+    this.authorizer = new Authorizer(broker, this);
+  }
+
+  get principal(): string {
+    return this.login === null ? this.#certified : this.login.principal;
+  }
+
+  get id(): number {
+    return this.#connection.id;
+  }
+  get peer(): string {
+    return this.#connection.peer;
+  }
+  get peerHost(): string {
+    return this.#connection.peerHost;
+  }
+  get listenerName(): string {
+    return this.#connection.listenerName;
+  }
+  /** Whether responses may leave out what is sent from files. */
+  get sendsFiles(): boolean {
+    return this.#connection.sendsFiles;
+  }
+  get receivedMs(): number {
+    return this.#connection.receivedMs;
+  }
+  get beganMs(): number {
+    return this.#connection.beganMs;
+  }
+  get isOpen(): boolean {
+    return this.#connection.isOpen;
+  }
+  get isReading(): boolean {
+    return this.#connection.isReading;
+  }
+  get closed(): Promise<void> {
+    return this.#connection.closed;
+  }
+  close(reason: string): void {
+    this.#connection.close(reason);
+  }
+  quiet(delayMs: number): void {
+    this.#connection.quiet(delayMs);
+  }
+
+  holdUntil(settled: Promise<unknown>): void {
+    this.#connection.holdUntil(settled);
+  }
+}
