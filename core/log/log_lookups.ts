@@ -7,6 +7,7 @@ import {
   prefetchSearch,
 } from "./log_search.ts";
 import type { TimestampedOffset } from "./log_search.ts";
+import type { LogGuard } from "./log_guard.ts";
 import type { SegmentList } from "./segment/segment_list.ts";
 import {
   type ChecksumRange,
@@ -22,19 +23,13 @@ type SearchedLog = Parameters<typeof readChecksums>[0] & {
   readonly logStartOffset: number;
 };
 
-/** The log's own guards around a read. */
-interface LogAccess {
-  assertUsable(): void;
-  onDisk<T>(run: () => T): T;
-}
-
 export class LogLookups {
   readonly #log: SearchedLog;
-  readonly #access: LogAccess;
+  readonly #guard: LogGuard;
 
-  constructor(log: SearchedLog, access: LogAccess) {
+  constructor(log: SearchedLog, guard: LogGuard) {
     this.#log = log;
-    this.#access = access;
+    this.#guard = guard;
   }
 
   /**
@@ -43,8 +38,8 @@ export class LogLookups {
    * @throws {KafkaError} CORRUPT_MESSAGE, KAFKA_STORAGE_ERROR.
    */
   offsetForTimestamp(timestampMs: Int64): TimestampedOffset | null {
-    this.#access.assertUsable();
-    return this.#access.onDisk(() =>
+    this.#guard.assertUsable();
+    return this.#guard.onDisk(() =>
       findByTimestamp(
         this.#log.segments.all(),
         timestampMs,
@@ -55,10 +50,8 @@ export class LogLookups {
 
   /** The first record with the largest timestamp; `null` in an empty log. */
   offsetOfMaxTimestamp(): TimestampedOffset | null {
-    this.#access.assertUsable();
-    return this.#access.onDisk(() =>
-      findMaxTimestamp(this.#log.segments.all())
-    );
+    this.#guard.assertUsable();
+    return this.#guard.onDisk(() => findMaxTimestamp(this.#log.segments.all()));
   }
 
   /**
@@ -70,8 +63,8 @@ export class LogLookups {
   async prefetchSearch(timestampMs: Int64 | null): Promise<void> {
     const steps = prefetchSearch(this.#log.segments.all(), timestampMs);
     for (;;) {
-      this.#access.assertUsable();
-      const { done, value: loaded } = this.#access.onDisk(() => steps.next());
+      this.#guard.assertUsable();
+      const { done, value: loaded } = this.#guard.onDisk(() => steps.next());
       if (done) return;
       if (loaded) await loaded;
     }
@@ -84,8 +77,8 @@ export class LogLookups {
    */
   async checksums(range: ChecksumRange): Promise<LogChecksums> {
     for (let mayWait = COLD_READS_MAX;; mayWait--) {
-      this.#access.assertUsable();
-      const read = this.#access.onDisk(() =>
+      this.#guard.assertUsable();
+      const read = this.#guard.onDisk(() =>
         readChecksums(this.#log, range, mayWait > 0)
       );
       if (!("loaded" in read)) return read;

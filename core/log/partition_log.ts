@@ -15,18 +15,12 @@
 // Source: Kafka documentation, "Implementation: Log"; KIP-98, KIP-101.
 
 import type { TopicConfig } from "../platform/config/topic/topic_config.ts";
-import { cleanableLog } from "./compaction/cleanable_log.ts";
-import {
-  cleanLog,
-  type CleanOptions,
-  type CleanResult,
-} from "./compaction/clean_log.ts";
-import { type DirtyRange, dirtyRange } from "./compaction/dirty_range.ts";
+import { LogCompaction } from "./compaction/log_compaction.ts";
 import type { LogMaintenance } from "./compaction/maintenance.ts";
 import { batchBaseOffset } from "../platform/record/batch_header.ts";
 import { KafkaError } from "../platform/wire/kafka/errors.ts";
 import { BATCH_PREFIX_BYTES } from "./segment/batch_summary.ts";
-import { CorruptFileError } from "./corrupt_file_error.ts";
+import { LogGuard } from "./log_guard.ts";
 import type { TransactionEnd } from "./producers/check_producer.ts";
 import type { Place } from "./segment/file_pool.ts";
 import type { EpochEnd, LeaderEpochs } from "./leader_epochs.ts";
@@ -72,6 +66,8 @@ const CLOCK_LEAD_MAX_MS = 60_000;
 export class PartitionLog {
   readonly topic: string;
   readonly partition: number;
+  /** `topic-partition`. */
+  readonly name: string;
   /**
    * On a follower: returns the time on the leader's clock, or `null` if that is not known.
    * A follower expires nothing that its leader would keep.
@@ -79,12 +75,14 @@ export class PartitionLog {
   leaderClock: (() => number | null) | null = null;
   /** What is only in the object store. */
   readonly remote: RemotePart;
+  readonly lookups: LogLookups;
+  readonly compaction: LogCompaction;
   readonly #environment: LogEnvironment;
+  readonly #guard: LogGuard;
   readonly #storage: LogStorage;
   #logStartOffset: number;
   #highWatermark: number;
   #lostEndOffset: number;
-  #isClosed = false;
 
   constructor(
     environment: LogEnvironment,
@@ -93,8 +91,17 @@ export class PartitionLog {
   ) {
     this.topic = identity.topic;
     this.partition = identity.partition;
+    this.name = partitionName(this.topic, this.partition);
     this.#environment = environment;
     this.#storage = new LogStorage(environment, identity, parts);
+    this.#guard = new LogGuard(this.name, this.#storage, environment.directory);
+    this.lookups = new LogLookups(this, this.#guard);
+    this.compaction = new LogCompaction(
+      this,
+      this.#storage,
+      environment,
+      this.#guard,
+    );
     this.#logStartOffset = parts.logStartOffset;
     this.#highWatermark = parts.highWatermark;
     this.#lostEndOffset = parts.lostEndOffset ?? -1;
@@ -106,11 +113,6 @@ export class PartitionLog {
       setLocalStart: (offset) => this.#logStartOffset = offset,
       history: parts.remote ?? null,
     });
-  }
-
-  /** `topic-partition`. */
-  get name(): string {
-    return partitionName(this.topic, this.partition);
   }
 
   /** Base64url; `null` if the folder does not say. */
@@ -160,13 +162,6 @@ export class PartitionLog {
   /** The queue of the log directory's disk calls, if it has one. */
   get writer(): DirectoryWriter | null {
     return this.#environment.writer ?? null;
-  }
-
-  get lookups(): LogLookups {
-    return new LogLookups(this, {
-      assertUsable: () => this.#assertUsable(),
-      onDisk: (run) => this.#onDisk(run),
-    });
   }
 
   get segments(): SegmentList {
@@ -266,7 +261,7 @@ export class PartitionLog {
 
   /** Whether it is online, and neither closed nor deleted. */
   get isOpen(): boolean {
-    return this.isOnline && !this.#storage.isDeleted && !this.#isClosed;
+    return this.isOnline && !this.#storage.isDeleted && !this.#guard.isClosed;
   }
 
   /** The log directory that holds it. */
@@ -301,7 +296,7 @@ export class PartitionLog {
 
   /** Goes on at an offset after its end: between the two there are no records any more. */
   skipTo(offset: number): void {
-    this.#assertUsable();
+    this.#guard.assertUsable();
     this.#storage.skipTo(offset);
   }
 
@@ -323,7 +318,7 @@ export class PartitionLog {
    * failed, or is too full for what clients send, and then nothing was appended.
    */
   append(bytes: Uint8Array, options: AppendOptions): AppendResult {
-    this.#assertUsable();
+    this.#guard.assertUsable();
     if (this.remote.isRestarting) {
       throw new KafkaError("NOT_LEADER_OR_FOLLOWER");
     }
@@ -404,7 +399,7 @@ export class PartitionLog {
     end: TransactionEnd,
     options: Pick<AppendOptions, "leaderEpoch" | "nowMs" | "mayDefer">,
   ): AppendResult {
-    this.#assertUsable();
+    this.#guard.assertUsable();
     if (!this.producers.needsMarker(end)) {
       return {
         ...nothingAppended(this.logEndOffset, this.earliestOffset),
@@ -427,7 +422,7 @@ export class PartitionLog {
    *   failed.
    */
   read(offset: number, options: ReadOptions): LogRead {
-    this.#assertUsable();
+    this.#guard.assertUsable();
     if (offset < this.#logStartOffset || offset > this.logEndOffset) {
       throw new KafkaError(
         "OFFSET_OUT_OF_RANGE",
@@ -439,7 +434,7 @@ export class PartitionLog {
     ) {
       this.#storage.unwritten.pin();
     }
-    return this.#onDisk(() =>
+    return this.#guard.onDisk(() =>
       readLog(this.segments, {
         maxBytes: options.maxBytes,
         minOneBatch: options.minOneBatch,
@@ -484,7 +479,7 @@ export class PartitionLog {
    * @throws {KafkaError} OFFSET_OUT_OF_RANGE above the high watermark.
    */
   deleteRecordsBefore(offset: number): number {
-    this.#assertUsable();
+    this.#guard.assertUsable();
     if (offset > this.#highWatermark) {
       throw new KafkaError(
         "OFFSET_OUT_OF_RANGE",
@@ -515,8 +510,8 @@ export class PartitionLog {
    * @throws {KafkaError} KAFKA_STORAGE_ERROR where the disk failed.
    */
   deleteOldSegments(nowMs: number): DeletedSegments[] {
-    this.#assertUsable();
-    return this.#onDisk(() =>
+    this.#guard.assertUsable();
+    return this.#guard.onDisk(() =>
       deleteOldSegments(
         this,
         this.#storage,
@@ -550,10 +545,10 @@ export class PartitionLog {
   }
 
   async #truncate(offset: number, isWanted: () => boolean): Promise<void> {
-    this.#assertUsable();
+    this.#guard.assertUsable();
     if (offset < this.recoveryPoint) {
       await this.#storage.lowerRecoveryPoint(offset);
-      this.#assertUsable();
+      this.#guard.assertUsable();
       if (!isWanted()) {
         this.#storage.restoreRecoveryPoint();
         return;
@@ -569,7 +564,7 @@ export class PartitionLog {
    * @throws {KafkaError} KAFKA_STORAGE_ERROR where the disk failed.
    */
   truncateTo(offset: number): void {
-    this.#assertUsable();
+    this.#guard.assertUsable();
     if (offset >= this.logEndOffset) {
       // A leader that wrote nothing leaves an epoch all the same.
       this.leaderEpochs.truncateEnd(this.logEndOffset);
@@ -590,7 +585,7 @@ export class PartitionLog {
    * @throws {KafkaError} KAFKA_STORAGE_ERROR where the disk failed.
    */
   truncateFullyTo(offset: number): void {
-    this.#assertUsable();
+    this.#guard.assertUsable();
     this.#storage.restartAt(offset);
     this.remote.forget();
     this.#logStartOffset = offset;
@@ -604,31 +599,8 @@ export class PartitionLog {
    * @throws {KafkaError} KAFKA_STORAGE_ERROR where the disk failed.
    */
   roll(): void {
-    this.#assertUsable();
+    this.#guard.assertUsable();
     this.#storage.roll();
-  }
-
-  /** How far it is clean, and how far it may be cleaned. */
-  dirtyRange(nowMs: number): DirtyRange {
-    return this.#onDisk(() => dirtyRange(this.#asCleanable(), nowMs));
-  }
-
-  /**
-   * Cleans a range of it: of records with the same key the last one stays.
-   *
-   * @returns `null` while another maintenance is in progress, or paused.
-   * @throws {CorruptFileError} As `cleanLog`.
-   * @throws {KafkaError} As `cleanLog`.
-   */
-  async compact(options: CleanOptions): Promise<CleanResult | null> {
-    this.#assertUsable();
-    const run = this.maintenance.start();
-    if (run === null) return null;
-    try {
-      return await cleanLog(this.#asCleanable(), run, options);
-    } finally {
-      this.maintenance.end(run);
-    }
   }
 
   /**
@@ -638,14 +610,14 @@ export class PartitionLog {
    * @throws {KafkaError} KAFKA_STORAGE_ERROR where the disk failed.
    */
   async close(): Promise<void> {
-    if (this.#isClosed) return;
+    if (this.#guard.isClosed) return;
     if (this.#environment.directory.isOnline) await this.#storage.finish();
     this.abandon();
   }
 
   /** Lets go of all handles and timers, and writes nothing: the log counts as crashed. */
   abandon(): void {
-    this.#isClosed = true;
+    this.#guard.isClosed = true;
     this.#storage.abandon();
   }
 
@@ -665,30 +637,6 @@ export class PartitionLog {
     // Where segments leave, the checkpoint is written before their files go.
     const isSaved = this.#storage.deleteSegmentsBelow(this.#logStartOffset);
     if (hasMoved && !isSaved) this.#environment.onStartMoved?.();
-  }
-
-  #asCleanable() {
-    return cleanableLog(this, this.#storage, this.#environment);
-  }
-
-  #assertUsable(): void {
-    this.#storage.unwritten.check();
-    this.#environment.directory.assertOnline();
-    if (!this.#storage.isDeleted && !this.#isClosed) return;
-    throw new KafkaError(
-      "NOT_LEADER_OR_FOLLOWER",
-      `${this.name} is no longer on this broker.`,
-    );
-  }
-
-  /** Reads of the disk; what makes no sense there is corruption, not the reader's fault. */
-  #onDisk<T>(run: () => T): T {
-    try {
-      return this.#environment.directory.guard(run);
-    } catch (error) {
-      if (!(error instanceof CorruptFileError)) throw error;
-      throw new KafkaError("CORRUPT_MESSAGE", error.message);
-    }
   }
 
   #duplicate(repeated: AppendedSequence): AppendResult {

@@ -54,7 +54,7 @@ function describeOne(
       ...wordsOf(state),
     };
     if (!isCompacted(log)) return common;
-    const range = log.dirtyRange(broker.host.clock.wallMs());
+    const range = log.compaction.dirtyRange(broker.host.clock.wallMs());
     return {
       ...common,
       isCompacted: true,

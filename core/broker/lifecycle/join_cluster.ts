@@ -118,7 +118,7 @@ export async function joinCluster(
     isReplicaLost: (topic, index) =>
       recovered?.isOffline(topic, index) === true ||
       instance.serving?.broker.partitions.find(topic, index)
-          ?.isSteppingAside === true,
+          ?.disk.isSteppingAside === true,
     cannotReach: (fromId, toId) =>
       instance.serving?.broker.heartbeats.cannotReach(fromId, toId) === true,
     endedEpoch: () =>
@@ -219,7 +219,7 @@ function followStalls(
   for (const partition of instance.serving?.broker.partitions ?? []) {
     const writer = partition.log?.writer;
     if (writer?.isStalled) {
-      partition.diskStalled(stalledError(writer.path));
+      partition.disk.stalled(stalledError(writer.path));
     }
   }
   if (instance.stopped === null) cluster.replicasLost();

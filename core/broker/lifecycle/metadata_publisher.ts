@@ -14,6 +14,7 @@ import { ZERO_UUID } from "../../replication/metadata/uuid.ts";
 import { lineageOf } from "../../replication/metadata/tombstones.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
 import {
+  type LeaderCheck,
   type LeaderContext,
   type Leadership,
   Partition,
@@ -186,6 +187,9 @@ export class MetadataPublisher {
     this.#options.onAdded();
   }
 
+  readonly #assertReady: LeaderCheck = (partition, log) =>
+    this.#options.partitions.leaderCheck?.(partition, log);
+
   #addPartition(topic: TopicImage, image: PartitionImage): void {
     const { cluster, logDirs, partitions, surroundings } = this.#options;
     const identity = {
@@ -194,6 +198,7 @@ export class MetadataPublisher {
       partition: image.index,
       brokerId: cluster.brokerId,
       isFenced: () => cluster.isFenced,
+      assertReady: this.#assertReady,
       surroundings,
     };
     const leadership = this.#leadershipOf(image);

@@ -272,17 +272,17 @@ Deno.test("what is dirty, and since when", () =>
   inWorld(async (world) => {
     const { sim, log, model } = world;
     const now = () => sim.host.clock.wallMs();
-    let range = log.dirtyRange(now());
+    let range = log.compaction.dirtyRange(now());
     strictEqual(range.isDue, false);
     strictEqual(range.dirtyRatio, 0);
     fill(world);
-    range = log.dirtyRange(now());
+    range = log.compaction.dirtyRange(now());
     strictEqual(range.firstDirtyOffset, 0);
     strictEqual(range.firstUncleanableOffset, log.logEndOffset);
     strictEqual(range.dirtyRatio, 1);
     strictEqual(range.isDue, true);
     await model.clean(log);
-    range = log.dirtyRange(now());
+    range = log.compaction.dirtyRange(now());
     strictEqual(range.firstDirtyOffset, log.logEndOffset);
     strictEqual(range.dirtyBytes, 0);
     strictEqual(range.cleanBytes, log.sizeBytes);
@@ -293,20 +293,20 @@ Deno.test("what is dirty, and since when", () =>
     });
     log.roll();
     // What is undecided is left alone.
-    strictEqual(log.dirtyRange(now()).dirtyBytes, 0);
+    strictEqual(log.compaction.dirtyRange(now()).dirtyBytes, 0);
     model.end(log, 3, "commit");
-    ok(log.dirtyRange(now()).dirtyBytes > 0);
-    strictEqual(log.dirtyRange(now()).isDue, false);
+    ok(log.compaction.dirtyRange(now()).dirtyBytes > 0);
+    strictEqual(log.compaction.dirtyRange(now()).isDue, false);
     log.updateConfig(config({ "max.compaction.lag.ms": 1000 }));
     await sleep(sim.host.clock, 3000);
-    range = log.dirtyRange(now());
+    range = log.compaction.dirtyRange(now());
     ok(range.overdueMs > 1000);
     strictEqual(range.isDue, true);
     log.updateConfig(config({ "min.compaction.lag.ms": 10_000 }));
-    strictEqual(log.dirtyRange(now()).dirtyBytes, 0);
+    strictEqual(log.compaction.dirtyRange(now()).dirtyBytes, 0);
     log.cleanedOffset = log.logEndOffset + 5;
-    match(log.dirtyRange(now()).resetReason!, /after its end/);
-    strictEqual(log.dirtyRange(now()).firstDirtyOffset, 0);
+    match(log.compaction.dirtyRange(now()).resetReason!, /after its end/);
+    strictEqual(log.compaction.dirtyRange(now()).firstDirtyOffset, 0);
   }));
 
 /** A cleaned log with an aborted transaction, of which the marker and the index's entry have to stay. */

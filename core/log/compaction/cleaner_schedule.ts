@@ -52,7 +52,7 @@ export async function lookForDirt(
     // It would drop tombstones too early.
     if (log.isClockAhead(clock.wallMs())) continue;
     try {
-      const range = log.dirtyRange(clock.wallMs());
+      const range = log.compaction.dirtyRange(clock.wallMs());
       maxDirtyRatio = Math.max(maxDirtyRatio, range.dirtyRatio);
       if (range.isDue) due.push({ log, range });
     } catch (error) {

@@ -238,9 +238,14 @@ export class LogCleaner {
     const { clock } = this.#options.host;
     const results: CleanResult[] = [];
     log.roll();
-    const { firstUncleanableOffset: goal } = log.dirtyRange(clock.wallMs());
+    const { firstUncleanableOffset: goal } = log.compaction.dirtyRange(
+      clock.wallMs(),
+    );
     for (let failureCount = 0;;) {
-      const result = await this.#run(log, log.dirtyRange(clock.wallMs()));
+      const result = await this.#run(
+        log,
+        log.compaction.dirtyRange(clock.wallMs()),
+      );
       if (result?.isDone) {
         results.push(result);
         state.lastRun = runOf(results, clock.wallMs());
@@ -271,7 +276,9 @@ export class LogCleaner {
     state.progress = null;
     this.#running.add(log);
     try {
-      const result = await log.compact(this.#runOptions(log, range, state));
+      const result = await log.compaction.run(
+        this.#runOptions(log, range, state),
+      );
       if (result?.isDone) {
         const metrics = this.#metrics;
         metrics.runs++;

@@ -66,8 +66,8 @@ class World {
       topicId: TOPIC_ID,
       config: testTopicConfig({ ...COMPACTED, ...overrides }),
     });
-    const compact = log.compact.bind(log);
-    log.compact = async (options) => {
+    const compact = log.compaction.run.bind(log.compaction);
+    log.compaction.run = async (options) => {
       const result = await compact(options);
       this.cleaned.push(log.topic);
       return result;

@@ -38,7 +38,7 @@ export class FullDiskReporter {
     const { cluster, partitions, isFull } = this.#options;
     this.#fullTicks = isFull() ? this.#fullTicks + 1 : 0;
     const now = this.isAnnounced
-      ? [...partitions].filter((each) => each.isOutOfSpace)
+      ? [...partitions].filter((each) => each.disk.isOutOfSpace)
       : [];
     const epochs = `${cluster.image.controllerEpoch} ${cluster.brokerEpoch}`;
     const isSame = now.length === this.#reported.length &&

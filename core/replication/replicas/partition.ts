@@ -17,10 +17,10 @@ import { LeaderState } from "./leader/leader_state.ts";
 import { lowWatermark } from "./leader/low_watermark.ts";
 import type { FollowerFetch } from "./leader/follower_progress.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
+import { type DiskContext, ReplicaDisk } from "./replica_disk.ts";
 import { WaitList } from "./purgatory.ts";
 import { assert } from "../../platform/base/assert.ts";
 import type { RecoveryState } from "../metadata/cluster_image.ts";
-import type { ReplicaSeed } from "../../log/remote/remote_part.ts";
 
 /** Who leads a partition, as the controller said last. */
 export interface Leadership extends Omit<RecoveryState, "elr"> {
@@ -36,17 +36,12 @@ export interface Leadership extends Omit<RecoveryState, "elr"> {
 }
 
 /** What a leader needs of its broker, for partitions with followers. */
-export interface LeaderContext {
+export interface LeaderContext extends DiskContext {
   readonly monotonicMs: () => number;
   /** `replica.lag.time.max.ms`. */
   readonly lagMaxMs: () => number;
-  readonly isLive: (brokerId: number) => boolean;
   /** Whether a registered broker has stopped responding to heartbeats, or cannot reach this one. */
   readonly isSilent: (brokerId: number) => boolean;
-  /** Whether a broker has reported a full log directory. */
-  readonly isDiskFull: (brokerId: number) => boolean;
-  /** Whether this broker's disk has been full for so long that the others know it. */
-  readonly hasAnnouncedFullDisk: () => boolean;
   /** Whether this broker was just paused for so long that it may have been replaced. */
   readonly wasPaused: () => boolean;
   /** The time on another broker's clock; `null` if it is not known. */
@@ -90,11 +85,12 @@ interface PartitionIdentity {
   readonly brokerId: number;
   /** Whether this broker is to lead nothing; never if omitted. */
   readonly isFenced?: () => boolean;
+  readonly assertReady?: LeaderCheck;
   readonly surroundings: LeaderContext;
 }
 
-/** Whether the leader of an empty log must not serve yet: its records may be in tiered storage. */
-export type EmptyLogHold = (partition: Partition, log: PartitionLog) => boolean;
+/** @throws {KafkaError} If a leader must not serve its log yet. */
+export type LeaderCheck = (partition: Partition, log: PartitionLog) => void;
 
 export class Partition {
   readonly topic: string;
@@ -106,10 +102,10 @@ export class Partition {
   readonly writers = new WaitList();
   /** Deletions that wait until followers have moved the start of their logs. */
   readonly deleters = new WaitList();
-  /** Set by `Partitions`. */
-  holdsEmptyLog: EmptyLogHold | null = null;
+  readonly disk: ReplicaDisk;
   readonly #brokerId: number;
   readonly #isFenced: () => boolean;
+  readonly #assertReady: LeaderCheck | undefined;
   readonly #surroundings: LeaderContext;
   #leadership: Leadership;
   #log: PartitionLog | null = null;
@@ -121,10 +117,6 @@ export class Partition {
   #leadershipStart = { leaderEpoch: -1, offset: 0 };
   /** The end of the last append that was acknowledged with acks=1; -1 if none counts. */
   #leaderAckedEnd = -1;
-  /** Rejects each `Appended.durable` that is still waiting. */
-  readonly #waitingAcks = new Set<(error: unknown) => void>();
-  /** The leader epoch in which this replica's disk last stalled; -1 if it never has. */
-  #stalledEpoch = -1;
   #isCompared = false;
   #isHandingOver = false;
   #isWakingReaders = false;
@@ -138,7 +130,9 @@ export class Partition {
     this.#brokerId = identity.brokerId;
     this.#isFenced = identity.isFenced ?? (() => false);
     this.#surroundings = identity.surroundings;
+    this.#assertReady = identity.assertReady;
     this.#leadership = leadership;
+    this.disk = new ReplicaDisk(this, identity.brokerId, identity.surroundings);
   }
 
   get leadership(): Leadership {
@@ -245,7 +239,7 @@ export class Partition {
   #checkStillLeader(): void {
     const { wasPaused, isFollowing } = this.#surroundings;
     const isInDoubt = this.#hasFollowers &&
-      (wasPaused() || this.#stalledEpoch === this.#leadership.leaderEpoch) &&
+      (wasPaused() || this.disk.hasStalledInThisEpoch) &&
       this.#leadership.isr.some((id) =>
         id !== this.#brokerId && !isFollowing(this, id)
       );
@@ -303,37 +297,17 @@ export class Partition {
     if (!this.isLeader || this.#isFenced() || this.mayBeReplaced(log)) {
       throw KafkaError.withoutStack("NOT_LEADER_OR_FOLLOWER");
     }
-    const isEmpty = log.logEndOffset === 0 || log.remote.isRestarting;
-    if (isEmpty && this.holdsEmptyLog?.(this, log)) {
-      throw KafkaError.withoutStack(
-        "NOT_LEADER_OR_FOLLOWER",
-        `The empty log of ${log.name} waits for tiered storage.`,
-      );
-    }
+    this.#assertReady?.(this, log);
     return log;
   }
 
-  /** Continues an empty log after its tiered records. Returns false if the leadership has changed. */
-  async restartEmptyLog(
-    log: PartitionLog,
-    seed: ReplicaSeed,
-    leadershipId: number,
-  ): Promise<boolean> {
-    const isLeading = () => this.#log === log && this.#leaderState !== null;
-    await log.remote.restartFrom(
-      seed,
-      () =>
-        isLeading() && this.#leadershipId === leadershipId &&
-        log.logEndOffset === 0,
-    );
-    if (!isLeading() || log.logEndOffset !== seed.localStartOffset) {
-      return false;
-    }
+  /** The leader's log was cut or replaced within its leader epoch: followers' progress no longer counts. */
+  restartLeadership(): void {
+    assert(this.#leaderState !== null, "Only a leader restarts its leadership");
     this.#leaderState = null;
-    this.#becomeLeader(log);
+    this.#becomeLeader(this.#log!);
     this.#surroundings.tellFollowers(this, true);
     this.#wakeAll();
-    return true;
   }
 
   /**
@@ -476,10 +450,7 @@ export class Partition {
     if (this.#leaderState !== leaderState) {
       throw new KafkaError("NOT_LEADER_OR_FOLLOWER");
     }
-    this.#leaderState = null;
-    this.#becomeLeader(log);
-    this.#surroundings.tellFollowers(this, true);
-    this.#wakeAll();
+    this.restartLeadership();
   }
 
   /** @throws {KafkaError} NOT_ENOUGH_REPLICAS. */
@@ -689,60 +660,15 @@ export class Partition {
   ): Promise<void> {
     const leadershipId = this.#leadershipId;
     const { leaderEpoch } = this.#leadership;
-    const acknowledged = new Promise<void>((resolve, reject) => {
-      this.#waitingAcks.add(reject);
-      durable.then(() => {
-        this.#waitingAcks.delete(reject);
-        const hasLed = leadershipId === this.#leadershipId &&
-          this.#leaderState !== null;
-        if (hasLed) this.#onDurable(log, endOffset, isLeaderAck);
-        // As a follower, this broker may have truncated the records by now.
-        if (hasLed || leaderEpoch === this.#leadership.leaderEpoch) resolve();
-        else reject(new KafkaError("NOT_LEADER_OR_FOLLOWER"));
-      }, (error) => {
-        this.#waitingAcks.delete(reject);
-        reject(error);
-      });
+    return this.disk.unlessStalled(durable, () => {
+      const hasLed = leadershipId === this.#leadershipId &&
+        this.#leaderState !== null;
+      if (hasLed) this.#onDurable(log, endOffset, isLeaderAck);
+      // As a follower, this broker may have truncated the records by now.
+      return hasLed || leaderEpoch === this.#leadership.leaderEpoch
+        ? null
+        : new KafkaError("NOT_LEADER_OR_FOLLOWER");
     });
-    // A caller that waits for it sees its failure; no other code has to.
-    acknowledged.catch(() => {});
-    return acknowledged;
-  }
-
-  /** Fails the appends that wait for the disk. Their records may still be written. */
-  diskStalled(error: KafkaError): void {
-    this.#stalledEpoch = this.#leadership.leaderEpoch;
-    for (const reject of this.#waitingAcks) reject(error);
-    this.#waitingAcks.clear();
-  }
-
-  /**
-   * Whether this replica's disk is full, and another in-sync replica has space. Internal
-   * topics may use half of the reserved space first.
-   */
-  get isOutOfSpace(): boolean {
-    const room = this.#log?.room;
-    if (!room?.isLow) return false;
-    const { isLive, isDiskFull } = this.#surroundings;
-    return (room.isExhausted || !isInternalTopic(this.topic)) &&
-      this.#leadership.isr.some((id) =>
-        id !== this.#brokerId && isLive(id) && !isDiskFull(id)
-      );
-  }
-
-  /**
-   * Whether this replica's disk has stalled or is full, and another in-sync replica can do
-   * without it. The controller then treats the replica as offline.
-   */
-  get isSteppingAside(): boolean {
-    // Of disks that fill at the same time, the last one must know of the others, and stay.
-    if (this.isOutOfSpace && this.#surroundings.hasAnnouncedFullDisk()) {
-      return true;
-    }
-    return this.#log?.writer?.isStalled === true &&
-      this.#leadership.isr.some((id) =>
-        id !== this.#brokerId && this.#surroundings.isLive(id)
-      );
   }
 
   /**

@@ -2,7 +2,7 @@
 
 import type { ClusterImage, TopicImage } from "../metadata/cluster_image.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
-import type { EmptyLogHold, Partition } from "./partition.ts";
+import type { LeaderCheck, Partition } from "./partition.ts";
 
 /** A topic's partitions by index; those that are not known yet are missing. */
 interface TopicPartitions {
@@ -21,7 +21,7 @@ export class Partitions {
   creation: Promise<void> | null = null;
 
   /** Set by tiered storage. */
-  holdsEmptyLog: EmptyLogHold | null = null;
+  leaderCheck: LeaderCheck | null = null;
 
   constructor(image: () => ClusterImage) {
     this.#image = image;
@@ -102,8 +102,6 @@ export class Partitions {
       this.#byId.set(topic.id, topic);
     }
     topic.partitions.set(partition.partition, partition);
-    partition.holdsEmptyLog = (each, log) =>
-      this.holdsEmptyLog?.(each, log) ?? false;
     this.#all = null;
   }
 

@@ -71,8 +71,8 @@ export function cleanNow(
   log: PartitionLog,
   options: Partial<CleanOptions> = {},
 ): Promise<CleanResult | null> {
-  const range = log.dirtyRange(host.clock.wallMs());
-  return log.compact({
+  const range = log.compaction.dirtyRange(host.clock.wallMs());
+  return log.compaction.run({
     firstDirtyOffset: range.firstDirtyOffset,
     firstUncleanableOffset: range.firstUncleanableOffset,
     mapBytes: 24 * 1000,

@@ -5,6 +5,7 @@ import { WARN } from "../../../platform/base/logger.ts";
 import type { PartitionLog } from "../../../log/partition_log.ts";
 import { ObjectStoreError } from "../../../platform/objects/object_store.ts";
 import type { Partition } from "../../../replication/replicas/partition.ts";
+import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import { openPartition } from "./bucket_reader.ts";
 import { partitionFolder } from "./layout.ts";
 import type { PartitionContext } from "./tiered_partition.ts";
@@ -37,8 +38,18 @@ export class LostLogs {
     );
   }
 
-  /** Whether the leader of an empty log must wait. It starts the lookup if one is due. */
-  mustWait(partition: Partition, log: PartitionLog): boolean {
+  /** @throws {KafkaError} NOT_LEADER_OR_FOLLOWER while an empty log waits for its lookup. */
+  assertReady(partition: Partition, log: PartitionLog): void {
+    const isEmpty = log.logEndOffset === 0 || log.remote.isRestarting;
+    if (!isEmpty || !this.#mustWait(partition, log)) return;
+    throw KafkaError.withoutStack(
+      "NOT_LEADER_OR_FOLLOWER",
+      `The empty log of ${log.name} waits for tiered storage.`,
+    );
+  }
+
+  /** Starts the lookup if one is due. */
+  #mustWait(partition: Partition, log: PartitionLog): boolean {
     const { leadershipId, leadership: { leaderEpoch } } = partition;
     const isNew = leaderEpoch === 0 &&
       partition.partition >= (this.#countsAtStart.get(partition.topicId) ?? 0);
@@ -87,7 +98,16 @@ export class LostLogs {
       epochs,
       producers: [],
     };
-    if (!await partition.restartEmptyLog(log, seed, leadershipId)) return false;
+    const isLeading = () =>
+      partition.log === log && partition.leaderState !== null;
+    await log.remote.restartFrom(
+      seed,
+      () =>
+        isLeading() && partition.leadershipId === leadershipId &&
+        log.logEndOffset === 0,
+    );
+    if (!isLeading() || log.logEndOffset !== endOffset) return false;
+    partition.restartLeadership();
     logger(
       `The log of ${log.name} was empty, and continues at offset ${endOffset}, ` +
         "after its records in tiered storage; records that were not copied are lost",

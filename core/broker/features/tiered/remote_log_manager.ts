@@ -112,8 +112,8 @@ export class RemoteLogManager implements RemoteLogs {
         ),
       );
     });
-    options.partitions.holdsEmptyLog = (partition, log) =>
-      lost.mustWait(partition, log);
+    options.partitions.leaderCheck = (partition, log) =>
+      lost.assertReady(partition, log);
   }
 
   /** `null` without `remote.log.storage.url`. */

@@ -110,7 +110,7 @@ function codeOf(
     return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
   }
   if (
-    known.log === null || known.isSteppingAside ||
+    known.log === null || known.disk.isSteppingAside ||
     logDirs.isOffline(name, partitionIndex)
   ) {
     return ErrorCode.KAFKA_STORAGE_ERROR;

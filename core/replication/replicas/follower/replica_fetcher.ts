@@ -153,7 +153,7 @@ export class ReplicaFetcher {
     const durable = log.settle();
     if (durable !== null) return this.#work(partition, durable);
     if (!partition.isCompared) return this.#compare(partition, log);
-    if (partition.isOutOfSpace) return this.#waitForSpace(partition, log);
+    if (partition.disk.isOutOfSpace) return this.#waitForSpace(partition, log);
     const waitMs = this.#options.throttle.waitMs(partition);
     if (waitMs > 0 && !this.#upToDate.has(partition)) {
       return this.#pause(partition, waitMs);

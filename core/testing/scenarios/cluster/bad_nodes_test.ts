@@ -2,6 +2,7 @@ import { strictEqual } from "node:assert/strict";
 import { BadReplicas } from "../../../broker/features/replica_checks/bad_replicas.ts";
 import { FreeSpace } from "../../../log/directories/free_space.ts";
 import { FollowerReads } from "../../../replication/replicas/leader/follower_reads.ts";
+import { ReplicaDisk } from "../../../replication/replicas/replica_disk.ts";
 import { Partition } from "../../../replication/replicas/partition.ts";
 import { PeerHeartbeats } from "../../../replication/replicas/peer_heartbeats.ts";
 import { ReplicaTruncator } from "../../../replication/replicas/truncate_replica.ts";
@@ -98,7 +99,7 @@ catches(
   "a replica on a full disk does not step aside",
   { faults: ["filling disk"] },
   NOT_RESUMED,
-  () => fixGetter(Partition, "isSteppingAside", false),
+  () => fixGetter(ReplicaDisk, "isSteppingAside", false),
 );
 
 catches(
@@ -107,7 +108,7 @@ catches(
   /Replication has left only/,
   () => {
     const undos = [
-      fixGetter(Partition, "isOutOfSpace", false),
+      fixGetter(ReplicaDisk, "isOutOfSpace", false),
       replace(FreeSpace, "hasRoomToReplicate", () => () => true),
     ];
     return () => undos.forEach((undo) => undo());

@@ -1,0 +1,111 @@
+// Compaction of one partition's log: how much of it is dirty, and a run of the cleaner.
+
+import type { LogGuard } from "../log_guard.ts";
+import type { LogEnvironment } from "../log_parts.ts";
+import type { LogStorage } from "../log_storage.ts";
+import {
+  type CleanableLog,
+  cleanLog,
+  type CleanOptions,
+  type CleanResult,
+} from "./clean_log.ts";
+import {
+  type CompactedLog,
+  type DirtyRange,
+  dirtyRange,
+} from "./dirty_range.ts";
+
+/** What a log says of itself. */
+type LogFacts = Pick<
+  CleanableLog & CompactedLog,
+  | "name"
+  | "config"
+  | "segments"
+  | "logStartOffset"
+  | "logEndOffset"
+  | "lastStableOffset"
+  | "cleanedOffset"
+>;
+
+export class LogCompaction {
+  readonly #log: LogFacts;
+  readonly #storage: LogStorage;
+  readonly #environment: LogEnvironment;
+  readonly #guard: LogGuard;
+
+  constructor(
+    log: LogFacts,
+    storage: LogStorage,
+    environment: LogEnvironment,
+    guard: LogGuard,
+  ) {
+    this.#log = log;
+    this.#storage = storage;
+    this.#environment = environment;
+    this.#guard = guard;
+  }
+
+  /** How far the log is clean, and how far it may be cleaned. */
+  dirtyRange(nowMs: number): DirtyRange {
+    return this.#guard.onDisk(() => dirtyRange(this.#cleanable(), nowMs));
+  }
+
+  /**
+   * Cleans a range of the log: of records with the same key, the last one stays.
+   *
+   * @returns `null` while another maintenance is in progress, or paused.
+   * @throws {CorruptFileError} As `cleanLog`.
+   * @throws {KafkaError} As `cleanLog`.
+   */
+  async run(options: CleanOptions): Promise<CleanResult | null> {
+    this.#guard.assertUsable();
+    const { maintenance } = this.#storage;
+    const run = maintenance.start();
+    if (run === null) return null;
+    try {
+      return await cleanLog(this.#cleanable(), run, options);
+    } finally {
+      maintenance.end(run);
+    }
+  }
+
+  #cleanable(): CleanableLog & CompactedLog {
+    return cleanableLog(this.#log, this.#storage, this.#environment);
+  }
+}
+
+/** A log as a run of the cleaner sees it. */
+function cleanableLog(
+  log: LogFacts,
+  storage: LogStorage,
+  { host, directory, checkpoint }: LogEnvironment,
+): CleanableLog & CompactedLog {
+  return {
+    name: log.name,
+    config: log.config,
+    segments: log.segments,
+    logStartOffset: log.logStartOffset,
+    logEndOffset: log.logEndOffset,
+    lastStableOffset: log.lastStableOffset,
+    cleanedOffset: log.cleanedOffset,
+    directory,
+    clock: host.clock,
+    randomBytes: (count) => host.randomBytes(count),
+    lastRecords: () => storage.producers.lastRecords(),
+    modifiedMs: (segment) => storage.modifiedMs(segment),
+    setModified: (segment, modifiedMs) =>
+      host.disk.setModified(segment.log.path, modifiedMs),
+    createCleaned: (first) => storage.createCleaned(first),
+    replaceSegments: (cleaned, replaced) =>
+      storage.replaceSegments(cleaned, replaced),
+    discard: (cleaned) => storage.discard(cleaned),
+    settle: async () => {
+      await storage.flush();
+      await checkpoint?.("recoveryPoint");
+    },
+    noteCleaned: async (endOffset) => {
+      storage.cleanedOffset = endOffset;
+      await checkpoint?.("cleaned");
+    },
+  };
+}

@@ -1,0 +1,40 @@
+// The checks around every use of a partition's log.
+
+import { KafkaError } from "../platform/wire/kafka/errors.ts";
+import { CorruptFileError } from "./corrupt_file_error.ts";
+import type { LogDirectoryState } from "./directories/log_directory_state.ts";
+import type { LogStorage } from "./log_storage.ts";
+
+export class LogGuard {
+  isClosed = false;
+  readonly #name: string;
+  readonly #storage: LogStorage;
+  readonly #directory: LogDirectoryState;
+
+  constructor(name: string, storage: LogStorage, directory: LogDirectoryState) {
+    this.#name = name;
+    this.#storage = storage;
+    this.#directory = directory;
+  }
+
+  /** @throws {KafkaError} KAFKA_STORAGE_ERROR; NOT_LEADER_OR_FOLLOWER if the log is closed or deleted. */
+  assertUsable(): void {
+    this.#storage.unwritten.check();
+    this.#directory.assertOnline();
+    if (!this.#storage.isDeleted && !this.isClosed) return;
+    throw new KafkaError(
+      "NOT_LEADER_OR_FOLLOWER",
+      `${this.#name} is no longer on this broker.`,
+    );
+  }
+
+  /** Runs a read of the disk. @throws {KafkaError} KAFKA_STORAGE_ERROR, CORRUPT_MESSAGE. */
+  onDisk<T>(run: () => T): T {
+    try {
+      return this.#directory.guard(run);
+    } catch (error) {
+      if (!(error instanceof CorruptFileError)) throw error;
+      throw new KafkaError("CORRUPT_MESSAGE", error.message);
+    }
+  }
+}
