@@ -8,9 +8,10 @@ import type { CommandContext } from "../../core/tools/cli/command.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import { asError } from "../../core/client/client_error.ts";
-import type {
-  AcknowledgeType,
-  ShareRecord,
+import {
+  type AcknowledgeType,
+  heldRecordsOf,
+  type ShareRecord,
 } from "../../core/client/share/share_consumer.ts";
 import { FailureBackoff } from "../../core/client/share/failure_backoff.ts";
 import {
@@ -65,6 +66,8 @@ export class Worker {
   readonly #unfinished = new Set<Promise<void>>();
   readonly #counts = { accepted: 0, released: 0, rejected: 0, unconfirmed: 0 };
   readonly #stopped = Promise.withResolvers<void>();
+  /** Records whose last attempt has failed, without a confirmation; by `recordId`. */
+  readonly #maybeDiscarded = new Set<string>();
   #discardedCount = 0;
   #isDraining = false;
   #startedCount = 0;
@@ -81,11 +84,14 @@ export class Worker {
     this.#context = context;
     this.#reader = reader;
     this.#options = options;
-    this.#backoff = new FailureBackoff(
-      context.host.clock,
-      options.backoffMaxMs,
-    );
     this.#fates = new RecordFates(reader.consumer.cluster, options.group);
+    this.#backoff = new FailureBackoff({
+      clock: context.host.clock,
+      maxMs: options.backoffMaxMs,
+      fates: this.#fates,
+      held: heldRecordsOf(reader.consumer),
+      isBusy: () => this.#running.size > 0,
+    });
   }
 
   /** The first call drains; the second also stops the running jobs. */
@@ -107,7 +113,7 @@ export class Worker {
     try {
       await this.#acquireAll();
       // Releasing what the last fetch brings would use up a delivery attempt.
-      this.#startJobs(await this.#reader.consumer.drain());
+      await this.#startJobs(await this.#reader.consumer.drain());
     } finally {
       this.#isDraining = true;
       this.#backoff.releaseAll();
@@ -121,15 +127,17 @@ export class Worker {
       ) +
         (unconfirmed === 0 ? "" : `, ${unconfirmed} not confirmed`),
     );
-    if (this.#discardedCount > 0) {
+    const lostCount = this.#discardedCount + this.#maybeDiscarded.size;
+    if (lostCount > 0) {
+      const were = lostCount === 1 ? "was" : "were";
       this.#context.fail(
-        `${this.#discardedCount} failed record${
-          this.#discardedCount === 1 ? " was" : "s were"
+        `${lostCount} failed record${lostCount === 1 ? "" : "s"} ${
+          this.#maybeDiscarded.size > 0 ? "may have been" : were
         } discarded; to keep such records, set errors.deadletterqueue.topic.name on group ${this.#options.group}`,
       );
     }
     if (this.#signalCount > 1) return ExitCode.INTERRUPTED;
-    return this.#discardedCount > 0 ? ExitCode.FAILED : ExitCode.DONE;
+    return lostCount > 0 ? ExitCode.FAILED : ExitCode.DONE;
   }
 
   async #acquireAll(): Promise<void> {
@@ -152,7 +160,7 @@ export class Worker {
         cancel?.();
         continue;
       }
-      this.#startJobs(await this.#reader.poll(POLL_MS, free));
+      await this.#startJobs(await this.#reader.poll(POLL_MS, free));
       if (
         untilEmpty && this.#unfinished.size === 0 &&
         await this.#reader.isEmpty()
@@ -160,13 +168,16 @@ export class Worker {
     }
   }
 
-  #startJobs(records: readonly ShareRecord[]): void {
+  async #startJobs(records: readonly ShareRecord[]): Promise<void> {
     if (this.#signalCount > 1) return;
     for (const record of records) {
       const running = this.#running.get(recordId(record));
       if (running !== undefined) {
         // A new leader or a lost connection: the running job takes over the new lock.
         running.record = record;
+        continue;
+      }
+      if (this.#backoff.isProbing && await this.#backoff.defers(record)) {
         continue;
       }
       const finished = this.#process(record).finally(() =>
@@ -178,6 +189,9 @@ export class Worker {
 
   async #process(delivered: ShareRecord): Promise<void> {
     this.#startedCount++;
+    this.#maybeDiscarded.delete(recordId(delivered));
+    // The group's settings may be unavailable by the time that the job fails.
+    if (delivered.deliveryCount > 1) void this.#fates.attemptsLeft(delivered);
     const { record, type, reason } = await this.#runJob(delivered);
     const place = deliveryText(record);
     if (type === "release") await this.#delayRetry(record, reason);
@@ -185,12 +199,14 @@ export class Worker {
     if (type === "accept") this.#backoff.succeeded();
     this.#wake();
     const error = await confirmed;
+    const fate = type === "accept" ? null : await this.#fates.of(record, type);
     if (error !== null) {
       this.#counts.unconfirmed++;
+      if (fate?.isDiscarded) this.#maybeDiscarded.add(recordId(record));
       this.#context.note(
-        `${place}: cannot ${type} the record, so it may be delivered again: ${
-          errorText(error)
-        }`,
+        `${place}: cannot ${type} the record, so it may be ${
+          fate?.isDiscarded ? "discarded or " : ""
+        }delivered again: ${errorText(error)}`,
       );
       return;
     }
@@ -201,7 +217,6 @@ export class Worker {
     } as const)[type];
     this.#counts[outcome]++;
     if (type === "accept") return;
-    const fate = await this.#fates.of(record, type);
     if (fate?.isDiscarded) this.#discardedCount++;
     this.#context.note(
       `${place}: ${reason}; ${outcome}${fate === null ? "" : `; ${fate.text}`}`,

@@ -190,6 +190,28 @@ scenario(
 );
 
 scenario(
+  "queue work fails if the release of a last attempt is not confirmed",
+  async (scene) => {
+    await scene.kq("config set group g share.delivery.count.limit=2");
+    const work = "queue work t -g g --from-beginning -n 1";
+    await scene.kq(work, "", "exit 1");
+    const fifo = `${scene.directory}/jobs`;
+    await new Deno.Command("mkfifo", { args: [fifo] }).output();
+    const worker = scene.attempt(work, "", 'cat "$0"; exit 1');
+    // The job runs from when the pipe is open until it is closed.
+    const pipe = await Deno.open(fifo, { write: true });
+    await scene.kq("topic delete t --yes");
+    pipe.close();
+    const { exitCode, stderr } = await worker;
+    match(
+      stderr,
+      /cannot release .*\n.*\n.*1 failed record may have been discarded/,
+    );
+    equal(exitCode, 1);
+  },
+);
+
+scenario(
   "--from-beginning reports that a group has start offsets",
   async (scene) => {
     await scene.kq("offset seek g t 2 --share --execute");
@@ -325,6 +347,9 @@ scenario(
     deepEqual(JSON.parse(await scene.kq("export --only groups -o json")), {
       groups: [{ name: "g", config: { "share.delivery.count.limit": "3" } }],
     });
+    await scene.kq("queue work t -g g --from-beginning -n 1", "", "true");
+    await scene.kq(`apply ${file} --prune --yes`);
+    match(await scene.kq("export --only groups"), /offset.reset: earliest/);
     deepEqual(
       await scene.field(
         "config set group g share.delivery.count.limit=4 --dry-run",

@@ -8,7 +8,6 @@
 //
 // Source: Kafka documentation, "Consumer API" and "Consumer Configs".
 
-import { callStack } from "../platform/base/call_stack.ts";
 import type { ClientHost } from "../platform/host/host.ts";
 import type { Record } from "../platform/record/record.ts";
 import { KafkaError } from "../platform/wire/kafka/errors.ts";
@@ -390,14 +389,39 @@ export class Consumer {
    * A record is processed when the loop asks for the next one. After a `break` or an
    * exception, the position returns to the current record. The loop waits through an
    * outage of the cluster.
+   *
+   * @throws {TypeError} If there is nothing to read, or if a stream reads a consumer that
+   *   commits automatically.
    */
   [Symbol.asyncIterator](): AsyncGenerator<ConsumerRecord, void> {
-    return this.#iterate(callStack()[1] ?? null);
+    return this.#loop.guard(
+      this.#iterate(),
+      this.#settings.group?.commitsItself && this.#findCommitted !== null
+        ? "unfinished records would be committed. Use for await on the consumer itself, " +
+          'or set "enable.auto.commit" to false and pass offsets to commitSync'
+        : null,
+    );
   }
 
-  async *#iterate(owner: string | null): AsyncGenerator<ConsumerRecord, void> {
+  /** Whether the application has chosen what to read. */
+  protected get hasSource(): boolean {
+    return this.#positions.size > 0;
+  }
+
+  /** Whether the positions may be past records that a `for await` loop has not finished. */
+  protected get readsAhead(): boolean {
+    return this.#loop.readsAhead;
+  }
+
+  async *#iterate(): AsyncGenerator<ConsumerRecord, void> {
     const { clock } = this.cluster.host;
-    this.#loop.begin(owner);
+    if (!this.hasSource && !this.#isIterationEnded) {
+      const calls = this.#findCommitted === null
+        ? "assign"
+        : "subscribe or assign";
+      throw new TypeError(`for await: call ${calls} first`);
+    }
+    this.#loop.begin();
     try {
       while (!this.#isIterationEnded) {
         let record = await (this.#iterationPoll = this.#pollOne());

@@ -269,6 +269,10 @@ export class GroupConsumer extends Consumer {
     return own === null ? super.obstacles() : [own, ...super.obstacles()];
   }
 
+  protected override get hasSource(): boolean {
+    return this.#subscription !== null || super.hasSource;
+  }
+
   override wakeup(): void {
     this.#isUserWoken = true;
     super.wakeup();
@@ -512,6 +516,12 @@ export class GroupConsumer extends Consumer {
     offsets: Iterable<OffsetToCommit> | undefined,
     options: { readonly deadlineMs: number; readonly retries: boolean },
   ): Promise<void> {
+    if (offsets === undefined && this.readsAhead) {
+      throw new TypeError(
+        "Pass the offsets to commit: the consumer is read ahead of its handler, " +
+          "so its positions include unfinished records",
+      );
+    }
     const list = offsets === undefined ? this.positions() : [...offsets];
     if (list.length === 0) return;
     if (this.#subscription !== null && this.generationId < 0) {

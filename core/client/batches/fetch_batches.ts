@@ -124,7 +124,11 @@ export async function fetchAt(
   };
 }
 
-/** The committed records from an offset on and before `end`, which is not beyond an open transaction. */
+/**
+ * The committed records from an offset on and before `end`, which is not beyond an open
+ * transaction. Unlike `RangeReader`, it needs no consumer, fetches only on demand, and
+ * throws at the first offset that it cannot read.
+ */
 export async function* recordsFrom(
   cluster: Cluster,
   place: Place,

@@ -8,6 +8,8 @@ import {
   strictEqual,
   throws,
 } from "node:assert/strict";
+import { Readable, Writable } from "node:stream";
+import { pipeline } from "node:stream/promises";
 import { decodeUtf8 } from "../../platform/base/bytes.ts";
 import { sleep } from "../../platform/host/host.ts";
 import {
@@ -31,7 +33,7 @@ import {
 interface Scene {
   readonly world: BrokerWorld;
   readonly producer: Producer;
-  member(): GroupConsumer;
+  member(commitsItself?: boolean): GroupConsumer;
 }
 
 function withScene(run: (scene: Scene) => Promise<void>): Promise<void> {
@@ -42,13 +44,13 @@ function withScene(run: (scene: Scene) => Promise<void>): Promise<void> {
       ...config,
       "linger.ms": 5,
     });
-    const member = (): GroupConsumer => {
+    const member = (commitsItself = true): GroupConsumer => {
       const consumer = withCheckedArguments(
         createGroupConsumer(world.zk.host, {
           ...config,
           "group.id": "g",
           "auto.offset.reset": "earliest",
-          "enable.auto.commit": true,
+          "enable.auto.commit": commitsItself,
         }),
         GROUP_CONSUMER_ARGUMENTS,
       );
@@ -309,6 +311,77 @@ Deno.test("close does not wait for a loop body that awaits it", () =>
       await consumer.close();
       ok(clock.monotonicMs() - startMs < 1000);
     }
+  }));
+
+Deno.test("close does not wait for an anonymous loop body that awaits it, but waits for others", () =>
+  withScene(async ({ world, producer, member }) => {
+    const { clock } = world.zk.host;
+    await send(producer, 1);
+    const consumer = member();
+    for await (const _ of consumer) {
+      const startMs = clock.monotonicMs();
+      await consumer.close();
+      ok(clock.monotonicMs() - startMs < 1000);
+    }
+    const other = member();
+    let state = "waiting";
+    void (async () => {
+      for await (const _ of other) {
+        state = "running";
+        await sleep(clock, 3000);
+        state = "finished";
+      }
+    })();
+    while (state === "waiting") await sleep(clock, 100);
+    await other.close();
+    strictEqual(state, "finished");
+  }));
+
+Deno.test("a loop without a subscription throws", () =>
+  withScene(async ({ member }) => {
+    const consumer = member();
+    await consumer.unsubscribe();
+    await rejects(firstOffset(consumer), /call subscribe or assign first/);
+    await consumer.close();
+  }));
+
+Deno.test("readers that read ahead are rejected if commits are automatic", () =>
+  withScene(async ({ producer, member }) => {
+    await send(producer, 3);
+    const consumer = member();
+    async function* offsets() {
+      for await (const { offset } of consumer) yield offset;
+    }
+    const sink = () => new Writable({ objectMode: true, write: () => {} });
+    for (
+      const read of [
+        () => Readable.from(consumer).toArray(),
+        () => Readable.from(offsets()).toArray(),
+        () => pipeline(consumer, sink()),
+        () => pipeline(offsets(), sink()),
+        () => ReadableStream.from(consumer).pipeTo(new WritableStream()),
+      ]
+    ) await rejects(read, /^TypeError: A stream reads ahead/);
+    const records = consumer[Symbol.asyncIterator]();
+    const first = records.next();
+    await rejects(records.next(), /Calls of next\(\) overlap/);
+    await first;
+    await records.return();
+    await consumer.close();
+    strictEqual(await firstOffset(member()), 0);
+  }));
+
+Deno.test("a stream may read a consumer that commits explicit offsets", () =>
+  withScene(async ({ producer, member }) => {
+    await send(producer, 3);
+    const consumer = member(false);
+    for await (const record of ReadableStream.from(consumer)) {
+      await rejects(consumer.commitSync(), /Pass the offsets/);
+      await consumer.commitSync([{ ...record, offset: record.offset + 1 }]);
+      break;
+    }
+    await consumer.close();
+    strictEqual(await firstOffset(member()), 1);
   }));
 
 Deno.test("a loop continues after an outage of five minutes", () =>

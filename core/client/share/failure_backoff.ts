@@ -4,36 +4,54 @@
 // stays locked until another job succeeds, which shows that the jobs' target is available,
 // or until its retry delay has passed. After several failures in a row the worker probes:
 // it runs one job at a time, with growing pauses.
+//
+// A probe uses a record's last attempt only if the worker gets no other record. Until then
+// such a record is parked. If possible it is parked before its last delivery, so that a
+// killed worker does not use up that attempt.
 
 import { backoffMs } from "../../platform/base/backoff.ts";
 import type { Clock } from "../../platform/host/host.ts";
 import { partitionKey } from "../metadata.ts";
 import type { ShareRecord } from "./acquired_records.ts";
+import type { HeldRecords } from "./held_records.ts";
+import type { RecordFates } from "./record_fates.ts";
 
 const PROBE_AFTER_FAILURES = 5;
 const FIRST_PAUSE_MS = 100;
 const FIRST_RETRY_MS = 1000;
 /** One record that keeps failing is probably bad: its five attempts take 15 s. */
 const LONE_RETRY_GROWTH = 2;
-/** Several suggest an outage: five attempts then take two and a half minutes. */
+/** Several suggest an outage: five attempts then take at least three minutes. */
 const OUTAGE_RETRY_GROWTH = 5;
+
+interface BackoffOptions {
+  readonly clock: Clock;
+  /** The longest retry delay, and four times the longest pause; 0 for no backoff. */
+  readonly maxMs: number;
+  readonly fates: RecordFates;
+  readonly held: HeldRecords;
+  /** Whether a job is running. */
+  readonly isBusy: () => boolean;
+}
 
 export class FailureBackoff {
   /** No job should start before this time, on the monotonic clock. */
   resumeAtMs = 0;
-  readonly #clock: Clock;
-  readonly #maxMs: number;
+  readonly #options: BackoffOptions;
   /** For each failed record that is still locked, the function that releases it. */
   readonly #delayed = new Set<() => void>();
+  /** Those of `#delayed` that are parked, oldest first. */
+  readonly #parked = new Set<() => void>();
+  #cancelUnpark: (() => void) | null = null;
+  /** Whether a parked record was released to be the next probe. */
+  #allowsLastAttempt = false;
   /** Since the last success. */
   #failureCount = 0;
   #lastFailed = "";
   #isOutage = false;
 
-  /** @param maxMs The longest retry delay, and four times the longest pause; 0 for no backoff. */
-  constructor(clock: Clock, maxMs: number) {
-    this.#clock = clock;
-    this.#maxMs = maxMs;
+  constructor(options: BackoffOptions) {
+    this.#options = options;
   }
 
   get isProbing(): boolean {
@@ -49,30 +67,75 @@ export class FailureBackoff {
 
   /** @param release Is called once, when the record should be released. */
   failed(record: ShareRecord, release: () => void): void {
-    if (this.#maxMs === 0) return release();
+    const { clock, maxMs, fates } = this.#options;
+    if (maxMs === 0) return release();
     const id = `${partitionKey(record)}:${record.offset}`;
     this.#isOutage ||= this.#failureCount > 0 && id !== this.#lastFailed;
     this.#lastFailed = id;
     this.#failureCount++;
+    this.#allowsLastAttempt = false;
     if (this.isProbing) {
-      this.resumeAtMs = this.#clock.monotonicMs() + backoffMs(
-        { firstMs: FIRST_PAUSE_MS, maxMs: this.#maxMs / 4 },
+      this.resumeAtMs = clock.monotonicMs() + backoffMs(
+        { firstMs: FIRST_PAUSE_MS, maxMs: maxMs / 4 },
         this.#failureCount - PROBE_AFTER_FAILURES + 1,
       );
+      this.#unparkWhenIdle();
     }
     const growth = this.#isOutage ? OUTAGE_RETRY_GROWTH : LONE_RETRY_GROWTH;
     const delayMs = FIRST_RETRY_MS * growth ** (record.deliveryCount - 1);
-    const end = () => {
+    const end = this.#hold(record, () => {
       cancel();
-      this.#delayed.delete(end);
       release();
-    };
-    const cancel = this.#clock.after(Math.min(delayMs, this.#maxMs), end);
-    this.#delayed.add(end);
+    });
+    const cancel = clock.after(Math.min(delayMs, maxMs), async () => {
+      if (!this.isProbing || await fates.attemptsLeft(record) !== 1) end();
+      else if (this.#delayed.has(end)) this.#parked.add(end);
+    });
+  }
+
+  /**
+   * Parks a record that arrives on its last attempt, as after a restart of its worker.
+   *
+   * @returns True if no job may run for it. It is released later, with a refund.
+   */
+  async defers(record: ShareRecord): Promise<boolean> {
+    const { fates, held } = this.#options;
+    const mayPark = () =>
+      this.#cancelUnpark !== null && !this.#allowsLastAttempt;
+    if (!mayPark() || !held.isRefundable(record)) return false;
+    if (await fates.attemptsLeft(record) > 0 || !mayPark()) return false;
+    this.#parked.add(this.#hold(record, () => held.releaseUnseen(record)));
+    return true;
   }
 
   /** Ends all retry delays. */
   releaseAll(): void {
+    this.#cancelUnpark?.();
+    this.#cancelUnpark = null;
     for (const end of this.#delayed) end();
+  }
+
+  /** Keeps a record locked until the returned function is called. */
+  #hold(record: ShareRecord, release: () => void): () => void {
+    this.#options.held.keep(record);
+    const end = () => {
+      this.#parked.delete(end);
+      if (this.#delayed.delete(end)) release();
+    };
+    this.#delayed.add(end);
+    return end;
+  }
+
+  /** If the longest retry delay and a pause pass without a job, there is no other record. */
+  #unparkWhenIdle(): void {
+    const { clock, maxMs, isBusy } = this.#options;
+    this.#cancelUnpark?.();
+    this.#cancelUnpark = clock.after(maxMs + maxMs / 4, () => {
+      this.#unparkWhenIdle();
+      if (isBusy()) return;
+      this.#allowsLastAttempt = true;
+      const [oldest] = this.#parked;
+      oldest?.();
+    });
   }
 }

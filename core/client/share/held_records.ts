@@ -24,6 +24,7 @@ export class HeldRecords {
   readonly #pending = new Set<AcknowledgementBatch>();
   /** Leases that are no longer renewed, and were reported. */
   readonly #overdue = new WeakSet<Lease>();
+  readonly #kept = new WeakSet<ShareRecord>();
   #firstFailure: Error | null = null;
   /** Neighbouring records share their outcome. */
   #last:
@@ -98,6 +99,16 @@ export class HeldRecords {
     this.#track(batch);
     this.#last = { batch, lease, outcome: batch.outcomeOf(lease.lockedAtMs) };
     return this.#last.outcome;
+  }
+
+  /** Renews the lock of a record that no handler works on, past `max.poll.interval.ms`. */
+  keep(record: ShareRecord): void {
+    if (this.#renewForMs > 0) this.#kept.add(record);
+  }
+
+  /** Whether `releaseUnseen` would refund the record's attempt. */
+  isRefundable(record: ShareRecord): boolean {
+    return this.#leases.get(record)?.refundsUnseen === true;
   }
 
   /**
@@ -181,7 +192,10 @@ export class HeldRecords {
         }
         shortestMs = Math.min(shortestMs, lease.durationMs);
         if (ageMs < lease.durationMs / 5) continue;
-        if (nowMs - lease.acquiredAtMs >= this.#renewForMs) {
+        if (
+          nowMs - lease.acquiredAtMs >= this.#renewForMs &&
+          !this.#kept.has(record)
+        ) {
           this.#reportOverdue(record, lease);
           continue;
         }

@@ -17,14 +17,23 @@ export class LoopOutcomes {
   /** Neighboring records share their outcome. */
   #lastOutcome: Promise<Error | null> | null = null;
 
-  constructor(cluster: Cluster, settings: ShareSettings, held: HeldRecords) {
+  /** @param isBusy Whether the loop body is running. */
+  constructor(
+    cluster: Cluster,
+    settings: ShareSettings,
+    held: HeldRecords,
+    isBusy: () => boolean,
+  ) {
     this.#cluster = cluster;
     this.#held = held;
     this.#fates = new RecordFates(cluster, settings.groupId);
-    this.backoff = new FailureBackoff(
-      cluster.host.clock,
-      settings.failureBackoffMaxMs,
-    );
+    this.backoff = new FailureBackoff({
+      clock: cluster.host.clock,
+      maxMs: settings.failureBackoffMaxMs,
+      fates: this.#fates,
+      held,
+      isBusy,
+    });
   }
 
   accept(record: ShareRecord): void {

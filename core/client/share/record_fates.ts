@@ -22,27 +22,31 @@ export interface Fate {
 export class RecordFates {
   readonly #cluster: Cluster;
   readonly #groupId: string;
-  #settings: Promise<Map<string, string | null>> | null = null;
-  #expiresMs = 0;
+  #settings: Promise<Map<string, string | null>> = Promise.resolve(new Map());
+  #expiresMs = -Infinity;
 
   constructor(cluster: Cluster, groupId: string) {
     this.#cluster = cluster;
     this.#groupId = groupId;
   }
 
+  /** How many deliveries a record has after this one. */
+  async attemptsLeft({ deliveryCount }: ShareRecord): Promise<number> {
+    const limit = (await this.#read()).get(DELIVERY_LIMIT);
+    return Math.max(Number(limit ?? DEFAULT_DELIVERY_LIMIT) - deliveryCount, 0);
+  }
+
   /** @returns `null` if the record is delivered again. */
   async of(
-    { deliveryCount }: ShareRecord,
+    record: ShareRecord,
     type: "release" | "reject",
   ): Promise<Fate | null> {
-    if (type === "release" && deliveryCount === 1) return null;
-    const settings = await this.#read();
-    const limit = settings.get(DELIVERY_LIMIT);
     if (
       type === "release" &&
-      deliveryCount < Number(limit ?? DEFAULT_DELIVERY_LIMIT)
+      (record.deliveryCount === 1 || await this.attemptsLeft(record) > 0)
     ) return null;
-    if (!limit) {
+    const settings = await this.#read();
+    if (!settings.get(DELIVERY_LIMIT)) {
       return {
         isDiscarded: true,
         text:
@@ -59,10 +63,12 @@ export class RecordFates {
     };
   }
 
+  /** Returns the previous settings if the current ones cannot be read. */
   #read(): Promise<Map<string, string | null>> {
     const cluster = this.#cluster;
     const nowMs = cluster.host.clock.monotonicMs();
-    if (this.#settings === null || nowMs >= this.#expiresMs) {
+    if (nowMs >= this.#expiresMs) {
+      const previous = this.#settings;
       this.#expiresMs = nowMs + SETTINGS_MS;
       this.#settings = describeConfigs(
         cluster,
@@ -72,7 +78,9 @@ export class RecordFates {
           deadlineMs: cluster.deadline(SETTINGS_MS),
         },
       ).then(([{ entries }]) => entries, () => []).then((entries) =>
-        new Map(entries.map(({ name, value }) => [name, value]))
+        entries.length === 0
+          ? previous
+          : new Map(entries.map(({ name, value }) => [name, value]))
       );
     }
     return this.#settings;

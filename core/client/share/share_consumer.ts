@@ -8,7 +8,6 @@
 //
 // Source: KIP-932; Kafka documentation, "Share Consumer API".
 
-import { callStack } from "../../platform/base/call_stack.ts";
 import type { ClientHost } from "../../platform/host/host.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { ConfigTexts } from "../client_settings.ts";
@@ -54,6 +53,9 @@ export function createShareConsumer(
   return new ShareConsumer(new Cluster(host, settings.client), settings);
 }
 
+/** The records that a consumer holds, for a worker's backoff. Not part of the library's API. */
+export let heldRecordsOf: (consumer: ShareConsumer) => HeldRecords;
+
 /** Reads topics as a member of a share group. Only one `poll` may run at a time. */
 export class ShareConsumer {
   readonly cluster: Cluster;
@@ -88,6 +90,10 @@ export class ShareConsumer {
   /** Set by `close` once the loop body has finished. */
   #isClosed = false;
 
+  static {
+    heldRecordsOf = (consumer) => consumer.#held;
+  }
+
   constructor(cluster: Cluster, settings: ShareSettings) {
     this.cluster = cluster;
     this.#settings = settings;
@@ -107,7 +113,12 @@ export class ShareConsumer {
       });
     });
     this.#loop = new RecordLoop(cluster);
-    this.#outcomes = new LoopOutcomes(cluster, settings, this.#held);
+    this.#outcomes = new LoopOutcomes(
+      cluster,
+      settings,
+      this.#held,
+      () => this.#current !== null,
+    );
   }
 
   /** The subscribed topics. */
@@ -210,16 +221,20 @@ export class ShareConsumer {
    *
    * The loop fetches only as many records as it handles in a moment, slows down while
    * records keep failing, and waits through an outage of the cluster.
+   *
+   * @throws {TypeError} If a stream reads it.
    */
   [Symbol.asyncIterator](): AsyncGenerator<ShareRecord, void, undefined> {
-    return this.#iterate(callStack()[1] ?? null);
+    return this.#loop.guard(
+      this.#iterate(),
+      "unfinished records would be accepted. Use for await on the consumer itself, " +
+        "or poll and acknowledge",
+    );
   }
 
-  async *#iterate(
-    owner: string | null,
-  ): AsyncGenerator<ShareRecord, void, undefined> {
+  async *#iterate(): AsyncGenerator<ShareRecord, void, undefined> {
     const outcomes = this.#outcomes;
-    this.#loop.begin(owner);
+    this.#loop.begin();
     try {
       for (let prefetch = 1; this.#isReading;) {
         await this.#fetchForLoop(outcomes.backoff.isProbing ? 1 : prefetch);
@@ -228,6 +243,9 @@ export class ShareConsumer {
         while (this.#buffered.length > 0 && this.#isReading) {
           const record = this.#buffered.pop()!;
           if (!this.#held.isLocked(record, this.#nowMs())) continue;
+          if (
+            outcomes.backoff.isProbing && await outcomes.backoff.defers(record)
+          ) continue;
           yield this.#current = record;
           if (this.#current !== null && !this.#isClosed) {
             outcomes.accept(record);

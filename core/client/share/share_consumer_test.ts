@@ -321,6 +321,34 @@ Deno.test("a loop loses no record while its target is down for two minutes", asy
   }
 });
 
+Deno.test("probes spare last attempts through an outage of half an hour, and a restart", () =>
+  withQueue(1, async ({ world, join, produce, counts, warnings }) => {
+    await produce(...upTo(40));
+    const { clock } = world.zk.host;
+    const startMs = clock.monotonicMs();
+    const minute = () => (clock.monotonicMs() - startMs) / 60_000;
+    let doneCount = 0;
+    // A new worker does not know of the outage before five jobs have failed.
+    for (const [endMinute, lostCount] of [[25, 0], [Infinity, 5]]) {
+      const consumer = join();
+      for await (const record of consumer) {
+        if (minute() < 30) consumer.acknowledge(record, "release");
+        else doneCount++;
+        if (minute() >= endMinute || doneCount === 35) void consumer.close();
+      }
+      await consumer.close();
+      equal((await counts()).discarded, lostCount);
+    }
+    ok(!warnings.join().includes("not finished within"));
+  }));
+
+Deno.test("a stream cannot read a share consumer", () =>
+  withQueue(1, ({ join }) =>
+    rejects(
+      ReadableStream.from(join()).getReader().read(),
+      /A stream reads ahead .*would be accepted/,
+    )));
+
 Deno.test("a discarded record is reported, and the totals survive a restart of all brokers", () =>
   withQueue(1, async ({ world, admin, join, produce, counts, warnings }) => {
     await produce(0, 1, 2, 3);
