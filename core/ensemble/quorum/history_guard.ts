@@ -5,6 +5,10 @@
 //   committedZxid   a transaction known to be committed; not synced, so it may be older
 //
 // Each is a CRC-32 and its content. A missing or corrupt file only means that less is known.
+//
+// If two digests differ, either side may be the corrupt one. Each checks its tree against its
+// own files first. If both are confirmed, the learner disputes the leader's digest, and the
+// other voters decide (`LeaderRole.#settleDispute`).
 
 import { concatBytes } from "../../platform/base/bytes.ts";
 import { crc32 } from "../../platform/base/crc32.ts";
@@ -26,6 +30,9 @@ import {
 } from "./lineage.ts";
 import { decodeInt, decodeLong, encodeInt, encodeLong } from "./packet_data.ts";
 
+/** For how long a leader relies on a check of its tree against its files. */
+const VERIFIED_MS = 60_000;
+
 export class HistoryGuard {
   /** How many of the leaders' digests were compared with this server's. */
   comparisonCount = 0;
@@ -33,6 +40,8 @@ export class HistoryGuard {
   mismatchCount = 0;
   /** Whether the last one did. */
   isDifferent = false;
+  /** Whether it has conceded as leader, and must not be elected before its tree is replaced. */
+  isOutvoted = false;
   readonly #host: Host;
   readonly #store: ZnodeStore;
   readonly #logger: Logger;
@@ -40,8 +49,10 @@ export class HistoryGuard {
   #committedZxid: bigint;
   /** Why the history must be set aside at the next synchronization. */
   #divergence: string | null = null;
-  /** `mismatchCount` at the last `verifyTree`. */
-  #verifiedMismatchCount = 0;
+  /** The leader whose digest differed, while nothing shows that this server is the wrong one. */
+  #disputedLeader: number | "former" | null = null;
+  #isTreeInDoubt = false;
+  #verifiedMs = -Infinity;
 
   constructor(host: Host, store: ZnodeStore, logger: Logger) {
     this.#host = host;
@@ -55,6 +66,11 @@ export class HistoryGuard {
   /** Whether the leader's tree has to replace this server's history. */
   get isDiverged(): boolean {
     return this.#divergence !== null;
+  }
+
+  /** Whether the files have recently confirmed the tree. */
+  get isTreeVerified(): boolean {
+    return this.#host.clock.monotonicMs() - this.#verifiedMs < VERIFIED_MS;
   }
 
   /** The lineage with which this server would lead an epoch. */
@@ -83,11 +99,23 @@ export class HistoryGuard {
         : this.#committedZxid,
     }, leader);
     if (verdict === "diverged") {
+      this.#disputedLeader = null;
       this.#divergence = `it has committed changes up to 0x${
         lastZxid.toString(16)
       } that the leader, server ${leaderId}, does not have`;
     } else if (!this.isDifferent) this.#divergence = null;
-    return verdict !== "compatible" || this.isDiverged;
+    return verdict !== "compatible" || (this.isDiverged && this.#disputedLeader === null);
+  }
+
+  /**
+   * Whether to dispute this leader's digest. That is done once for each mismatch: if the leader
+   * resigns or is another one, the digests are compared again.
+   */
+  takeDispute(leaderId: number): boolean {
+    const disputed = this.#disputedLeader;
+    if (disputed === null) return false;
+    this.#disputedLeader = "former";
+    return disputed === leaderId;
   }
 
   /**
@@ -106,8 +134,10 @@ export class HistoryGuard {
     const wasDifferent = this.isDifferent;
     this.comparisonCount++;
     this.isDifferent = tree.digest !== digest;
+    this.#disputedLeader = this.isDifferent && !wasReplaced ? leaderId : null;
     if (!this.isDifferent) return this.#divergence = null;
     this.mismatchCount++;
+    this.doubtTree();
     const reason = `its digest at 0x${
       tree.lastZxid.toString(16)
     } differs from that of the leader, server ${leaderId}`;
@@ -120,14 +150,25 @@ export class HistoryGuard {
     return null;
   }
 
-  /**
-   * Call it between roles. A server whose digest differed may win the next election, and
-   * would then replace every other tree with its own, so it checks that against its files.
-   */
+  /** Has the next `verifyTree` check the tree. */
+  doubtTree(): void {
+    this.#isTreeInDoubt = true;
+  }
+
+  /** A majority has disputed this leader's digest. It must take the next leader's tree. */
+  concede(): void {
+    this.mismatchCount++;
+    this.isDifferent = this.isOutvoted = true;
+    this.#divergence = "as leader, its digest differed from that of a majority of the voters";
+  }
+
+  /** Checks a tree that is in doubt against the files. Call it between roles. */
   async verifyTree(): Promise<void> {
-    if (this.#verifiedMismatchCount === this.mismatchCount) return;
-    this.#verifiedMismatchCount = this.mismatchCount;
+    if (!this.#isTreeInDoubt) return;
+    this.#isTreeInDoubt = false;
+    this.#verifiedMs = this.#host.clock.monotonicMs();
     if (!await this.#store.reloadIfCorrupt()) return;
+    this.#disputedLeader = null;
     this.#logger(
       "This server's metadata in memory differed from its files, and was reloaded from them; check the machine's memory",
       ERROR,
@@ -138,8 +179,8 @@ export class HistoryGuard {
   async setAside(tree: ZnodeTree): Promise<void> {
     const reason = this.#divergence!;
     const path = await this.#store.setAside(reason, tree);
-    this.#divergence = null;
-    this.isDifferent = false;
+    this.#divergence = this.#disputedLeader = null;
+    this.isDifferent = this.isOutvoted = false;
     this.#lineage = [];
     this.#committedZxid = 0n;
     this.#logger(
@@ -158,7 +199,7 @@ export class HistoryGuard {
 
   /** This server leads, so its history is the quorum's. */
   lead(): void {
-    this.#divergence = null;
+    this.#divergence = this.#disputedLeader = null;
     this.isDifferent = false;
   }
 

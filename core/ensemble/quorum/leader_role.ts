@@ -11,11 +11,7 @@
 // Source: ZooKeeper documentation, "ZooKeeper Internals: Atomic Broadcast";
 // observed between ZooKeeper 3.8 servers.
 
-import type {
-  Address,
-  Connection,
-  Listener,
-} from "../../platform/host/host.ts";
+import { type Address, type Connection, type Listener, sleep } from "../../platform/host/host.ts";
 import { decodeUtf8, encodeUtf8 } from "../../platform/base/bytes.ts";
 import { OpCode } from "../../platform/wire/zookeeper/records.ts";
 import { putConfigZnode } from "../tree/config_znode.ts";
@@ -69,6 +65,8 @@ import { WARN } from "../../platform/base/logger.ts";
 
 /** How often the learners compare their trees with the leader's. */
 const COMPARE_INTERVAL_MS = 10_000;
+/** How long the other voters have to take a side in a dispute; less than `initLimit`. */
+const DISPUTE_TICKS = 2;
 
 /** Leads the ensemble for one epoch. */
 export class LeaderRole implements Replica {
@@ -311,11 +309,12 @@ export class LeaderRole implements Replica {
     );
     const ack = await this.#hear(link);
     if (ack.type !== PacketType.ackEpoch) throw unexpected(ack, "ACKEPOCH");
-    const { currentEpoch, wantsTree } = decodeAckEpoch(ack.data);
+    const { currentEpoch, wantsTree, isDisputing } = decodeAckEpoch(ack.data);
     founding.compare(link.id, BigInt(currentEpoch), ack.zxid);
     await founding.epochAgreed;
+    if (isDisputing) await this.#settleDispute(link);
     const sentZxid = this.tree.lastZxid;
-    link.sendHistory(this.#options.store, ack.zxid, wantsTree);
+    link.sendHistory(this.#options.store, ack.zxid, wantsTree || isDisputing);
     link.send(
       PacketType.newLeader,
       epochStart(epoch),
@@ -336,6 +335,30 @@ export class LeaderRole implements Replica {
       epochStart(epoch),
       encodeLong(this.tree.digest),
     );
+  }
+
+  /**
+   * Resolves if this leader's tree is to replace the learner's: a majority has the same digest,
+   * or no majority has any and the leader's files confirm its own.
+   *
+   * @throws {RoleEnd} Otherwise, after ending the term.
+   */
+  async #settleDispute(link: LearnerLink): Promise<void> {
+    const { host, timing, guard, configs } = this.#options;
+    link.isDisputing = true;
+    this.sendDigest();
+    const { round } = this.#syncs;
+    // A learner that differs disconnects, and returns with a dispute of its own.
+    await Promise.race([sleep(host.clock, DISPUTE_TICKS * timing.tickMs), this.#ended.passed]);
+    const disputing = [...this.#links.values()].filter((each) => each.isDisputing).map(({ id }) => id);
+    link.isDisputing = false;
+    if (this.#founding.isEstablished && this.#isConfirmed(round)) return;
+    if (!guard.isTreeVerified) guard.doubtTree();
+    else if (configs.isQuorum(disputing)) guard.concede();
+    else return;
+    const end = new RoleEnd(`its digest is disputed by server ${disputing.join(", ")}`);
+    this.stop(end);
+    throw end;
   }
 
   /** What is in progress and what is proposed from now on. */

@@ -33,6 +33,8 @@ export class LearnerLink {
   isForwarded = false;
   /** It has acknowledged the term's history. */
   isSynced = false;
+  /** It waits for the other voters to decide between its digest and the leader's. */
+  isDisputing = false;
   /** The newest transaction that the learner is known to have logged. */
   ackedZxid = 0n;
   /** When it was last known to have every committed transaction. */

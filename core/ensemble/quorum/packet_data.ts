@@ -57,16 +57,22 @@ export interface AckEpoch {
   readonly currentEpoch: number;
   /** Whether the leader must send its whole tree, whatever the zxid. */
   readonly wantsTree: boolean;
+  /** Whether its digest has differed from this leader's, and its own files confirm its tree. */
+  readonly isDisputing: boolean;
 }
+
+const WANTS_TREE = 1;
+const DISPUTES = 2;
 
 export function encodeAckEpoch(ack: AckEpoch): Uint8Array {
   const epoch = encodeInt(ack.currentEpoch);
-  return ack.wantsTree ? concatBytes([epoch, Uint8Array.of(1)]) : epoch;
+  const flag = ack.wantsTree ? WANTS_TREE : ack.isDisputing ? DISPUTES : null;
+  return flag === null ? epoch : concatBytes([epoch, Uint8Array.of(flag)]);
 }
 
 /** @throws {DecodeError} */
 export function decodeAckEpoch(data: Uint8Array | null): AckEpoch {
-  return { currentEpoch: decodeInt(data), wantsTree: data![4] === 1 };
+  return { currentEpoch: decodeInt(data), wantsTree: data![4] === WANTS_TREE, isDisputing: data![4] === DISPUTES };
 }
 
 export function encodeInt(value: number): Uint8Array {

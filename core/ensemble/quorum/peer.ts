@@ -325,6 +325,7 @@ export class Peer {
       if (store.failure === null) {
         await role.settle();
         await this.guard.verifyTree();
+        if (this.guard.isOutvoted) this.#isMute = true;
       }
     }
   }
