@@ -121,6 +121,10 @@ export async function joinCluster(
           ?.disk.isSteppingAside === true,
     cannotReach: (fromId, toId) =>
       instance.serving?.broker.heartbeats.cannotReach(fromId, toId) === true,
+    isDiskFull: (id) =>
+      id === member?.brokerId
+        ? recovered?.isAnyFull === true
+        : instance.serving?.broker.heartbeats.isDiskFull(id) === true,
     endedEpoch: () =>
       endedRegistration(
         host.disk,

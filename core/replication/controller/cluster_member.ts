@@ -119,7 +119,9 @@ class ClusterMember implements ClusterMembership {
       brokerId: ids.brokerId,
       brokerEpoch: () => this.#brokerEpoch,
     });
+    const { isDiskFull = () => false } = options;
     this.#controller = new Controller({
+      isDiskFull,
       host,
       znodes,
       brokerId: ids.brokerId,
@@ -147,6 +149,7 @@ class ClusterMember implements ClusterMembership {
     const admin = new TopicAdmin({
       ...seen,
       host,
+      isDiskFull,
       configChangeSeen: () => this.#follower.configChangeSeen,
     });
     // While there is no coordinator, no call waits for it any longer than that.

@@ -93,6 +93,7 @@ interface ControllerOptions {
   readonly isReplicaLost: (topic: string, index: number) => boolean;
   /** See `ClusterOptions`. */
   readonly cannotReach: (fromId: number, toId: number) => boolean;
+  readonly isDiskFull: (brokerId: number) => boolean;
   readonly balance: () => BalanceSettings;
   /** Called with topics whose deletion waits for a broker: they are no longer in use. */
   readonly onEnded: (topicIds: readonly string[]) => void;

@@ -1,5 +1,5 @@
 // The brokers that may get new replicas: all except cordoned ones, which are being
-// drained.
+// drained, and those whose disk is full.
 
 import type { BrokerImage, ClusterImage } from "./cluster_image.ts";
 
@@ -12,15 +12,17 @@ export function isCordoned(
   return brokerConfigs.get(brokerId)?.get(KEY) === "false";
 }
 
-/**
- * The brokers to choose replicas from; those that are being emptied as well, where
- * there are too few others.
- */
+/** The brokers to choose replicas from. Cordoned and full ones count only if there are too few others. */
 export function openBrokers(
   { brokers, brokerConfigs }: Pick<ClusterImage, "brokers" | "brokerConfigs">,
   replicationFactor: number,
+  isDiskFull: (brokerId: number) => boolean = () => false,
 ): BrokerImage[] {
   const all = [...brokers.values()];
   const open = all.filter(({ id }) => !isCordoned({ brokerConfigs }, id));
-  return open.length < replicationFactor ? all : open;
+  const candidates = open.length < replicationFactor ? all : open;
+  const full = candidates.filter(({ id }) => isDiskFull(id));
+  // A replica on a full disk cannot stay in the ISR, so a partition gets as few as possible.
+  const skipped = full.slice(0, Math.max(0, candidates.length - replicationFactor));
+  return candidates.filter((broker) => !skipped.includes(broker));
 }

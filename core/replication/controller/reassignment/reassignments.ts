@@ -25,6 +25,7 @@ interface ReassignmentsOptions {
   readonly znodes: ZnodeClient;
   /** How many replicas some topics shall have, by their names. */
   readonly wantedReplicas: () => ReadonlyMap<string, number>;
+  readonly isDiskFull?: (brokerId: number) => boolean;
   readonly logger: Logger;
 }
 
@@ -110,14 +111,14 @@ export class Reassignments {
     );
     const countMax = RAISED_AT_ONCE - inFlight.length;
     const increases = decideReplicationFactor(topic, factor, {
-      brokers: openBrokers(image, factor),
+      brokers: openBrokers(image, factor, this.#options.isDiskFull),
       countMax,
     });
     const raises = increases.length > 0
       ? increases
       : decideDomainSpread(topic, {
         live: [...brokers.values()],
-        open: openBrokers(image, 0),
+        open: openBrokers(image, 0, this.#options.isDiskFull),
         countMax,
       });
     if (raises.length === 0) {

@@ -51,6 +51,7 @@ interface TopicAdminOptions {
   readonly host: Host;
   readonly znodes: ZnodeClient;
   readonly image: () => ClusterImage;
+  readonly isDiskFull: (brokerId: number) => boolean;
   /** Number of the last configuration change that the image shows. */
   readonly configChangeSeen: () => number;
   /** Resolves to whether `test` came true of the image within `timeoutMs`. */
@@ -82,7 +83,7 @@ export class TopicAdmin {
     const image = this.#options.image();
     checkNewTopicName(name, image);
     const start = randomStart(Math.max(1, image.brokers.size), host.random);
-    const assignments = assignNewTopic(options, image, start);
+    const assignments = assignNewTopic(options, image, start, this.#options.isDiskFull);
     const topicId = validateOnly
       ? ZERO_UUID
       : randomUuid((count) => host.randomBytes(count));
@@ -174,7 +175,7 @@ export class TopicAdmin {
     const { name, validateOnly = false } = options;
     const image = this.#options.image();
     const topic = this.#topic({ name }, image);
-    const assignments = assignAddedPartitions(topic, options, image);
+    const assignments = assignAddedPartitions(topic, options, image, this.#options.isDiskFull);
     if (validateOnly) return { assignments };
     await this.#addAssignments(topic, assignments);
     const count = topic.partitions.length + assignments.length;

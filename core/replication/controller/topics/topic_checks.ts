@@ -59,6 +59,7 @@ export function assignNewTopic(
   options: CreateTopicOptions,
   image: ClusterImage,
   start: AssignmentStart,
+  isDiskFull?: (brokerId: number) => boolean,
 ): Assignments {
   const { assignments } = options;
   if (assignments !== undefined && assignments.size > 0) {
@@ -73,7 +74,7 @@ export function assignNewTopic(
     );
   }
   checkReplicationFactor(replicationFactor, image.brokers.size);
-  const places = placesOf(openBrokers(image, replicationFactor));
+  const places = placesOf(openBrokers(image, replicationFactor, isDiskFull));
   return assignReplicas(places, { partitionCount, replicationFactor }, start);
 }
 
@@ -150,6 +151,7 @@ export function assignAddedPartitions(
   topic: TopicImage,
   options: CreatePartitionsOptions,
   image: ClusterImage,
+  isDiskFull?: (brokerId: number) => boolean,
 ): Assignments {
   const present = topic.partitions.length;
   const added = options.totalCount - present;
@@ -177,7 +179,7 @@ export function assignAddedPartitions(
   }
   checkReplicationFactor(first.length, image.brokers.size);
   // Goes on where the topic's first partition was put.
-  const brokers = openBrokers(image, first.length);
+  const brokers = openBrokers(image, first.length, isDiskFull);
   const ids = brokers.map(({ id }) => id).sort((a, b) => a - b);
   const at = ids.findIndex((id) => id >= first[0]);
   const place = Math.max(0, at);
