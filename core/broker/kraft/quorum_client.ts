@@ -42,6 +42,8 @@ import { RETRY_BACKOFF_MS } from "../../platform/base/backoff.ts";
 const SESSION_ATTEMPT_MS = 2000;
 /** How long a forwarded request looks for the leader. */
 const FIND_LEADER_MS = 10_000;
+/** How long a controller has to open a channel before the next one is tried as well. */
+const NEXT_CONTROLLER_MS = 250;
 const REQUEST_TIMEOUT_MS = 25_000;
 /** The session's server list; each entry stands for "the next controller". */
 const SESSION_SERVERS = "controller,controller,controller";
@@ -246,12 +248,20 @@ export class QuorumClient implements ControllerQuorum {
     if (
       local !== null && (roleOf(local.view!) !== null || remote.length === 0)
     ) return this.#net.connectLocally();
-    const target = remote[this.#nextIndex++ % remote.length];
-    const { io, controller } = await this.#net.open(
-      target,
-      Channel.session,
-      timeoutMs,
-    );
+    const first = this.#nextIndex++;
+    let isOpen = false;
+    // Waiting for one unreachable controller after another would let the session expire.
+    const { io, controller } = await Promise.any(remote.map(async (_, turn) => {
+      if (turn > 0) await sleep(this.#context.host.clock, turn * NEXT_CONTROLLER_MS);
+      const target = remote[(first + turn) % remote.length];
+      const opened = isOpen ? null : await this.#net.open(target, Channel.session, timeoutMs);
+      if (opened !== null && !isOpen) {
+        isOpen = true;
+        return opened;
+      }
+      opened?.io.close();
+      throw new HostError("refused", "Another controller has responded first");
+    })).catch(({ errors }: AggregateError) => Promise.reject(errors[0]));
     this.#net.clusterId ??= controller.clusterId;
     this.#reported = controller.voters ?? [];
     return io;

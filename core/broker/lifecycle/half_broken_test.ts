@@ -142,6 +142,42 @@ Deno.test("a leader on a full disk hands over", () =>
     match(await problems(), /nearly full/);
   }));
 
+Deno.test("new partitions avoid a full disk", () =>
+  withScene(async ({ world, ids: [full, other], wait, fill }) => {
+    fill(full, RESERVE_BYTES * 0.8);
+    await wait(3000);
+    for (const id of [full, other]) {
+      const { cluster } = world.broker(id).broker;
+      const name = `through-${id}`;
+      const created = await cluster.createTopic({ name, partitionCount: 4, replicationFactor: 3 });
+      const added = await cluster.createPartitions({ name, totalCount: 8 });
+      ok(![...created.assignments, ...added.assignments].flat().includes(full));
+    }
+    const { cluster } = world.broker(other).broker;
+    const { assignments } = await cluster.createTopic({ name: "wide", partitionCount: 1, replicationFactor: 4, validateOnly: true });
+    ok(assignments[0].includes(full), "unless there are too few other brokers");
+  }, { count: 4 }));
+
+Deno.test("a follower that registers again, and still cannot reach its leader, delays no write", () =>
+  withScene(async ({ world, ids, state, wait, write }) => {
+    world.zk.net.partition(`b${ids[1]}`, `b${ids[0]}`);
+    equal(await write(), ErrorCode.NONE);
+    deepEqual(state().isr, [ids[0], ids[2]]);
+    // Only a lost session ends a registration without a new leader epoch.
+    world.zk.net.partition(`b${ids[1]}`, "zk");
+    await wait(9000);
+    world.zk.net.heal();
+    world.zk.net.partition(`b${ids[1]}`, `b${ids[0]}`);
+    const { cluster, heartbeats } = world.broker(ids[0]).broker;
+    await until(world.zk.host, () => cluster.image.brokers.has(ids[1]));
+    const { clock } = world.zk.host;
+    const startMs = clock.monotonicMs();
+    equal(await write(), ErrorCode.NONE);
+    ok(clock.monotonicMs() - startMs < 1000);
+    await wait(19_000);
+    ok(heartbeats.isSilent(ids[1]), "although it has never responded");
+  }, { count: 5 }));
+
 Deno.test("a follower leaves the reserved space free, and deletes what its leader deletes", () =>
   withScene(async ({ world, ids, state, write, fill, wait }) => {
     const { disk } = world.machines[ids[1] - 1];

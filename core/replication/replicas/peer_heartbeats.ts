@@ -25,6 +25,8 @@ import type { PeerBrokers } from "./peer_brokers.ts";
 const PEER_HEARTBEAT = exchange(peerHeartbeatRequest, peerHeartbeatResponse);
 
 const TICKS_PER_TIMEOUT = 6;
+/** A broker that has just registered may still be starting, and gets this much longer. */
+const START_TICKS = 5 * TICKS_PER_TIMEOUT;
 const FALSE_ALARM_MEMORY_MS = 60_000;
 /** After its own pause, a broker may take this long to learn that it was replaced. */
 const CATCH_UP_MS = 1000;
@@ -52,8 +54,8 @@ interface PeerHeartbeatsOptions {
 
 interface Peer {
   readonly epoch: number;
-  /** Ticks since it was last heard; `null` until it first responds, as it may be starting. */
-  missedTicks: number | null;
+  /** Ticks since it was last heard; it begins at `-START_TICKS`. */
+  missedTicks: number;
   isInFlight: boolean;
   isSilent: boolean;
   /** Its wall clock minus this broker's monotonic clock. */
@@ -93,7 +95,7 @@ export class PeerHeartbeats {
       if (id === brokerId || !start || this.#peers.has(id)) continue;
       this.#peers.set(id, {
         epoch,
-        missedTicks: null,
+        missedTicks: -START_TICKS,
         isInFlight: false,
         isSilent: false,
         clockOffsetMs: null,
@@ -178,7 +180,6 @@ export class PeerHeartbeats {
     let heardCount = cluster.image.brokers.size;
     for (const [id, peer] of this.#peers) {
       if (!peer.isInFlight) void this.#send(id, peer);
-      if (peer.missedTicks === null) continue;
       if (respondedMs(id) > this.#tickedMs) this.#heard(id, peer);
       if (peer.silentBrokers.includes(cluster.brokerId)) peer.blockedTicks++;
       if (++peer.missedTicks > TICKS_PER_TIMEOUT / 2) heardCount--;
@@ -192,13 +193,13 @@ export class PeerHeartbeats {
   }
 
   #judge(brokerId: number, peer: Peer, nowMs: number): void {
-    if (peer.isSilent || (peer.missedTicks ?? 0) < TICKS_PER_TIMEOUT) return;
+    if (peer.isSilent || peer.missedTicks < TICKS_PER_TIMEOUT) return;
     const { timeoutMs, onSilent, logger } = this.#options;
     peer.falseAlarmsMs = peer.falseAlarmsMs.filter((atMs) =>
       nowMs - atMs < FALSE_ALARM_MEMORY_MS
     );
     const factor = 2 ** Math.max(0, peer.falseAlarmsMs.length - 1);
-    if (peer.missedTicks! < TICKS_PER_TIMEOUT * factor) return;
+    if (peer.missedTicks < TICKS_PER_TIMEOUT * factor) return;
     peer.isSilent = true;
     logger(
       `Broker ${brokerId} has not responded for ${

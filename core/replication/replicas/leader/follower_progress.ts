@@ -24,6 +24,8 @@ export interface Progress {
   leaderEndThen: number;
   /** The controller would not have it in sync, and it has not fetched since. */
   isRejected: boolean;
+  /** It was removed from the ISR, and has not fetched since. */
+  hasLeftIsr?: boolean;
 }
 
 /** What a fetch tells of the follower that sends it. */
@@ -68,7 +70,7 @@ export function noteFetch(
   progress.startOffset = fetch.startOffset;
   progress.fetchedMs = nowMs;
   progress.leaderEndThen = leaderEnd;
-  progress.isRejected = false;
+  progress.isRejected = progress.hasLeftIsr = false;
 }
 
 /** Whether a follower has all that there is, or had it within the time allowed. */

@@ -32,9 +32,9 @@ export function decideHighWatermark(input: HighWatermarkInput): number | null {
   if (isr.length < isrMin) return null;
   let offset = leaderEnd;
   for (const follower of followers) {
-    const { brokerId, endOffset, isRejected } = follower;
+    const { brokerId, endOffset, isRejected, hasLeftIsr } = follower;
     const counts = isr.includes(brokerId) || proposed?.includes(brokerId) ||
-      (isCaughtUp(follower, input) && isLive(brokerId) && !isRejected);
+      (isCaughtUp(follower, input) && isLive(brokerId) && !isRejected && !hasLeftIsr);
     if (counts) offset = Math.min(offset, endOffset);
   }
   return offset;

@@ -111,6 +111,10 @@ export class LeaderState {
     if (state.partitionEpoch > this.#state.partitionEpoch) {
       this.#proposed = null;
     }
+    for (const id of this.#state.isr) {
+      const follower = this.#followers.get(id);
+      if (follower && !state.isr.includes(id)) follower.hasLeftIsr = true;
+    }
     this.#state = state;
     this.#follow(nowMs);
   }
