@@ -23,7 +23,8 @@ export default command({
     "affect now. The controller comes last, so that it fails over only once. " +
     "Between\n" +
     "restarts, run kq wait cluster --healthy. Changes nothing.\n\n" +
-    "Exits with 3 if a restart would make partitions or the metadata quorum unavailable.",
+    "Exits with 3 if a restart would make partitions or the metadata quorum unavailable,\n" +
+ "or could make a replica the leader that is known to be corrupt.",
   args: [],
   flags: {
     yes: {
@@ -62,6 +63,7 @@ export default command({
       }
     }
     for (const line of toleranceLines(health)) context.note(line);
+    for (const line of health.dataProblems) context.note(line);
     const controllers = health.voters.map(({ id }) => id).filter((id) =>
       !health.facts.liveBrokers.has(id)
     );
@@ -85,15 +87,22 @@ export default command({
 /** What is worse while a broker is offline; `null` for nothing. */
 function hurtsOf(
   id: number,
-  { partitions, facts, troubled, voters }: ClusterHealth,
+  { partitions, facts, troubled, voters, badReplicas }: ClusterHealth,
 ): string | null {
   const leaderless: DescribedPartition[] = [];
   const rejecting: DescribedPartition[] = [];
+  const endangered: DescribedPartition[] = [];
   const alreadyRejecting = new Set(troubled.underMinIsr);
   for (const partition of partitions) {
     const { topic, leader, isr } = partition;
     if (leader < 0 || !isr.includes(id)) continue;
-    const left = isr.length - 1;
+    const others = isr.filter((each) => each !== id);
+    const badCount = badReplicas.filter((bad) =>
+      bad.topic === topic && bad.partition === partition.partition && others.includes(bad.brokerId)
+    ).length;
+    // A restart moves leaderships, so any replica may lead when its turn comes.
+    if (badCount > 0) endangered.push(partition);
+    const left = others.length;
     if (left === 0) leaderless.push(partition);
     else if (
       left < (facts.minInSync.get(topic) ?? 0) &&
@@ -107,6 +116,7 @@ function hurtsOf(
   const texts = [
     isNeededVoter ? "no majority of voters in the metadata quorum" : [],
     leaderless.length === 0 ? [] : `no leader for ${someNames(leaderless)}`,
+    endangered.length === 0 ? [] : `a bad replica may lead ${someNames(endangered)} (kq cluster verify --repair)`,
     rejecting.length === 0
       ? []
       : `acks=all rejected by ${someNames(rejecting)}`,

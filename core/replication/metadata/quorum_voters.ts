@@ -31,3 +31,9 @@ export function onlineVoters(
 export function majorityOf(voterCount: number): number {
   return Math.floor(voterCount / 2) + 1;
 }
+
+/** What an operator can do about voters that are offline. */
+export function offlineVoterAdvice(ids: readonly number[]): string {
+  return "start the node, on an empty disk if its data is lost; or replace it: " +
+    `kq kraft remove-voter ${ids[0]}, and add another controller`;
+}

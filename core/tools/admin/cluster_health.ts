@@ -3,7 +3,7 @@
 import type { Admin } from "../../client/admin.ts";
 import type { DescribedPartition } from "../../client/admin/types.ts";
 import type { ClusterNode } from "../../client/metadata.ts";
-import { dataHealth } from "./data_health.ts";
+import { type BadReplica, dataHealth } from "./data_health.ts";
 import {
   describeTolerance,
   type FaultTolerance,
@@ -34,6 +34,7 @@ export interface ClusterHealth {
   readonly problems: readonly string[];
   /** Lost records and logs set aside; waiting does not repair these. */
   readonly dataProblems: readonly string[];
+  readonly badReplicas: readonly BadReplica[];
 }
 
 /** Asks for all topics, internal ones as well. */
@@ -90,6 +91,7 @@ export async function clusterHealth(admin: Admin): Promise<ClusterHealth> {
       ...hidden === null ? [] : [hidden],
     ],
     dataProblems: data.dataProblems,
+    badReplicas: data.badReplicas,
   };
 }
 

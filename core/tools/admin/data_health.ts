@@ -20,6 +20,14 @@ interface DataHealth {
   readonly problems: string[];
   /** One line each: lost records and logs set aside. Waiting does not repair these. */
   readonly dataProblems: string[];
+  readonly badReplicas: BadReplica[];
+}
+
+/** A replica that a comparison has found to be wrong, and that is not rebuilt yet. */
+export interface BadReplica {
+  readonly brokerId: number;
+  readonly topic: string;
+  readonly partition: number;
 }
 
 /** Brokers that are not kq's report nothing. One that does not respond is a problem. */
@@ -120,5 +128,8 @@ export function judgeDataHealth(brokers: readonly BrokerReport[]): DataHealth {
       dataProblems.push(`broker ${id}: ${attributes.Message}`);
     }
   }
-  return { problems, dataProblems };
+  const badReplicas = brokers.flatMap(({ id, mbeans }) =>
+    called(mbeans, "BadReplica").map(({ keys }) => ({ brokerId: id, topic: keys.topic, partition: Number(keys.partition) }))
+  );
+  return { problems, dataProblems, badReplicas };
 }

@@ -10,6 +10,7 @@ import {
 import {
   majorityOf,
   METADATA_QUORUM,
+  offlineVoterAdvice,
   onlineVoters,
 } from "../../replication/metadata/quorum_voters.ts";
 import { ifAvailable } from "./replica_status.ts";
@@ -56,7 +57,7 @@ export async function quorumHealth(admin: Admin): Promise<QuorumHealth> {
     } of its ${voters.length} voters, ` +
     `and needs ${
       majorityOf(voters.length)
-    } (start the node, or kq kraft remove-voter)`;
+    } (${offlineVoterAdvice(offline)})`;
   return { voters, problems: [problem] };
 }
 

@@ -25,7 +25,7 @@ export async function closedBrokers(
 }
 
 /**
- * Has brokers get new replicas, or none.
+ * Has brokers get new replicas, or none. One that does not respond is not cordoned: it may be dead.
  *
  * @returns False if the cluster is not kq, or is an older kq, and does not support
  *   this.
@@ -40,7 +40,9 @@ export async function openBrokers(
     error !== null || apis.some(({ key }) => key === apiRows.MovePartitions.key)
   );
   if (!isOfKq) return false;
-  const live = ids.filter((id) => brokers.some(({ node }) => node.id === id));
+  const live = ids.filter((id) =>
+    brokers.some(({ node, error }) => node.id === id && (isOpen || error === null))
+  );
   const results = await admin.incrementalAlterConfigs(live.map((id) => ({
     resource: { type: ConfigResourceType.broker, name: `${id}` },
     changes: [

@@ -7,6 +7,7 @@ import type {
   LogDirDescription,
   PartitionReassignment,
 } from "../../client/admin/types.ts";
+import { isNetworkFailure } from "../../client/client_error.ts";
 import { type ClusterNode, partitionKey } from "../../client/metadata.ts";
 import type {
   PlacedPartition,
@@ -19,7 +20,7 @@ import { closedBrokers } from "./cordoned_brokers.ts";
 const FREE_PART = 0.05;
 
 export interface Placement {
-  /** One that is being emptied does not count as live: it gets nothing. */
+  /** A cordoned or unreachable broker does not count as live: it gets no replicas. */
   readonly brokers: readonly PlannedBroker[];
   /** Those that are on their way count as there, and stay. */
   readonly partitions: readonly PlacedPartition[];
@@ -38,14 +39,17 @@ export async function readPlacement(admin: Admin): Promise<Placement> {
     admin.describeTopics(topics.map(({ name }) => name)),
   ]);
   const sizes = sizesOf(logDirs);
-  const closed = await closedBrokers(admin, nodes.map(({ id }) => id));
+  // A dead broker stays registered until its session expires.
+  const unreachable = logDirs.filter(({ error }) => error !== null && isNetworkFailure(error))
+    .map(({ brokerId }) => brokerId);
+  const closed = await closedBrokers(admin, nodes.map(({ id }) => id).filter((id) => !unreachable.includes(id)));
   const targets = new Map(
     moving.map((move) => [partitionKey(move), targetOf(move)]),
   );
   return {
     brokers: brokersOf(nodes, logDirs).map((broker) => ({
       ...broker,
-      isLive: !closed.has(broker.id),
+      isLive: !closed.has(broker.id) && !unreachable.includes(broker.id),
     })),
     partitions: described.flatMap(({ partitions }) => partitions)
       .map(({ topic, partition, replicas, isr, leader }) => {

@@ -15,6 +15,7 @@ import {
   type BrokerWorld,
   withBrokers,
 } from "../../../testing/fixtures/broker_world.ts";
+import { runCommand } from "../../../testing/fixtures/command_world.ts";
 import { loadLazyModules } from "../../../testing/lazy_modules.ts";
 import { segmentValues } from "../../../testing/segment_values.ts";
 import { clusterHealth } from "../../../tools/admin/cluster_health.ts";
@@ -266,6 +267,22 @@ Deno.test("a rebuild never takes the ISR below min.insync.replicas", () =>
       /would fall below min.insync.replicas/,
     );
   }, { "min.insync.replicas": 3 }));
+
+Deno.test("restart-order fails while a bad replica could become the leader", () =>
+  withRecords(async ({ world, verify }) => {
+    const restartOrder = () =>
+      runCommand(["cluster", "restart-order", "-b", "b1:9092"], { host: world.zk.host });
+    equal((await restartOrder()).exitCode, 0);
+    corrupt(world, 2, 5);
+    await verify();
+    const { exitCode, stdout, stderr } = await restartOrder();
+    equal(exitCode, 3);
+    match(stdout, /b1:9092 .* a bad replica may lead t:0/);
+    match(stderr, /broker 2: The replica of t-0 is corrupt at offset 5/);
+    await verify(true);
+    await expectRepaired(world, 2);
+    equal((await restartOrder()).exitCode, 0);
+  }));
 
 Deno.test("replicas that have compacted to different degrees are equal", () =>
   withRecords(async ({ world, verify }) => {

@@ -3,8 +3,12 @@
 // In order of urgency: recreate a dead broker's replicas, spread replicas over failure
 // domains, relieve a filling disk, fill a new broker. A step is an ordinary reassignment,
 // which removes a replica only after its successor has joined the ISR.
+//
+// Voters are never changed. Three voters with one dead survive as many failures as the two
+// others would, so only a new controller helps, and an operator has to provide that.
 
 import { MIB } from "../../../platform/base/units.ts";
+import { offlineVoterAdvice } from "../../../replication/metadata/quorum_voters.ts";
 import { brokerList } from "../../../replication/metadata/replica_logs.ts";
 import {
   type MoveGoal,
@@ -55,6 +59,7 @@ export interface RepairInput {
   readonly graceMs: number;
   /** Why the metadata quorum is in doubt; `null` if it is not. */
   readonly quorumProblem: string | null;
+  readonly offlineVoters: readonly number[];
   /** The brokers that the last step was filling. */
   readonly filling: readonly number[];
 }
@@ -110,7 +115,13 @@ export function decideRepair(input: RepairInput): RepairDecision {
     if (decision?.kind === "step") return decision;
     if (decision !== null) decisions.push(decision);
   }
-  return decisions[0] ?? { kind: "idle", reason: "nothing needs repair" };
+  const { offlineVoters } = input;
+  return decisions[0] ?? {
+    kind: "idle",
+    reason: offlineVoters.length === 0
+      ? "nothing needs repair"
+      : `no replica needs repair, but voter ${offlineVoters.join(", ")} is offline (${offlineVoterAdvice(offlineVoters)})`,
+  };
 }
 
 /** If all brokers share one domain, or a broker's is not known, that broker counts by itself. */

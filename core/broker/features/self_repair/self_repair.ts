@@ -19,7 +19,7 @@ import {
   type RepairDecision,
   type RepairStep,
 } from "./decide_repair.ts";
-import { quorumProblem, surveyBrokers } from "./survey.ts";
+import { surveyBrokers, surveyQuorum } from "./survey.ts";
 
 const INTERVAL_MAX_MS = 10_000;
 
@@ -104,8 +104,8 @@ export class SelfRepair {
   async #round(): Promise<void> {
     const { cluster, host } = this.#broker;
     const { image } = cluster;
-    const [problem, survey, offline] = await Promise.all([
-      quorumProblem(this.#broker),
+    const [quorum, survey, offline] = await Promise.all([
+      surveyQuorum(this.#broker),
       surveyBrokers(image, this.#peers),
       this.#offlineBrokers(image),
     ]);
@@ -119,7 +119,7 @@ export class SelfRepair {
     const decision = decideRepair({
       ...survey,
       offline,
-      quorumProblem: problem,
+      ...quorum,
       graceMs: this.#graceMs,
       stableMs: host.clock.monotonicMs() - this.#changedMs,
       filling: this.#filling,

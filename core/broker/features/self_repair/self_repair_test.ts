@@ -51,6 +51,7 @@ const HEALTHY: RepairInput = {
   stableMs: GRACE_MS,
   graceMs: GRACE_MS,
   quorumProblem: null,
+  offlineVoters: [],
   filling: [],
 };
 

@@ -89,18 +89,20 @@ export async function surveyBrokers(
   return { live, partitions };
 }
 
-/** Why the metadata cannot be trusted now; `null` if it can. */
-export async function quorumProblem(
+export async function surveyQuorum(
   { cluster, quorum }: Broker,
-): Promise<string | null> {
+): Promise<Pick<RepairInput, "quorumProblem" | "offlineVoters">> {
   if (cluster.isCutOff || cluster.isFenced) {
-    return "the controller has lost its coordinator session";
+    return { quorumProblem: "the controller has lost its coordinator session", offlineVoters: [] };
   }
-  if (quorum?.kind !== "controllers") return null;
+  if (quorum?.kind !== "controllers") return { quorumProblem: null, offlineVoters: [] };
   const { topics } = await quorum.forward(DESCRIBE_QUORUM, 1, METADATA_QUORUM);
   const voters = topics[0]?.partitions[0]?.currentVoters ?? [];
-  const onlineCount = onlineVoters(voters).length;
-  return onlineCount >= majorityOf(voters.length)
-    ? null
-    : `only ${onlineCount} of ${voters.length} voters of the metadata quorum are online`;
+  const online = onlineVoters(voters);
+  return {
+    quorumProblem: online.length >= majorityOf(voters.length)
+      ? null
+      : `only ${online.length} of ${voters.length} voters of the metadata quorum are online`,
+    offlineVoters: voters.map(({ replicaId }) => replicaId).filter((id) => !online.includes(id)),
+  };
 }
