@@ -4,7 +4,10 @@ import { doesNotMatch, equal, match, ok } from "node:assert/strict";
 import { createProducer } from "../../core/client/producer.ts";
 import { sleep } from "../../core/platform/host/host.ts";
 import { runCommand } from "../../core/testing/fixtures/command_world.ts";
-import { type KraftWorld, withKraftWorld } from "../../core/testing/fixtures/kraft_world.ts";
+import {
+  type KraftWorld,
+  withKraftWorld,
+} from "../../core/testing/fixtures/kraft_world.ts";
 import { loadLazyModules } from "../../core/testing/lazy_modules.ts";
 
 await loadLazyModules();
@@ -13,7 +16,10 @@ const BOTH = "broker,controller";
 const THREE = { 1: BOTH, 2: BOTH, 3: BOTH } as const;
 
 async function start(world: KraftWorld): Promise<void> {
-  world.settingsOf = () => ({ "min.insync.replicas": 2, "auto.repair.grace.ms": 4000 });
+  world.settingsOf = () => ({
+    "min.insync.replicas": 2,
+    "auto.repair.grace.ms": 4000,
+  });
   await world.start();
   await world.untilSettled();
   await world.broker(1).cluster.createTopic({
@@ -30,23 +36,35 @@ function powerOff(world: KraftWorld, id: number): void {
 }
 
 function kq(world: KraftWorld, line: string) {
-  return runCommand([...line.split(" "), "-b", "n2:9092"], { host: world.host });
+  return runCommand([...line.split(" "), "-b", "n2:9092"], {
+    host: world.host,
+  });
 }
 
 Deno.test("a cut between a node and the quorum's leader pauses writes only once", () =>
   withKraftWorld(THREE, async (world) => {
     await start(world);
     const { clock } = world.host;
-    const producer = createProducer(world.host, { "bootstrap.servers": "n2:9092", "acks": "all" });
+    const producer = createProducer(world.host, {
+      "bootstrap.servers": "n2:9092",
+      "acks": "all",
+    });
     const write = () =>
-      Promise.all([0, 1, 2].map((partition) => producer.send({ topic: "t", partition, value: "v" })));
+      Promise.all(
+        [0, 1, 2].map((partition) =>
+          producer.send({ topic: "t", partition, value: "v" })
+        ),
+      );
     equal(world.leaderId(), 3);
     world.machine(1).net.partition("n1", "n3");
     await write();
     for (let second = 0; second < 15; second++) {
       const startMs = clock.monotonicMs();
       await write();
-      ok(clock.monotonicMs() - startMs < 1000, `a second pause after ${second} s`);
+      ok(
+        clock.monotonicMs() - startMs < 1000,
+        `a second pause after ${second} s`,
+      );
       await sleep(clock, 1000);
     }
     doesNotMatch(world.lines.join("\n"), /session .*has expired/);
@@ -69,7 +87,8 @@ Deno.test("after self-repair, its status and health say what to do about the dea
     await kq(world, "cluster repair on");
     powerOff(world, 1);
     await sleep(world.host.clock, 25_000);
-    const advice = /voter 1 is offline.*kq kraft remove-voter 1, and add another controller/;
+    const advice =
+      /voter 1 is offline.*kq kraft remove-voter 1, and add another controller/;
     match((await kq(world, "cluster repair -o json")).stdout, advice);
     const { exitCode, stdout } = await kq(world, "cluster health");
     equal(exitCode, 1);

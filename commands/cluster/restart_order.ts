@@ -24,7 +24,7 @@ export default command({
     "Between\n" +
     "restarts, run kq wait cluster --healthy. Changes nothing.\n\n" +
     "Exits with 3 if a restart would make partitions or the metadata quorum unavailable,\n" +
- "or could make a replica the leader that is known to be corrupt.",
+    "or could make a replica the leader that is known to be corrupt.",
   args: [],
   flags: {
     yes: {
@@ -98,16 +98,22 @@ function hurtsOf(
     if (leader < 0 || !isr.includes(id)) continue;
     const others = isr.filter((each) => each !== id);
     const badCount = badReplicas.filter((bad) =>
-      bad.topic === topic && bad.partition === partition.partition && others.includes(bad.brokerId)
+      bad.topic === topic && bad.partition === partition.partition &&
+      others.includes(bad.brokerId)
     ).length;
     // A restart moves leaderships, so any replica may lead when its turn comes.
-    if (badCount > 0) endangered.push(partition);
+    if (badCount > 0) {
+      endangered.push(partition);
+    }
     const left = others.length;
-    if (left === 0) leaderless.push(partition);
-    else if (
+    if (left === 0) {
+      leaderless.push(partition);
+    } else if (
       left < (facts.minInSync.get(topic) ?? 0) &&
       !alreadyRejecting.has(partition)
-    ) rejecting.push(partition);
+    ) {
+      rejecting.push(partition);
+    }
   }
   const online = voters.filter(({ isOnline }) => isOnline);
   // The only node of a cluster cannot restart without an outage, which is no news.
@@ -116,7 +122,11 @@ function hurtsOf(
   const texts = [
     isNeededVoter ? "no majority of voters in the metadata quorum" : [],
     leaderless.length === 0 ? [] : `no leader for ${someNames(leaderless)}`,
-    endangered.length === 0 ? [] : `a bad replica may lead ${someNames(endangered)} (kq cluster verify --repair)`,
+    endangered.length === 0
+      ? []
+      : `a bad replica may lead ${
+        someNames(endangered)
+      } (kq cluster verify --repair)`,
     rejecting.length === 0
       ? []
       : `acks=all rejected by ${someNames(rejecting)}`,

@@ -3,7 +3,10 @@
 import { deepEqual, equal, match } from "node:assert/strict";
 import { writeSnapshot } from "../../ensemble/storage/snapshot_file.ts";
 import { sleep } from "../../platform/host/host.ts";
-import { type KraftWorld, withKraftWorld } from "../../testing/fixtures/kraft_world.ts";
+import {
+  type KraftWorld,
+  withKraftWorld,
+} from "../../testing/fixtures/kraft_world.ts";
 
 const BOTH = "broker,controller";
 const THREE = { 1: BOTH, 2: BOTH, 3: BOTH } as const;
@@ -30,17 +33,29 @@ async function corruptFiles(world: KraftWorld, id: number): Promise<void> {
   await writeSnapshot(world.machine(id).host, files, tree, {});
 }
 
-async function expectRepaired(world: KraftWorld, setAsideIds: readonly number[]): Promise<void> {
+async function expectRepaired(
+  world: KraftWorld,
+  setAsideIds: readonly number[],
+): Promise<void> {
   await sleep(world.host.clock, 20_000);
   const ids = [...world.nodes.keys()];
   for (const id of ids) {
-    equal(storeOf(world, id).tree.get("/brokers")!.version, 0, `node ${id} is corrupt`);
+    equal(
+      storeOf(world, id).tree.get("/brokers")!.version,
+      0,
+      `node ${id} is corrupt`,
+    );
   }
   deepEqual(
-    ids.filter((id) => world.machine(id).disk.paths().some((path) => path.includes("/diverged-"))),
+    ids.filter((id) =>
+      world.machine(id).disk.paths().some((path) => path.includes("/diverged-"))
+    ),
     setAsideIds,
   );
-  await world.broker(ids[0]).cluster.createTopic({ name: "t", assignments: new Map([[0, ids]]) });
+  await world.broker(ids[0]).cluster.createTopic({
+    name: "t",
+    assignments: new Map([[0, ids]]),
+  });
 }
 
 for (const offlineCount of [0, 1]) {

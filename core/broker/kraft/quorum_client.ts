@@ -252,9 +252,13 @@ export class QuorumClient implements ControllerQuorum {
     let isOpen = false;
     // Waiting for one unreachable controller after another would let the session expire.
     const { io, controller } = await Promise.any(remote.map(async (_, turn) => {
-      if (turn > 0) await sleep(this.#context.host.clock, turn * NEXT_CONTROLLER_MS);
+      if (turn > 0) {
+        await sleep(this.#context.host.clock, turn * NEXT_CONTROLLER_MS);
+      }
       const target = remote[(first + turn) % remote.length];
-      const opened = isOpen ? null : await this.#net.open(target, Channel.session, timeoutMs);
+      const opened = isOpen
+        ? null
+        : await this.#net.open(target, Channel.session, timeoutMs);
       if (opened !== null && !isOpen) {
         isOpen = true;
         return opened;

@@ -149,12 +149,21 @@ Deno.test("new partitions avoid a full disk", () =>
     for (const id of [full, other]) {
       const { cluster } = world.broker(id).broker;
       const name = `through-${id}`;
-      const created = await cluster.createTopic({ name, partitionCount: 4, replicationFactor: 3 });
+      const created = await cluster.createTopic({
+        name,
+        partitionCount: 4,
+        replicationFactor: 3,
+      });
       const added = await cluster.createPartitions({ name, totalCount: 8 });
       ok(![...created.assignments, ...added.assignments].flat().includes(full));
     }
     const { cluster } = world.broker(other).broker;
-    const { assignments } = await cluster.createTopic({ name: "wide", partitionCount: 1, replicationFactor: 4, validateOnly: true });
+    const { assignments } = await cluster.createTopic({
+      name: "wide",
+      partitionCount: 1,
+      replicationFactor: 4,
+      validateOnly: true,
+    });
     ok(assignments[0].includes(full), "unless there are too few other brokers");
   }, { count: 4 }));
 

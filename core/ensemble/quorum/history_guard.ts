@@ -104,7 +104,8 @@ export class HistoryGuard {
         lastZxid.toString(16)
       } that the leader, server ${leaderId}, does not have`;
     } else if (!this.isDifferent) this.#divergence = null;
-    return verdict !== "compatible" || (this.isDiverged && this.#disputedLeader === null);
+    return verdict !== "compatible" ||
+      (this.isDiverged && this.#disputedLeader === null);
   }
 
   /**
@@ -159,7 +160,8 @@ export class HistoryGuard {
   concede(): void {
     this.mismatchCount++;
     this.isDifferent = this.isOutvoted = true;
-    this.#divergence = "as leader, its digest differed from that of a majority of the voters";
+    this.#divergence =
+      "as leader, its digest differed from that of a majority of the voters";
   }
 
   /** Checks a tree that is in doubt against the files. Call it between roles. */

@@ -11,7 +11,12 @@
 // Source: ZooKeeper documentation, "ZooKeeper Internals: Atomic Broadcast";
 // observed between ZooKeeper 3.8 servers.
 
-import { type Address, type Connection, type Listener, sleep } from "../../platform/host/host.ts";
+import {
+  type Address,
+  type Connection,
+  type Listener,
+  sleep,
+} from "../../platform/host/host.ts";
 import { decodeUtf8, encodeUtf8 } from "../../platform/base/bytes.ts";
 import { OpCode } from "../../platform/wire/zookeeper/records.ts";
 import { putConfigZnode } from "../tree/config_znode.ts";
@@ -349,14 +354,21 @@ export class LeaderRole implements Replica {
     this.sendDigest();
     const { round } = this.#syncs;
     // A learner that differs disconnects, and returns with a dispute of its own.
-    await Promise.race([sleep(host.clock, DISPUTE_TICKS * timing.tickMs), this.#ended.passed]);
-    const disputing = [...this.#links.values()].filter((each) => each.isDisputing).map(({ id }) => id);
+    await Promise.race([
+      sleep(host.clock, DISPUTE_TICKS * timing.tickMs),
+      this.#ended.passed,
+    ]);
+    const disputing = [...this.#links.values()].filter((each) =>
+      each.isDisputing
+    ).map(({ id }) => id);
     link.isDisputing = false;
     if (this.#founding.isEstablished && this.#isConfirmed(round)) return;
     if (!guard.isTreeVerified) guard.doubtTree();
     else if (configs.isQuorum(disputing)) guard.concede();
     else return;
-    const end = new RoleEnd(`its digest is disputed by server ${disputing.join(", ")}`);
+    const end = new RoleEnd(
+      `its digest is disputed by server ${disputing.join(", ")}`,
+    );
     this.stop(end);
     throw end;
   }

@@ -232,7 +232,11 @@ export class LearnerRole implements Replica {
     stream.send(
       PacketType.ackEpoch,
       zxid,
-      encodeAckEpoch({ currentEpoch: current, wantsTree, isDisputing: guard.takeDispute(this.#leader.id) }),
+      encodeAckEpoch({
+        currentEpoch: current,
+        wantsTree,
+        isDisputing: guard.takeDispute(this.#leader.id),
+      }),
     );
     return { epoch, lineage };
   }

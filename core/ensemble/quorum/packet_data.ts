@@ -72,7 +72,11 @@ export function encodeAckEpoch(ack: AckEpoch): Uint8Array {
 
 /** @throws {DecodeError} */
 export function decodeAckEpoch(data: Uint8Array | null): AckEpoch {
-  return { currentEpoch: decodeInt(data), wantsTree: data![4] === WANTS_TREE, isDisputing: data![4] === DISPUTES };
+  return {
+    currentEpoch: decodeInt(data),
+    wantsTree: data![4] === WANTS_TREE,
+    isDisputing: data![4] === DISPUTES,
+  };
 }
 
 export function encodeInt(value: number): Uint8Array {

@@ -23,6 +23,9 @@ export function openBrokers(
   const candidates = open.length < replicationFactor ? all : open;
   const full = candidates.filter(({ id }) => isDiskFull(id));
   // A replica on a full disk cannot stay in the ISR, so a partition gets as few as possible.
-  const skipped = full.slice(0, Math.max(0, candidates.length - replicationFactor));
+  const skipped = full.slice(
+    0,
+    Math.max(0, candidates.length - replicationFactor),
+  );
   return candidates.filter((broker) => !skipped.includes(broker));
 }

@@ -129,7 +129,11 @@ export function judgeDataHealth(brokers: readonly BrokerReport[]): DataHealth {
     }
   }
   const badReplicas = brokers.flatMap(({ id, mbeans }) =>
-    called(mbeans, "BadReplica").map(({ keys }) => ({ brokerId: id, topic: keys.topic, partition: Number(keys.partition) }))
+    called(mbeans, "BadReplica").map(({ keys }) => ({
+      brokerId: id,
+      topic: keys.topic,
+      partition: Number(keys.partition),
+    }))
   );
   return { problems, dataProblems, badReplicas };
 }

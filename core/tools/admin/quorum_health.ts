@@ -55,9 +55,7 @@ export async function quorumHealth(admin: Admin): Promise<QuorumHealth> {
     `${subject} offline: the metadata quorum has ${
       voters.length - offline.length
     } of its ${voters.length} voters, ` +
-    `and needs ${
-      majorityOf(voters.length)
-    } (${offlineVoterAdvice(offline)})`;
+    `and needs ${majorityOf(voters.length)} (${offlineVoterAdvice(offline)})`;
   return { voters, problems: [problem] };
 }
 

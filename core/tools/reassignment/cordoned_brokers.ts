@@ -41,7 +41,9 @@ export async function openBrokers(
   );
   if (!isOfKq) return false;
   const live = ids.filter((id) =>
-    brokers.some(({ node, error }) => node.id === id && (isOpen || error === null))
+    brokers.some(({ node, error }) =>
+      node.id === id && (isOpen || error === null)
+    )
   );
   const results = await admin.incrementalAlterConfigs(live.map((id) => ({
     resource: { type: ConfigResourceType.broker, name: `${id}` },

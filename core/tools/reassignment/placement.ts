@@ -40,9 +40,14 @@ export async function readPlacement(admin: Admin): Promise<Placement> {
   ]);
   const sizes = sizesOf(logDirs);
   // A dead broker stays registered until its session expires.
-  const unreachable = logDirs.filter(({ error }) => error !== null && isNetworkFailure(error))
+  const unreachable = logDirs.filter(({ error }) =>
+    error !== null && isNetworkFailure(error)
+  )
     .map(({ brokerId }) => brokerId);
-  const closed = await closedBrokers(admin, nodes.map(({ id }) => id).filter((id) => !unreachable.includes(id)));
+  const closed = await closedBrokers(
+    admin,
+    nodes.map(({ id }) => id).filter((id) => !unreachable.includes(id)),
+  );
   const targets = new Map(
     moving.map((move) => [partitionKey(move), targetOf(move)]),
   );

@@ -271,7 +271,9 @@ Deno.test("a rebuild never takes the ISR below min.insync.replicas", () =>
 Deno.test("restart-order fails while a bad replica could become the leader", () =>
   withRecords(async ({ world, verify }) => {
     const restartOrder = () =>
-      runCommand(["cluster", "restart-order", "-b", "b1:9092"], { host: world.zk.host });
+      runCommand(["cluster", "restart-order", "-b", "b1:9092"], {
+        host: world.zk.host,
+      });
     equal((await restartOrder()).exitCode, 0);
     corrupt(world, 2, 5);
     await verify();

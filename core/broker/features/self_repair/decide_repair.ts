@@ -120,7 +120,9 @@ export function decideRepair(input: RepairInput): RepairDecision {
     kind: "idle",
     reason: offlineVoters.length === 0
       ? "nothing needs repair"
-      : `no replica needs repair, but voter ${offlineVoters.join(", ")} is offline (${offlineVoterAdvice(offlineVoters)})`,
+      : `no replica needs repair, but voter ${
+        offlineVoters.join(", ")
+      } is offline (${offlineVoterAdvice(offlineVoters)})`,
   };
 }
 

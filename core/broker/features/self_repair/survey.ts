@@ -93,9 +93,14 @@ export async function surveyQuorum(
   { cluster, quorum }: Broker,
 ): Promise<Pick<RepairInput, "quorumProblem" | "offlineVoters">> {
   if (cluster.isCutOff || cluster.isFenced) {
-    return { quorumProblem: "the controller has lost its coordinator session", offlineVoters: [] };
+    return {
+      quorumProblem: "the controller has lost its coordinator session",
+      offlineVoters: [],
+    };
   }
-  if (quorum?.kind !== "controllers") return { quorumProblem: null, offlineVoters: [] };
+  if (quorum?.kind !== "controllers") {
+    return { quorumProblem: null, offlineVoters: [] };
+  }
   const { topics } = await quorum.forward(DESCRIBE_QUORUM, 1, METADATA_QUORUM);
   const voters = topics[0]?.partitions[0]?.currentVoters ?? [];
   const online = onlineVoters(voters);
@@ -103,6 +108,8 @@ export async function surveyQuorum(
     quorumProblem: online.length >= majorityOf(voters.length)
       ? null
       : `only ${online.length} of ${voters.length} voters of the metadata quorum are online`,
-    offlineVoters: voters.map(({ replicaId }) => replicaId).filter((id) => !online.includes(id)),
+    offlineVoters: voters.map(({ replicaId }) => replicaId).filter((id) =>
+      !online.includes(id)
+    ),
   };
 }

@@ -83,7 +83,12 @@ export class TopicAdmin {
     const image = this.#options.image();
     checkNewTopicName(name, image);
     const start = randomStart(Math.max(1, image.brokers.size), host.random);
-    const assignments = assignNewTopic(options, image, start, this.#options.isDiskFull);
+    const assignments = assignNewTopic(
+      options,
+      image,
+      start,
+      this.#options.isDiskFull,
+    );
     const topicId = validateOnly
       ? ZERO_UUID
       : randomUuid((count) => host.randomBytes(count));
@@ -175,7 +180,12 @@ export class TopicAdmin {
     const { name, validateOnly = false } = options;
     const image = this.#options.image();
     const topic = this.#topic({ name }, image);
-    const assignments = assignAddedPartitions(topic, options, image, this.#options.isDiskFull);
+    const assignments = assignAddedPartitions(
+      topic,
+      options,
+      image,
+      this.#options.isDiskFull,
+    );
     if (validateOnly) return { assignments };
     await this.#addAssignments(topic, assignments);
     const count = topic.partitions.length + assignments.length;

@@ -34,7 +34,8 @@ export function decideHighWatermark(input: HighWatermarkInput): number | null {
   for (const follower of followers) {
     const { brokerId, endOffset, isRejected, hasLeftIsr } = follower;
     const counts = isr.includes(brokerId) || proposed?.includes(brokerId) ||
-      (isCaughtUp(follower, input) && isLive(brokerId) && !isRejected && !hasLeftIsr);
+      (isCaughtUp(follower, input) && isLive(brokerId) && !isRejected &&
+        !hasLeftIsr);
     if (counts) offset = Math.min(offset, endOffset);
   }
   return offset;
