@@ -74,6 +74,9 @@ export class Elector {
   #state: PeerState = "looking";
   #current: Vote;
   #hasEndorsed = false;
+  /** The notifications of non-voters that got a response since `#answeredSinceMs`. */
+  readonly #answered = new Set<string>();
+  #answeredSinceMs = -Infinity;
 
   constructor(options: ElectorOptions) {
     this.#options = options;
@@ -159,10 +162,8 @@ export class Elector {
     const { configs } = this.#options;
     const election = this.#election;
     const isLooking = notification.state === "looking";
-    if (election === null || !configs.isVoter(id)) {
-      if (isLooking || !configs.isVoter(id)) this.#tell(id);
-      if (election === null || !configs.isVoter(id)) return;
-    }
+    if (!configs.isVoter(id)) return this.#tellNonVoter(id, notification);
+    if (election === null) return isLooking ? this.#tell(id) : undefined;
     if (isLooking) {
       this.#receiveLooking(election, id, notification);
       return this.#maybeEndorse(election);
@@ -366,6 +367,20 @@ export class Elector {
     for (const id of configs.voters()) {
       if (id !== selfId) this.#send(id, election.proposal);
     }
+  }
+
+  /** The other server may respond to the response, so a prompt repetition gets none. */
+  #tellNonVoter(id: number, notification: Notification): void {
+    const nowMs = this.#options.clock.monotonicMs();
+    if (nowMs - this.#answeredSinceMs > RESEND_MIN_MS / 2) {
+      this.#answered.clear();
+      this.#answeredSinceMs = nowMs;
+    }
+    const { state, electionEpoch, config } = notification;
+    const key = `${id} ${state} ${electionEpoch} ${config}`;
+    if (this.#answered.has(key)) return;
+    this.#answered.add(key);
+    this.#tell(id);
   }
 
   /** Answers one who asks with what this server thinks now. */

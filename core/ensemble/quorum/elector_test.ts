@@ -17,11 +17,11 @@ class Election {
 
   constructor(readonly clock: Clock) {}
 
-  start(selfId: number, zxid: bigint): void {
+  start(selfId: number, zxid: bigint, active = CONFIG): Elector {
     const elector = new Elector({
       clock: this.clock,
       selfId,
-      configs: new Configurations({ selfId, active: CONFIG }),
+      configs: new Configurations({ selfId, active }),
       hasSay: () => zxid > 0n,
       send: (id, notification) => {
         this.messageCount++;
@@ -40,6 +40,7 @@ class Election {
       peerEpoch: zxid > 0n ? 1n : 0n,
     })
       .then(({ leader }) => this.leaders.set(selfId, leader));
+    return elector;
   }
 }
 
@@ -71,5 +72,24 @@ Deno.test("a server is not elected for a history that it has lost during the ele
     election.start(2, 0n);
     await sleep(clock, 15_000);
     deepEqual([...election.leaders.values()], [1, 1, 1]);
+  });
+});
+
+Deno.test("a server that follows does not exchange votes without end with one that has removed it", async () => {
+  const sim = simHost(1);
+  await sim.run(async () => {
+    const { clock } = sim.host;
+    const election = new Election(clock);
+    const removed = election.start(1, 5n);
+    removed.stop();
+    removed.assume({ leader: 3, zxid: 5n, peerEpoch: 1n });
+    election.start(
+      2,
+      5n,
+      QuorumConfig.parse("server.2=s2:2888:3888\nserver.4=s4:2888:3888"),
+    );
+    removed.announce(2);
+    await sleep(clock, 1000);
+    ok(election.messageCount < 20, `${election.messageCount} messages`);
   });
 });
