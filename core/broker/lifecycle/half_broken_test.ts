@@ -133,6 +133,28 @@ Deno.test("one follower that cannot reach its leader leaves the ISR long before 
     equal(await write(), ErrorCode.NONE);
   }, { count: 5 }));
 
+Deno.test("a follower that can reach no broker leaves the ISR long before replica.lag.time.max.ms", () =>
+  withScene(async ({ world, ids, state, wait, write }) => {
+    for (const id of [ids[0], ids[2]]) {
+      world.zk.net.blockPort(`b${ids[1]}`, `b${id}`, 9092);
+    }
+    await wait(8000);
+    deepEqual(state().isr, [ids[0], ids[2]]);
+    equal(await write(), ErrorCode.NONE);
+  }));
+
+Deno.test("after a cut between the controller and another broker, a third one is the controller", () =>
+  withScene(async ({ world, ids: [first, second, third], wait }) => {
+    const { cluster } = world.broker(second).broker;
+    equal(cluster.image.controllerId, third);
+    world.zk.net.partition(`b${first}`, `b${third}`);
+    await wait(6000);
+    const { controllerId, controllerEpoch } = cluster.image;
+    equal(controllerId, second);
+    await wait(10_000);
+    equal(cluster.image.controllerEpoch, controllerEpoch);
+  }));
+
 Deno.test("a leader on a full disk hands over", () =>
   withScene(async ({ ids, state, wait, write, fill, problems }) => {
     fill(ids[0], RESERVE_BYTES * 0.8);

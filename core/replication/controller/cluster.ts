@@ -310,6 +310,8 @@ export interface ClusterMembership {
   brokerEnded(brokerId: number, epoch: number): void;
   /** A broker that `brokerEnded` reported responds again. */
   brokerReturned(brokerId: number): void;
+  /** Takes the place of the controller, if that is still this broker in this broker epoch. */
+  replaceController(brokerId: number, epoch: number): void;
   /** Credentials and quotas of all users, client ids and addresses that have any. */
   clientEntities(): Promise<ClientEntityConfig[]>;
   /** What is kept of one of them; empty if nothing is. */

@@ -299,6 +299,10 @@ class ClusterMember implements ClusterMembership {
     this.#controller.brokerEnded(brokerId, epoch);
   }
 
+  replaceController(brokerId: number, epoch: number): void {
+    this.#controller.replaceController(brokerId, epoch);
+  }
+
   brokerReturned(brokerId: number): void {
     this.#controller.brokerReturned(brokerId);
   }

@@ -297,10 +297,16 @@ export class Controller {
   /** See `ClusterMembership.brokerEnded`. */
   brokerEnded(brokerId: number, epoch: number): void {
     if (!this.#absent.suspect(brokerId, epoch) || this.#isClosed) return;
-    const { host, image, logger } = this.#options;
     this.#undecided.addAll();
-    const { controllerId, brokers } = image();
-    if (controllerId !== brokerId) return this.#scheduleReconcile();
+    const { controllerId } = this.#options.image();
+    if (controllerId === brokerId) this.replaceController(brokerId, epoch);
+    else this.#scheduleReconcile();
+  }
+
+  /** See `ClusterMembership.replaceController`. */
+  replaceController(brokerId: number, epoch: number): void {
+    const { host, image, logger } = this.#options;
+    const { brokers } = image();
     // One after the other, so that they do not get in each other's way.
     const rank = [...brokers.keys()].filter((id) => id !== brokerId).sort((
       a,

@@ -48,6 +48,8 @@ interface PeerHeartbeatsOptions {
   readonly onReturned: (brokerId: number) => void;
   /** Called on every tick on which `isCut` holds for some broker. */
   readonly whileCut: () => void;
+  /** Called on every tick on which this broker would be a better controller. */
+  readonly whileControllerCut: (brokerId: number, brokerEpoch: number) => void;
   readonly onTick: () => void;
   readonly logger: Logger;
 }
@@ -112,8 +114,17 @@ export class PeerHeartbeats {
     return this.#peers.get(brokerId)?.isSilent === true;
   }
 
+  /**
+   * The brokers that do not respond, also if this one hears too few to accuse them. If only
+   * its outgoing connections fail, this report is how the leaders learn that it cannot fetch.
+   */
   get silentBrokers(): number[] {
-    return [...this.#peers.keys()].filter((id) => this.isSilent(id));
+    const isEnabled = this.#options.isEnabled();
+    return [...this.#peers].filter(([, peer]) =>
+      peer.isSilent ||
+      (isEnabled &&
+        peer.missedTicks! >= TICKS_PER_TIMEOUT * timeoutFactor(peer))
+    ).map(([id]) => id);
   }
 
   /**
@@ -189,7 +200,26 @@ export class PeerHeartbeats {
     }
     this.#scheduleTick();
     if (this.#peers.keys().some((id) => this.isCut(id))) whileCut();
+    this.#judgeController();
     onTick();
+  }
+
+  /**
+   * A leader that cannot reach the controller cannot change its ISR. Only a broker without
+   * any cut takes over, so the role does not go back and forth.
+   */
+  #judgeController(): void {
+    const { cluster: { brokerId, image }, whileControllerCut } = this.#options;
+    const controller = this.#peers.get(image.controllerId);
+    if (controller === undefined) return;
+    const peers = [...this.#peers.values()];
+    const isReported = (id: number) =>
+      peers.some(({ silentBrokers }) => silentBrokers.includes(id));
+    if (!isReported(image.controllerId) || isReported(brokerId)) return;
+    const hearsAll = peers.every(({ missedTicks }) =>
+      missedTicks! >= 0 && missedTicks! <= TICKS_PER_TIMEOUT / 2
+    );
+    if (hearsAll) whileControllerCut(image.controllerId, controller.epoch);
   }
 
   #judge(brokerId: number, peer: Peer, nowMs: number): void {
@@ -242,4 +272,8 @@ export class PeerHeartbeats {
     logger(`Broker ${brokerId} responds again`, INFO);
     onReturned(brokerId);
   }
+}
+
+function timeoutFactor({ falseAlarmsMs }: Peer): number {
+  return 2 ** Math.max(0, falseAlarmsMs.length - 1);
 }

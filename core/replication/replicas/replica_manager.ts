@@ -128,6 +128,8 @@ export class ReplicaManager {
         cluster.brokerReturned(brokerId);
         for (const partition of options.partitions) partition.maybeExpandIsr();
       },
+      whileControllerCut: (brokerId, epoch) =>
+        cluster.replaceController(brokerId, epoch),
       whileCut: () => {
         for (const partition of options.partitions) partition.maybeShrinkIsr();
       },
