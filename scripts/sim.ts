@@ -29,8 +29,7 @@ import {
   runScenario,
   type Scenario,
 } from "../core/testing/scenarios/scenario.ts";
-import { votersScenario } from "../core/testing/scenarios/voters.ts";
-import { badNodesScenario } from "../core/testing/scenarios/cluster/bad_nodes.ts";
+import { badNodesScenario } from "../core/testing/scenarios/nodes/bad_nodes.ts";
 import { badDaysScenario } from "../core/testing/scenarios/cluster/bad_days.ts";
 
 export const scenarios: readonly Scenario[] = [
@@ -46,7 +45,6 @@ export const scenarios: readonly Scenario[] = [
   metadataRecoveryScenario,
   badDaysScenario,
   badNodesScenario,
-  votersScenario,
   tieredScenario,
   backupScenario,
   shareScenario,

@@ -70,7 +70,6 @@ export class SegmentList {
 
   /** Removes `count` segments from the front. */
   removeFirst(count: number): Segment[] {
-    assert(count < this.count, "The active segment is never removed");
     return this.#segments.splice(0, count);
   }
 

@@ -37,6 +37,17 @@ export class NodeProbe {
     )?.partitions ?? [];
   }
 
+  /** The controller, leaders and ISRs as one node knows them, for a failure's message. */
+  describe(id: number): string {
+    const { controllerId } = this.#world.broker(id).cluster.image;
+    const partitions = [TOPIC, OFFSETS_TOPIC].flatMap((topic) =>
+      this.partitionsOn(id, topic).map(({ index, leader, isr, replicas }) =>
+        `${topic}-${index} leader ${leader} ISR ${isr} of ${replicas}`
+      )
+    );
+    return [`controller ${controllerId}`, ...partitions].join("; ");
+  }
+
   /** Writes one record to each partition's leader, as node `id` knows it. */
   async write(id: number, sizeBytes = 0): Promise<boolean> {
     const results = await Promise.all(
@@ -81,7 +92,19 @@ export class NodeProbe {
     });
   }
 
-  changeMetadata(id: number): Promise<boolean> {
+  /** Tries a write, an offset commit and a metadata change; returns those that fail. */
+  async failingRequests(id: number): Promise<string[]> {
+    const results = await Promise.all([
+      this.write(id),
+      this.commitOffset(id),
+      this.#changeMetadata(id),
+    ]);
+    return ["write", "offset commit", "metadata change"].filter((_, index) =>
+      !results[index]
+    );
+  }
+
+  #changeMetadata(id: number): Promise<boolean> {
     const { host } = this.#world;
     const config = new Map([["retention.ms", "-1"], [
       "max.message.bytes",
