@@ -74,9 +74,9 @@ export class Elector {
   #state: PeerState = "looking";
   #current: Vote;
   #hasEndorsed = false;
-  /** The notifications of non-voters that got a response since `#answeredSinceMs`. */
-  readonly #answered = new Set<string>();
-  #answeredSinceMs = -Infinity;
+  /** The notifications of non-voters that got a response since `#repliedSinceMs`. */
+  readonly #replied = new Set<string>();
+  #repliedSinceMs = -Infinity;
 
   constructor(options: ElectorOptions) {
     this.#options = options;
@@ -372,14 +372,14 @@ export class Elector {
   /** The other server may respond to the response, so a prompt repetition gets none. */
   #tellNonVoter(id: number, notification: Notification): void {
     const nowMs = this.#options.clock.monotonicMs();
-    if (nowMs - this.#answeredSinceMs > RESEND_MIN_MS / 2) {
-      this.#answered.clear();
-      this.#answeredSinceMs = nowMs;
+    if (nowMs - this.#repliedSinceMs > RESEND_MIN_MS / 2) {
+      this.#replied.clear();
+      this.#repliedSinceMs = nowMs;
     }
     const { state, electionEpoch, config } = notification;
     const key = `${id} ${state} ${electionEpoch} ${config}`;
-    if (this.#answered.has(key)) return;
-    this.#answered.add(key);
+    if (this.#replied.has(key)) return;
+    this.#replied.add(key);
     this.#tell(id);
   }
 

@@ -123,7 +123,7 @@ export class PeerHeartbeats {
     return [...this.#peers].filter(([, peer]) =>
       peer.isSilent ||
       (isEnabled &&
-        peer.missedTicks! >= TICKS_PER_TIMEOUT * timeoutFactor(peer))
+        peer.missedTicks >= TICKS_PER_TIMEOUT * timeoutFactor(peer))
     ).map(([id]) => id);
   }
 
@@ -217,7 +217,7 @@ export class PeerHeartbeats {
       peers.some(({ silentBrokers }) => silentBrokers.includes(id));
     if (!isReported(image.controllerId) || isReported(brokerId)) return;
     const hearsAll = peers.every(({ missedTicks }) =>
-      missedTicks! >= 0 && missedTicks! <= TICKS_PER_TIMEOUT / 2
+      missedTicks >= 0 && missedTicks <= TICKS_PER_TIMEOUT / 2
     );
     if (hearsAll) whileControllerCut(image.controllerId, controller.epoch);
   }
@@ -228,7 +228,7 @@ export class PeerHeartbeats {
     peer.falseAlarmsMs = peer.falseAlarmsMs.filter((atMs) =>
       nowMs - atMs < FALSE_ALARM_MEMORY_MS
     );
-    const factor = 2 ** Math.max(0, peer.falseAlarmsMs.length - 1);
+    const factor = timeoutFactor(peer);
     if (peer.missedTicks < TICKS_PER_TIMEOUT * factor) return;
     peer.isSilent = true;
     logger(
