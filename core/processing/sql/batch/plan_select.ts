@@ -183,7 +183,7 @@ class SelectPlanner {
     let columns: Column[];
     [plan, columns] = planner.materialize(plan, expressions.map(rewrite));
     if (query.isDistinct) {
-      plan = { kind: "group", input: plan, keys: unique(columns), calls: [] };
+      plan = planner.group(plan, unique(columns), []);
     }
     const { limit, offset } = query;
     if (orderBy.length > 0 || limit !== null || offset > 0) {
@@ -333,14 +333,11 @@ class SelectPlanner {
         end,
       });
     }
-    const plan: Plan = {
-      kind: "group",
+    const plan = planner.group(
       input,
-      keys: unique([...keys, ...this.#bounds]),
-      calls: aggregates.map((call) =>
-        mapOperands(call, (of) => computed.get(of)!)
-      ),
-    };
+      unique([...keys, ...this.#bounds]),
+      aggregates.map((call) => mapOperands(call, (of) => computed.get(of)!)),
+    );
     const byPrint = new Map(
       by.map((key, index) => [fingerprint(key), keys[index]]),
     );

@@ -13,9 +13,11 @@ import { columnsRead, everyExpression, partsOf } from "../text/walk.ts";
 import { commonType } from "../../values/cast.ts";
 import { timeKey } from "../../values/iso_time.ts";
 import { sameType, type SqlType, STRING } from "../../values/sql_type.ts";
-import { aggregateNames } from "./aggregates.ts";
+import { hasTimeText, withTimeKeys } from "../../values/time_keys.ts";
+import { aggregateNames, resolveAggregate } from "./aggregates.ts";
 import type { NamedColumn, Names } from "./names.ts";
 import {
+  type AggregateCall,
   type Column,
   idsOf,
   type Output,
@@ -99,6 +101,37 @@ export class Planner {
       f,
     }]);
     return { kind: "call", name, args, at: 0 };
+  }
+
+  /** An expression whose values are equal if those of the given one are, however their times are spelled. */
+  keyOf(expression: Expression): Expression {
+    const type = this.typeOf(expression);
+    return type !== null && hasTimeText(type)
+      ? this.call(type, [expression], (value) => withTimeKeys(type, value))
+      : expression;
+  }
+
+  /** Groups rows. A key that holds times as text has the spelling of its group's first row. */
+  group(
+    rows: Plan,
+    by: readonly Column[],
+    calls: readonly AggregateCall[],
+  ): Plan {
+    const [input, keys] = this.materialize(rows, by.map((key) => this.keyOf(key)));
+    const spellings = by.filter(({ type }) => hasTimeText(type)).map((
+      column,
+    ): AggregateCall => ({
+      column,
+      ...resolveAggregate(
+        { kind: "call", name: "ANY_VALUE", args: [column], at: column.at },
+        this.scope,
+        this.options.aggregates,
+      ),
+      isDistinct: false,
+      filter: null,
+      orderBy: [],
+    }));
+    return { kind: "group", input, keys, calls: [...spellings, ...calls] };
   }
 
   /** Computes the expressions that are not yet columns of the plan. */

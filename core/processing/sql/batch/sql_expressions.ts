@@ -18,7 +18,6 @@ import {
   sameType,
   type SqlType,
   STRING,
-  TIME_TEXT,
   type Value,
 } from "../../values/sql_type.ts";
 import type { Aggregate } from "./aggregates.ts";
@@ -32,7 +31,7 @@ import type {
   WindowCall,
 } from "./plan.ts";
 import type { Planner } from "./planner.ts";
-import { timeKey } from "../../values/iso_time.ts";
+import { hasTimeText, withTimeKeys } from "../../values/time_keys.ts";
 import { comparesAsTimes, needsTimeKeys } from "../plan/comparisons.ts";
 
 const OPERATORS: Readonly<Record<string, string>> = {
@@ -136,7 +135,7 @@ export class SqlExpressions {
       const sides = [subquery.of, subquery.result];
       const [a, b] = sides.map((side) => this.planner.typeOf(side));
       const [of, item] = sides.map((side) =>
-        needsTimeKeys(a, b) ? this.#sortKey(side) : this.sql(side)
+        needsTimeKeys(a, b) ? this.key(side) : this.sql(side)
       );
       return `(${of} IN (SELECT ${item} FROM (${rows})))`;
     }
@@ -187,19 +186,15 @@ export class SqlExpressions {
     };
   }
 
-  #sortKey(of: Expression): string {
-    if (this.planner.typeOf(of) !== TIME_TEXT) return this.sql(of);
-    const { encode } = cellCodec(STRING);
-    return this.#callback(
-      of,
-      (text) => encode(text && timeKey(text as string)),
-    );
+  /** What SQLite sorts or partitions by. See `Planner.keyOf`. */
+  key(of: Expression): string {
+    return this.sql(this.planner.keyOf(of));
   }
 
   orderBy(keys: readonly Sort[]): string {
     if (keys.length === 0) return "";
     const texts = keys.map(({ of, descending, nullsFirst }) =>
-      `${this.#sortKey(of)} ${descending ? "DESC" : "ASC"} NULLS ${
+      `${this.key(of)} ${descending ? "DESC" : "ASC"} NULLS ${
         nullsFirst ? "FIRST" : "LAST"
       }`
     );
@@ -223,7 +218,7 @@ export class SqlExpressions {
     const over = ` OVER (${
       partitionBy.length === 0
         ? ""
-        : `PARTITION BY ${partitionBy.map((key) => this.sql(key)).join(", ")}`
+        : `PARTITION BY ${partitionBy.map((key) => this.key(key)).join(", ")}`
     }${this.orderBy(call.orderBy)}${
       frame === null
         ? ""
@@ -249,15 +244,20 @@ export class SqlExpressions {
     over: string,
     isSliding: boolean,
   ): string {
-    // SQLite has DISTINCT only for one argument, and not in windows.
-    const needsSet = isDistinct && (args.length !== 1 || over !== "");
-    const list = args.map((arg) => this.sql(arg)).join(", ");
+    const { name, type } = aggregate;
+    const types = args.map((arg) => this.planner.typeOf(arg) ?? STRING);
+    // SQLite has DISTINCT only for one argument, and not in windows. A count needs only the keys.
+    const needsSet = isDistinct &&
+      (args.length !== 1 || over !== "" ||
+        name !== "COUNT" && hasTimeText(types[0]));
+    const list = args.map((arg) =>
+      isDistinct && !needsSet ? this.key(arg) : this.sql(arg)
+    ).join(", ");
     const tail = `(${
       isDistinct && !needsSet ? "DISTINCT " : ""
     }${list}${order})${
       filter === null ? "" : ` FILTER (WHERE ${this.sql(filter)})`
     }${over}`;
-    const { name, type } = aggregate;
     if (!needsSet) {
       if (["COUNT", "MIN", "MAX"].includes(name)) return name + tail;
       if (name === "SUM" && type.kind === "BIGINT") return name + tail;
@@ -271,21 +271,19 @@ export class SqlExpressions {
       }
     }
     const start = needsSet
-      ? () => distinct(aggregate.start())
+      ? () => distinct(aggregate.start(), types)
       : aggregate.start;
-    return this.#defineAggregate(start, args, type, isSliding) + tail;
+    return this.#defineAggregate(start, types, type, isSliding) + tail;
   }
 
   #defineAggregate(
     start: () => Accumulator,
-    args: readonly Expression[],
+    argumentTypes: readonly SqlType[],
     type: SqlType,
     isSliding: boolean,
   ): string {
     const name = `f${this.#functionCount++}`;
-    const decoders = args.map((arg) =>
-      cellCodec(this.planner.typeOf(arg) ?? STRING).decode
-    );
+    const decoders = argumentTypes.map((type) => cellCodec(type).decode);
     const { encode } = cellCodec(type);
     let stepCount = 0;
     // A sliding frame keeps its rows, and is aggregated again after one has left.
@@ -318,12 +316,13 @@ export class SqlExpressions {
   }
 }
 
-function distinct(accumulator: Accumulator): Accumulator {
+function distinct(accumulator: Accumulator, types: readonly SqlType[]): Accumulator {
   const seen = new Set<string>();
   return {
     add(args) {
       const { size } = seen;
-      if (seen.add(packed(args)).size > size) accumulator.add(args);
+      const key = args.map((arg, index) => withTimeKeys(types[index], arg));
+      if (seen.add(packed(key)).size > size) accumulator.add(args);
     },
     result: () => accumulator.result(),
   };

@@ -17,6 +17,7 @@ import {
 import { keySides, type Planner } from "./planner.ts";
 import { HashGroups, TOP_COUNT_MAX, TopRows } from "./reducers.ts";
 import { columnName, SqlExpressions } from "./sql_expressions.ts";
+import { hasTimeText } from "../../values/time_keys.ts";
 import { TIME_TEXT } from "../../values/sql_type.ts";
 
 export interface TemporaryTable {
@@ -43,6 +44,18 @@ type Ids = ReadonlySet<number>;
 
 /** Keeps SQLite from merging a subquery into its parent, which would evaluate expressions twice. */
 const BARRIER = "LIMIT -1 OFFSET 0";
+
+/**
+ * The rows that a set operation keeps. `place` numbers equal rows, those of the left side (0) first,
+ * and `rights` counts those of the right side.
+ */
+const SET_CONDITIONS: Readonly<Record<string, string | undefined>> = {
+  "UNION": "place = 1",
+  "INTERSECT": "side = 0 AND place = 1 AND rights > 0",
+  "INTERSECT ALL": "side = 0 AND place <= rights",
+  "EXCEPT": "place = 1 AND rights = 0",
+  "EXCEPT ALL": "side = 0 AND place > rights",
+};
 
 /** SQLite needs at least one column. */
 export function columnList(columns: readonly Column[], none = "NULL"): string {
@@ -305,24 +318,42 @@ export class SqlProgram {
     }`;
   }
 
-  #set(
-    { operator, isAll, left, right, sides, columns }: PlanOf<"set">,
-  ): string {
+  /** A set operation on times as text, which SQLite's own operators would compare by spelling. */
+  #setByKeys(plan: PlanOf<"set">, condition: string): string {
+    const [left, right] = this.#sides(plan, (side) => [`${side} AS side`]);
+    const keys = plan.columns.map((column) => this.#expressions.key(column));
+    return `SELECT * FROM (SELECT *, row_number() OVER (same ORDER BY side) AS place, ` +
+      `sum(side) OVER same AS rights FROM (${left} UNION ALL ${right}) ` +
+      `WINDOW same AS (PARTITION BY ${keys.join(", ")})) WHERE ${condition}`;
+  }
+
+  #set(plan: PlanOf<"set">): string {
+    const { operator, isAll, sides, columns } = plan;
+    const condition = SET_CONDITIONS[isAll ? `${operator} ALL` : operator];
+    if (condition && columns.some(({ type }) => hasTimeText(type))) {
+      return this.#setByKeys(plan, condition);
+    }
     // SQLite lacks INTERSECT ALL and EXCEPT ALL. Numbering equal rows makes them distinct.
     const isNumbered = isAll && operator !== "UNION";
+    return this.#sides(plan, (side) =>
+      isNumbered
+        ? [`row_number() OVER (PARTITION BY ${columnList(sides[side])})`]
+        : []).join(` ${operator}${isAll && !isNumbered ? " ALL" : ""} `);
+  }
+
+  /** A SELECT for each side of a set operation, with further items after its columns. */
+  #sides(
+    { left, right, sides, columns }: PlanOf<"set">,
+    itemsOf: (side: number) => string[],
+  ): string[] {
     return [left, right].map((plan, side) => {
       const list = sides[side].map((column, place) =>
         `${columnName(column)} AS ${columnName(columns[place])}`
       );
-      if (isNumbered) {
-        list.push(
-          `row_number() OVER (PARTITION BY ${columnList(sides[side])})`,
-        );
-      }
-      return `SELECT ${list.join(", ")} FROM ${
+      return `SELECT ${[...list, ...itemsOf(side)].join(", ")} FROM ${
         this.#table(plan, this.#and(new Set(), sides[side]))
       }`;
-    }).join(` ${operator}${isAll && !isNumbered ? " ALL" : ""} `);
+    });
   }
 }
 

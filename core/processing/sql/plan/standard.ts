@@ -4,6 +4,7 @@
 import { SqlError } from "../sql_error.ts";
 import { expressionText } from "../text/format.ts";
 import type { Expression, ExpressionOf } from "../text/syntax.ts";
+import { timeKey } from "../../values/iso_time.ts";
 import { castTo, commonType } from "../../values/cast.ts";
 import { textOf } from "../../values/java_text.ts";
 import {
@@ -19,6 +20,7 @@ import {
   sameType,
   type SqlType,
   STRING,
+  TIME_TEXT,
   TIMESTAMP,
   typeText,
   type Value,
@@ -44,6 +46,7 @@ export function castExpression(of: Expression, type: SqlType): Expression {
 /** The type that holds values of both; DATE widens to TIMESTAMP. */
 export function unifiedType(a: SqlType, b: SqlType): SqlType | null {
   const kinds = [a.kind, b.kind].sort().join();
+  if (kinds === "STRING,TIMESTAMP" && [a, b].includes(TIME_TEXT)) return TIME_TEXT;
   return kinds === "DATE,TIMESTAMP" ? TIMESTAMP : commonType(a, b);
 }
 
@@ -82,7 +85,7 @@ export function compileStandard(
     case "case":
       return compiler.choice(expression);
     case "call":
-      if (expression.name !== "INTERVAL") return null;
+      if (expression.name !== "INTERVAL") return compiler.byTime(expression);
       throw new SqlError(
         "an INTERVAL can only be added to or subtracted from a date or time; " +
           "DATE_DIFF gives the distance between two",
@@ -142,6 +145,30 @@ class StandardCompiler {
 
   side(expression: Expression): Side {
     return { compiled: this.compile(expression, this.scope), expression };
+  }
+
+  /** GREATEST, LEAST and NULLIF on ISO times as text; `null` for other calls. */
+  byTime({ name, args, at }: ExpressionOf<"call">): Compiled | null {
+    const isNullIf = name === "NULLIF" && args.length === 2;
+    if (!isNullIf && name !== "GREATEST" && name !== "LEAST") return null;
+    const sides = args.map((arg) => this.side(arg));
+    const types = sides.map(typeOfSide);
+    if (
+      !types.includes(TIME_TEXT) ||
+      types.some((type) => type !== null && type.kind !== "STRING")
+    ) return null;
+    const reads = sides.map(({ compiled }) => compiled.f);
+    const isEqual = isNullIf && this.compare("=", sides[0], sides[1], at).f;
+    const f: Evaluate = (row) => {
+      if (isEqual) return isEqual(row) === true ? null : reads[0](row);
+      const texts = reads.flatMap((read) => read(row) as string | null ?? []);
+      const isBetter = (a: string, b: string) => name === "LEAST" ? a < b : a > b;
+      return texts.reduce<string | null>(
+        (best, text) => best === null || isBetter(timeKey(text), timeKey(best)) ? text : best,
+        null,
+      );
+    };
+    return { type: TIME_TEXT, f, isConstant: false };
   }
 
   /** Compiles an operand that must have the given type or be NULL. */
