@@ -169,6 +169,11 @@ export async function printResult(
   for (const line of lines) await out.line(line);
 }
 
+interface Verdict {
+  readonly is_compatible: boolean;
+  readonly messages?: readonly string[];
+}
+
 /** Tests a schema file against a subject's versions. */
 export async function checkSchemaFile(
   context: CommandContext,
@@ -176,13 +181,18 @@ export async function checkSchemaFile(
   subject: string,
   path: string,
 ): Promise<number> {
-  const { is_compatible: isCompatible, messages = [] } = await postSchemaFile<
-    { is_compatible: boolean; messages?: string[] }
-  >(
+  const body = await schemaOfFile(context, path, flags);
+  const request = `POST compatibility/${subjectPath(subject)}/versions`;
+  const { is_compatible: isCompatible, messages = [] } = await withApi(
     context,
     flags,
-    `compatibility/${subjectPath(subject)}/versions?verbose=true`,
-    path,
+    async (call) => {
+      // A verbose check would report an invalid schema as an incompatible one.
+      const verdict = await call<Verdict>(request, body);
+      return verdict.is_compatible
+        ? verdict
+        : await call<Verdict>(`${request}?verbose=true`, body);
+    },
   );
   await printResult(context, flags.output, [
     isCompatible ? "compatible" : "incompatible",

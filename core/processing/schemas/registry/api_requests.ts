@@ -78,21 +78,27 @@ export function versionsOf(
   throw new RegistryError(40401, `subject ${subject} does not exist`);
 }
 
+export function versionNumber(which: string): number | "latest" {
+  if (/^(latest|-1)$/i.test(which)) return "latest";
+  if (/^0*[1-9]\d*$/.test(which) && Number(which) < 2 ** 31) {
+    return Number(which);
+  }
+  throw new RegistryError(
+    42202,
+    `a version is a positive 32-bit integer or "latest", not ${which}`,
+  );
+}
+
 export function versionOf(
   request: ApiRequest,
   subject: string,
   which: string,
   includesDeleted?: boolean,
 ): StoredVersion {
-  if (!/^(latest|-1|[1-9]\d{0,9})$/.test(which)) {
-    throw new RegistryError(
-      42202,
-      `a version is a positive number or "latest", not ${which}`,
-    );
-  }
+  const number = versionNumber(which);
   const found = versionsOf(request, subject, includesDeleted).findLast((
     { version },
-  ) => which === "latest" || which === "-1" || version === Number(which));
+  ) => number === "latest" || version === number);
   if (found !== undefined) return found;
   throw new RegistryError(40402, `subject ${subject} has no version ${which}`);
 }

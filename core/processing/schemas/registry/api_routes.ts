@@ -11,6 +11,7 @@ import {
   schemaBody,
   schemaFound,
   versionBody,
+  versionNumber,
   versionOf,
   versionsOf,
 } from "./api_requests.ts";
@@ -30,7 +31,8 @@ import {
   unqualified,
   withoutContext,
 } from "./contexts.ts";
-import { SCHEMA_KINDS } from "../schema.ts";
+import { type Schema, SCHEMA_KINDS } from "../schema.ts";
+import { parseWithReferences } from "./resolve.ts";
 import { guidOf } from "./same_schema.ts";
 
 /** `subject` requires the permission to change the subject in the path, `registry` to change any. */
@@ -196,6 +198,7 @@ export const API_ROUTES: readonly ApiRoute[] = [
   route("GET /config/?", "read", getConfig),
   route("PUT /config/?", "subject", putConfig),
   route("DELETE /config/?", "subject", async (request, subject) => {
+    checkHasOwn(request.state.configs, subject, "compatibility level");
     const before = getConfig(request, subject);
     request.registry.checkWritable(subject || null);
     await request.registry.write(settingKey("CONFIG", subject), null);
@@ -204,13 +207,37 @@ export const API_ROUTES: readonly ApiRoute[] = [
   route("GET /mode/?", "read", getMode),
   route("PUT /mode/?", "registry", putMode),
   route("DELETE /mode/?", "registry", async (request, subject) => {
+    checkHasOwn(request.state.modes, subject, "mode");
     const before = getMode(request, subject);
     await request.registry.write(settingKey("MODE", subject), null);
     return before;
   }),
 ];
 
+/** Confluent's registry reports the deletion of a setting that is not set as an unknown subject. */
+function checkHasOwn(
+  settings: ReadonlyMap<string | null, unknown>,
+  subject: string,
+  what: string,
+): void {
+  if (subject === "" || settings.has(subject)) return;
+  throw new RegistryError(40401, `subject ${subject} has no ${what} of its own`);
+}
+
+/** Applies to changes only, so that a stored subject with such a name can be read and deleted. */
+function checkSubjectName(subject: string): void {
+  if (/\p{Cc}/u.test(subject) || /^__(GLOBAL|EMPTY)$/.test(withoutContext(subject))) {
+    throw new RegistryError(
+      42208,
+      `the subject ${JSON.stringify(subject)} is reserved or has a control character`,
+    );
+  }
+}
+
 function byId(request: ApiRequest, id: string): StoredVersion {
+  if (!/^-?\d+$/.test(id)) {
+    throw new RegistryError(40400, `a schema id is a number, not ${id}`);
+  }
   const given = request.query.get("subject") ?? "";
   const subject = request.state.resolveAlias(
     inContext(given, request.context ?? DEFAULT_CONTEXT),
@@ -263,13 +290,19 @@ function latestWithMetadata(request: ApiRequest, subject: string): object {
 async function lookUp(request: ApiRequest, subject: string): Promise<object> {
   const normalizes = flag(request, "normalize") ||
     request.registry.configOf(subject).normalize === true;
+  const given = givenSchema(request, subject);
   const found = await findSame(
     request.state,
-    versionsOf(request, subject),
-    givenSchema(request, subject),
+    request.state.versions(subject, flag(request, "deleted")),
+    given,
     normalizes,
     request.registry.clock,
   );
+  if (found === undefined) {
+    // An invalid schema is reported first, then an unknown subject.
+    parseWithReferences(request.state, given, false);
+    versionsOf(request, subject);
+  }
   return versionBody(
     request,
     schemaFound(found, `this schema of subject ${subject}`),
@@ -277,6 +310,10 @@ async function lookUp(request: ApiRequest, subject: string): Promise<object> {
 }
 
 async function register(request: ApiRequest, subject: string): Promise<object> {
+  checkSubjectName(subject);
+  if (contextOf(subject) === ".__GLOBAL") {
+    throw new RegistryError(42208, "the context .__GLOBAL holds only settings");
+  }
   // Clients send 0 or -1 for "not set".
   const [id, version] = [request.body.id, request.body.version].map((value) => {
     if (!(Number(value) > 0)) return undefined;
@@ -321,6 +358,7 @@ async function remove(
 ): Promise<void> {
   const isPermanent = flag(request, "permanent");
   for (const target of versions) {
+    request.registry.checkWritable(target.subject);
     const other = referrers(request, target, isPermanent).find((each) =>
       !versions.includes(each)
     );
@@ -395,10 +433,21 @@ async function checkCompatibility(
 ): Promise<object> {
   const { state, registry } = request;
   const all = state.versions(subject);
-  const schema = parseNewVersion(state, givenSchema(request, subject), all);
-  const versions = which === "" || (which === "latest" && all.length === 0)
-    ? all
-    : [versionOf(request, subject, which)];
+  const number = which === "" ? null : versionNumber(which);
+  const versions = number === "latest"
+    ? all.slice(-1)
+    : all.filter(({ version }) => version === (number ?? version));
+  if (typeof number === "number" && versions.length === 0) {
+    throw new RegistryError(40402, `subject ${subject} has no version ${which}`);
+  }
+  let schema: Schema;
+  try {
+    schema = parseNewVersion(state, givenSchema(request, subject), all);
+  } catch (error) {
+    const isInvalid = error instanceof RegistryError && error.code === 42201;
+    if (!isInvalid || !flag(request, "verbose")) throw error;
+    return { is_compatible: false, messages: [error.message] };
+  }
   const messages = await compatibilityMessages(
     state,
     schema,
@@ -416,11 +465,10 @@ function settingKey(keytype: "CONFIG" | "MODE", subject: string): object {
   return { keytype, subject: subject || null, magic: 0 };
 }
 
-/** Clients take a 404 to mean that a subject is new. One that has versions reports its effective level. */
 function getConfig(request: ApiRequest, subject: string): object {
   const { state, registry } = request;
   const isKnown = subject === "" || flag(request, "defaultToGlobal") ||
-    state.configs.has(subject) || state.versions(subject, true).length > 0;
+    state.configs.has(subject);
   if (isKnown) return registry.configOf(subject || null);
   throw new RegistryError(
     40408,
@@ -432,6 +480,7 @@ async function putConfig(
   { body, state, registry, authorizeAlias }: ApiRequest,
   subject: string,
 ): Promise<object> {
+  checkSubjectName(subject);
   const { compatibility = null, normalize = null, alias = null, ...others } =
     body;
   if (
@@ -487,6 +536,7 @@ function getMode(request: ApiRequest, subject: string): object {
 }
 
 async function putMode(request: ApiRequest, subject: string): Promise<object> {
+  checkSubjectName(subject);
   const mode = String(request.body.mode).toUpperCase();
   if (!MODES.includes(mode)) {
     throw new RegistryError(

@@ -198,8 +198,7 @@ export class LogRegistry implements Registry {
       const id = options.id ?? twin?.id ?? state.lastId(context) + 1;
       // Confluent's registry ignores a record that gives a known id another text.
       const stored = { ...json, schema: twin?.schema ?? json.schema };
-      const version = options.version ??
-        (state.versions(subject, true).at(-1)?.version ?? 0) + 1;
+      const version = options.version ?? nextVersion(state, subject);
       await this.#store({ subject, version, id, ...stored, deleted: false });
       // The topic was replaced meanwhile.
       if (state !== this.#state) continue;
@@ -253,10 +252,17 @@ export class LogRegistry implements Registry {
         `subject ${subject} already has a version ${version}`,
       );
     }
-    if (id !== undefined || version !== undefined) {
+    if (id !== undefined) {
       throw new RegistryError(
         42205,
-        `subject ${subject} is not in import mode, so it does not accept an id or a version`,
+        `subject ${subject} is not in import mode, so it does not accept an id`,
+      );
+    }
+    const next = nextVersion(state, subject);
+    if (version !== undefined && version !== next) {
+      throw new RegistryError(
+        42201,
+        `the next version of subject ${subject} is ${next}, not ${version}`,
       );
     }
     const level = this.configOf(subject).compatibilityLevel;
@@ -342,6 +348,10 @@ export class LogRegistry implements Registry {
       );
     }
   }
+}
+
+function nextVersion(state: RegistryState, subject: string): number {
+  return (state.versions(subject, true).at(-1)?.version ?? 0) + 1;
 }
 
 function keyOf({ subject, version }: StoredVersion): object {

@@ -9,7 +9,7 @@ import { siteViolation } from "../../../platform/http/site_guard.ts";
 import { SchemaError } from "../errors.ts";
 import { type JsonMap, jsonObject } from "../exact_json.ts";
 import { contextOfPath, inContext, unqualified } from "./contexts.ts";
-import { type ApiRoute, BareSchema, findRoute } from "./api_routes.ts";
+import { API_ROUTES, type ApiRoute, BareSchema, findRoute } from "./api_routes.ts";
 import type { LogRegistry } from "./log_registry.ts";
 import { REGISTRY_TYPE, SCHEMAS_TOPIC } from "./registry.ts";
 import { RegistryError } from "./registry_rules.ts";
@@ -55,7 +55,11 @@ export function serveRegistry(
       }
       const found = findRoute(method, path);
       if (found === null) {
-        throw new RegistryError(40400, `there is no ${method} ${path}`);
+        const isPathKnown = API_ROUTES.some((route) => route[1].test(path));
+        throw new RegistryError(
+          isPathKnown ? 40500 : 40400,
+          `there is no ${method} ${path}`,
+        );
       }
       const json = await callRoute(found, await registry(), exchange, user);
       if (json !== undefined) await send(exchange, 200, JSON.stringify(json));
@@ -70,8 +74,13 @@ export function serveRegistry(
       await (authenticate?.(exchange, serve) ?? serve(ANYONE));
     } catch (error) {
       const code = errorCodeOf(error);
-      const body = { error_code: code, message: (error as Error).message };
-      await send(exchange, Math.floor(code / 100), JSON.stringify(body));
+      const status = Math.floor(code / 100);
+      // As in Confluent's registry, an error without a code of its own has its HTTP status.
+      const body = {
+        error_code: code % 100 === 0 ? status : code,
+        message: (error as Error).message,
+      };
+      await send(exchange, status, JSON.stringify(body));
     }
   };
   return serveHttp(address, respond, tls);
@@ -158,6 +167,7 @@ function errorCodeOf(error: unknown): number {
   if (typeof code === "number" && code >= 40000) return code;
   if (error instanceof URIError) return 40000;
   if (error instanceof TooLongError) return 41300;
+  if (errorName === "REQUEST_TIMED_OUT") return 50002;
   return errorName.endsWith("AUTHORIZATION_FAILED") ? 40301 : 50001;
 }
 

@@ -21,7 +21,7 @@ const record = (name: string, doc = "") =>
 
 /** @param use Also gets the topics for which the server has required Write. */
 async function withServer(
-  use: (client: HttpRegistry, written: string[]) => Promise<void>,
+  use: (client: HttpRegistry, written: string[], url: URL) => Promise<void>,
 ): Promise<void> {
   const registry = new TopicRegistry(new MemoryCluster(), clock, "BACKWARD");
   const written: string[] = [];
@@ -35,7 +35,7 @@ async function withServer(
   });
   const url = new URL(`http://127.0.0.1:${server.address.port}`);
   try {
-    await use(new HttpRegistry([url], httpClient(net, NO_TLS), clock), written);
+    await use(new HttpRegistry([url], httpClient(net, NO_TLS), clock), written, url);
   } finally {
     await server.close();
   }
@@ -109,3 +109,69 @@ Deno.test("a registration yields to the event loop before each version that it p
   ).catch(() => {});
   equal(yieldCount, 8, "four to normalize and four to compare");
 });
+
+// Source: Confluent's documentation, "Schema Registry API Reference", and its REST resources.
+Deno.test("errors have the codes of Confluent's registry", () =>
+  withServer(async (client, _written, url) => {
+    const [int, text, bad] = ['"int"', '"string"', "{"].map((schema) => ({ schema }));
+    await client.register("a", int);
+    await client.register("r", { schema: record("R") });
+    await client.register("u", { schema: '["R"]', references: [{ name: "R", subject: "r", version: 1 }] });
+    const steps: [request: string, code: number, body?: unknown][] = [
+      ["GET nothing", 404],
+      ["PUT subjects", 405, {}],
+      ["POST subjects/a", 400, "text"],
+      ["GET schemas/ids/x", 404],
+      ["GET schemas/ids/9", 40403],
+      ["GET schemas/ids/9/versions", 40403],
+      ["GET subjects/x/versions", 40401],
+      ["GET subjects/x/versions/1", 40401],
+      ["GET subjects/a/versions/2", 40402],
+      ["GET subjects/a/versions/LATEST", 200],
+      ["GET subjects/a/versions/0", 42202],
+      ["GET subjects/a/versions/2147483648", 42202],
+      ["POST subjects/x", 40401, int],
+      ["POST subjects/a", 40403, text],
+      ["POST subjects/a", 42201, bad],
+      ["POST subjects/a/versions", 40901, text],
+      ["POST subjects/a/versions", 42201, bad],
+      ["POST subjects/b/versions", 42205, { ...int, id: 7 }],
+      ["POST subjects/b/versions", 42201, { ...int, version: 2 }],
+      ["POST subjects/b/versions", 200, { ...int, version: 1 }],
+      ["POST subjects/a%0Ab/versions", 42208, int],
+      ["POST subjects/__GLOBAL/versions", 42208, int],
+      ["POST subjects/:.__GLOBAL:a/versions", 42208, int],
+      ["POST compatibility/subjects/x/versions/1", 40402, int],
+      ["POST compatibility/subjects/x/versions/latest", 200, int],
+      ["POST compatibility/subjects/a/versions/x", 42202, int],
+      ["POST compatibility/subjects/a/versions", 42201, bad],
+      ["POST compatibility/subjects/a/versions?verbose=true", 200, bad],
+      ["GET config/a", 40408],
+      ["DELETE config/a", 40401],
+      ["PUT config/a", 42203, { compatibility: "x" }],
+      ["PUT config/__EMPTY", 42208, { compatibility: "FULL" }],
+      ["GET mode/a", 40409],
+      ["DELETE mode/a", 40401],
+      ["PUT mode/a", 42204, { mode: "x" }],
+      ["PUT mode", 42205, { mode: "IMPORT" }],
+      ["DELETE subjects/r", 42206],
+      ["PUT mode/r", 200, { mode: "READONLY" }],
+      ["DELETE subjects/r", 42205],
+      ["DELETE subjects/x", 40401],
+      ["DELETE subjects/a?permanent=true", 40405],
+      ["DELETE subjects/a/versions/1?permanent=true", 40407],
+      ["DELETE subjects/a/versions/1", 200],
+      ["DELETE subjects/a/versions/1", 40406],
+      ["DELETE subjects/a", 40404],
+    ];
+    for (const [request, code, body] of steps) {
+      const [method, path] = request.split(" ");
+      const response = await fetch(new URL(path, url), {
+        method,
+        headers: { "content-type": "application/json" },
+        body: JSON.stringify(body),
+      });
+      const { error_code: found = 200 } = await response.json();
+      deepEqual([response.status, found], [Number(String(code).slice(0, 3)), code], request);
+    }
+  }));
