@@ -95,6 +95,14 @@ export class SqlScreen implements Paper {
     await printer.end();
   }
 
+  /** @throws {UsageError} If Parquet output cannot take this many further queries. */
+  checkQueryCount(count: number): void {
+    if (count + Number(this.#hasParquet) <= 1) return;
+    throw new UsageError(
+      "-o parquet takes the rows of one query; run kq sql once for each",
+    );
+  }
+
   async rows(
     columns: readonly Field[],
     lists: AsyncIterable<readonly Row[]> | Iterable<readonly Row[]>,
@@ -103,11 +111,7 @@ export class SqlScreen implements Paper {
     if (this.output !== "parquet") {
       return await this.#print(rowPrinter(out, this.output, columns), lists);
     }
-    if (this.#hasParquet) {
-      throw new UsageError(
-        "-o parquet takes the rows of one query; run kq sql once for each",
-      );
-    }
+    this.checkQueryCount(1);
     this.#hasParquet = true;
     const { ParquetOutput } = await import("./parquet_output.ts");
     const output = await ParquetOutput.open(

@@ -78,13 +78,38 @@ export class ScriptSession {
     this.backend = next;
   }
 
-  /** @throws {UsageError} For a statement that makes no sense, with its line. */
-  async run(script: string, depth = 0): Promise<void> {
+  /** @throws {UsageError} For an invalid statement, with its line. */
+  async run(script: string): Promise<void> {
+    const { screen, variables } = this.options;
+    if (screen.output === "parquet") {
+      let queryCount = 0;
+      await this.#forEach(script, new Map(variables), ({ statement }) => {
+        if (statement.kind === "select") screen.checkQueryCount(++queryCount);
+      });
+    }
+    await this.#forEach(script, variables, (parsed) => this.#runOne(parsed));
+  }
+
+  /** Visits the statements of a script and of the scripts that it runs, and applies DEFINE and UNDEFINE. */
+  async #forEach(
+    script: string,
+    variables: Map<string, string>,
+    visit: (parsed: ParsedStatement) => Promise<void> | void,
+    depth = 0,
+  ): Promise<void> {
     for (const { text, at } of splitStatements(script)) {
       try {
-        const filled = fillVariables(text, this.options.variables);
+        const filled = fillVariables(text, variables);
         for (const parsed of parseStatements(filled, "script")) {
-          await this.#runOne(parsed, depth);
+          const { statement } = parsed;
+          await visit(parsed);
+          if (statement.kind === "define") changeVariable(variables, statement);
+          if (statement.kind !== "runScript") continue;
+          if (depth >= SCRIPT_DEPTH_MAX) {
+            throw new SqlError(`${statement.path} runs itself`, statement.at);
+          }
+          const inner = decodeUtf8(readNamedFile(this.#context, statement.path));
+          await this.#forEach(inner, variables, visit, depth + 1);
         }
       } catch (error) {
         if (error instanceof AssertionFailure || error instanceof RecordError) {
@@ -99,15 +124,10 @@ export class ScriptSession {
     }
   }
 
-  async #runOne(
-    { statement, text }: ParsedStatement,
-    depth: number,
-  ): Promise<void> {
+  async #runOne({ statement, text }: ParsedStatement): Promise<void> {
     const { screen, variables } = this.options;
     screen.record(`${text};\n`);
-    if (statement.kind === "define") {
-      return changeVariable(variables, statement);
-    }
+    if (statement.kind === "define" || statement.kind === "runScript") return;
     if (statement.kind === "spool") return screen.spool(statement.path);
     if (statement.kind === "show" && statement.what === "VARIABLES") {
       return await screen.list({
@@ -115,16 +135,7 @@ export class ScriptSession {
         rows: [...variables],
       });
     }
-    if (statement.kind !== "runScript") {
-      return await this.#send(statement, text);
-    }
-    if (depth >= SCRIPT_DEPTH_MAX) {
-      throw new SqlError(`${statement.path} runs itself`, statement.at);
-    }
-    await this.run(
-      decodeUtf8(readNamedFile(this.#context, statement.path)),
-      depth + 1,
-    );
+    await this.#send(statement, text);
   }
 
   async #send(statement: Statement, text: string): Promise<void> {

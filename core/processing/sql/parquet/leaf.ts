@@ -17,6 +17,7 @@ import { type Scalar, scalarOf } from "./scalars.ts";
 export interface ByteSource {
   readonly name: string;
   readonly sizeBytes: number;
+  /** The caller may detach a result that fills its whole buffer. */
   read(position: number, sizeBytes: number): Promise<Uint8Array>;
 }
 
@@ -28,9 +29,12 @@ interface Page {
   /** Returns the next physical value, or index into the dictionary; `undefined` at the end. */
   readonly next: () => unknown;
   readonly dictionary: readonly Value[] | null;
+  /** What `next` reads from. It is released after the last value. */
+  readonly memory: readonly ArrayBufferView[];
 }
 
 const READ_BYTES = 512 * 1024;
+const LARGE_BYTES = 2 * READ_BYTES;
 /** A page header may hold long statistics. */
 const HEADER_BYTES_MAX = 16 * 1024;
 const PAGE_BYTES_MAX = 512 * 1024 * 1024;
@@ -40,7 +44,18 @@ const NO_PAGE: Page = {
   repetitionLevels: [],
   next: () => undefined,
   dictionary: null,
+  memory: [],
 };
+
+/**
+ * Frees the memory of a large page at once. The garbage collector would keep the pages of several
+ * row groups, and DuckDB writes a whole row group as one page.
+ */
+function release({ buffer, byteLength }: ArrayBufferView): void {
+  if (byteLength >= LARGE_BYTES && byteLength === buffer.byteLength) {
+    (buffer as ArrayBuffer).transfer(0);
+  }
+}
 
 const readerOf = (bytes: Uint8Array) => ({
   view: new DataView(bytes.buffer, bytes.byteOffset, bytes.length),
@@ -107,13 +122,15 @@ export class Leaf {
     const stored = next();
     const value = dictionary === null ? stored : dictionary[stored as number];
     if (value === undefined) throw new Error("a page lacks values");
+    const result = dictionary === null ? this.scalar.convert(value) : value as Value;
     this.skip();
-    return dictionary === null ? this.scalar.convert(value) : value as Value;
+    return result;
   }
 
   /** Passes over a NULL or an empty list. */
   skip(): void {
     if (++this.#index < this.#page.count) return;
+    this.#page.memory.forEach(release);
     this.#page = this.#queue.shift() ?? NO_PAGE;
     this.#index = 0;
   }
@@ -144,12 +161,21 @@ class ChunkReader {
   async nextPage(): Promise<Page | null> {
     const { chunk: { type, codec }, leaf: { path, scalar } } = this;
     const { element } = path.at(-1)!;
+    /** The buffer of the current page, before and then after decompression. */
+    let memory: Uint8Array;
+    const compressors = DECOMPRESSORS[codec] && {
+      [codec](bytes: Uint8Array, sizeBytes: number): Uint8Array {
+        const content = DECOMPRESSORS[codec](bytes, sizeBytes);
+        release(memory);
+        return memory = content;
+      },
+    };
     const decoder = {
       type,
       codec,
       element,
       schemaPath: path,
-      compressors: DECOMPRESSORS,
+      compressors,
     } as unknown as Parameters<typeof readDataPage>[2];
     while (this.#valuesLeft > 0) {
       const reader = readerOf(await this.#peek(HEADER_BYTES_MAX));
@@ -171,11 +197,13 @@ class ChunkReader {
       if (stored.length < storedBytes) {
         throw new Error("the file ends inside a page");
       }
-      this.#ahead = this.#ahead.subarray(end);
+      // A large buffer belongs to its page alone.
+      memory = this.#ahead;
+      this.#ahead = memory.length < LARGE_BYTES ? memory.subarray(end) : new Uint8Array(memory.subarray(end));
       this.#position += end;
       checkCrc(stored, header.crc);
       const content = () =>
-        decompressPage(stored, sizeBytes, codec, DECOMPRESSORS);
+        decompressPage(stored, sizeBytes, codec, compressors);
       if (header.type === "DICTIONARY_PAGE") {
         const values = readPlain(
           readerOf(content()),
@@ -187,6 +215,7 @@ class ChunkReader {
           values as ArrayLike<unknown>,
           (value) => scalar.convert(value),
         );
+        release(memory);
       } else if (header.type !== "INDEX_PAGE") {
         const isFirstFormat = header.type === "DATA_PAGE";
         const { num_values: count, encoding } = isFirstFormat
@@ -198,6 +227,7 @@ class ChunkReader {
             count,
             dictionary: null,
             ...byteArrayPage(content(), header.data_page_header!, decoder),
+            memory: [memory],
           };
         }
         const { definitionLevels = [], repetitionLevels = [], dataPage } =
@@ -207,6 +237,9 @@ class ChunkReader {
         const dictionary = encoding.endsWith("_DICTIONARY")
           ? this.#dictionary
           : null;
+        // Numbers that are not aligned in the page have been copied.
+        const isCopy = ArrayBuffer.isView(dataPage) && dataPage.buffer !== memory.buffer;
+        if (isCopy) release(memory);
         let index = 0;
         return {
           count,
@@ -214,6 +247,7 @@ class ChunkReader {
           repetitionLevels,
           next: () => dataPage[index++],
           dictionary,
+          memory: [isCopy ? dataPage : memory],
         };
       }
     }
@@ -243,7 +277,7 @@ class ChunkReader {
  */
 function byteArrayPage(
   ...[bytes, header, decoder]: Parameters<typeof readDataPage>
-): Omit<Page, "count" | "dictionary"> {
+): Omit<Page, "count" | "dictionary" | "memory"> {
   // As booleans, the values cost next to nothing. Only the levels are used.
   const { definitionLevels = [], repetitionLevels = [] } = readDataPage(
     bytes,

@@ -183,3 +183,22 @@ Deno.test("legacy list layouts have the item types that the format prescribes", 
     "ARRAY<I> ARRAY<I> ARRAY<STRUCT<`i` I>> ARRAY<STRUCT<`i` I>> ARRAY<I> ARRAY<ARRAY<I>>",
   );
 });
+
+Deno.test("pages that are large enough to be freed early keep their values", async () => {
+  const texts = Array.from({ length: 150_000 }, (_, n) => `text ${n * 7919}`);
+  const numbers = texts.map((_, n) => BigInt(n) * 1_000_003n);
+  for (const codec of ["SNAPPY", "UNCOMPRESSED"] as const) {
+    const buffer = parquetWriteBuffer({
+      columnData: [
+        { name: "s", data: texts, encoding: "PLAIN" },
+        { name: "n", data: numbers, encoding: "PLAIN" },
+      ],
+      codec,
+      rowGroupSize: 140_000,
+      pageSize: 2 ** 24,
+    });
+    const { rows } = await scanned(new Uint8Array(buffer));
+    equal(rows.length, texts.length);
+    ok(rows.every(([s, n], index) => s === texts[index] && n === numbers[index]));
+  }
+});
