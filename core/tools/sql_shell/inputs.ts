@@ -48,11 +48,7 @@ import type {
   SourceName,
   Statement,
 } from "../../processing/sql/text/syntax.ts";
-import {
-  needsOrder,
-  PrintedQuery,
-  queryRows,
-} from "../../processing/sql/topology/printed_query.ts";
+import { needsOrder, PushQuery } from "../../processing/sql/topology/push_query.ts";
 import type { Row } from "../../processing/values/sql_type.ts";
 import { fileInput } from "./files.ts";
 import type { SkippedPartitions } from "./skipped_partitions.ts";
@@ -453,20 +449,19 @@ export class SqlInputs {
     });
   }
 
+  /** The rows of a query that is not bounded. */
   async rows(
     plan: QueryPlan,
     times?: StepTimes,
   ): Promise<AsyncIterable<readonly Row[]>> {
-    const hasEnd = this.hasEnd(plan);
-    if (!hasEnd && plan.orderBy.length > 0) {
+    if (plan.orderBy.length > 0) {
       throw new SqlError(
         "ORDER BY needs bounded input: use --until-end",
         plan.orderBy[0].of.at,
       );
     }
-    const arrivals = await this.arrivals(plan, needsOrder(plan, hasEnd));
-    const rows = queryRows(
-      new PrintedQuery(plan, this.scope, hasEnd),
+    const arrivals = await this.arrivals(plan, needsOrder(plan));
+    const rows = new PushQuery(plan, this.scope).rows(
       times?.reading(arrivals) ?? arrivals,
     );
     return times?.computing(rows) ?? rows;

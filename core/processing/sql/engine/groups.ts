@@ -1,6 +1,5 @@
-// GROUP BY for queries that print their rows, with each group's state in memory. For a
-// bounded query, a window's result includes all its rows, however late. Otherwise
-// windows close after their grace period and are dropped.
+// GROUP BY for queries that print their rows, with each group's state in memory.
+// Windows close after their grace period and are dropped.
 
 import { jsonWriter } from "../../values/json_text.ts";
 import type { State } from "../functions/aggregate.ts";
@@ -26,9 +25,6 @@ export interface GroupChange {
   /** Stays with the group: whether its last row was printed. */
   readonly memo: { isShown: boolean };
 }
-
-/** When results come: where the rows end, as they change, or as windows close. */
-type Emitting = "end" | "changes" | "final";
 
 /** What tells groups apart: a single text or number is its own. */
 function keyMaker(types: readonly SqlType[]): (keys: Row) => unknown {
@@ -57,10 +53,11 @@ export class Groups {
   #streamMs = 0;
   #nextCloseMs = Infinity;
 
-  constructor(plan: GroupPlan, scope: Scope, emitting: Emitting) {
+  /** @param emitsFinal Whether a window has a result when it closes, and not when it changes. */
+  constructor(plan: GroupPlan, scope: Scope, emitsFinal: boolean) {
     const { window } = plan;
-    this.#isFinal = emitting === "final" && window !== null;
-    this.#lateMs = window === null || emitting === "end"
+    this.#isFinal = emitsFinal && window !== null;
+    this.#lateMs = window === null
       ? Infinity
       : graceOf(window, this.#isFinal) +
         (window.kind === "SESSION" ? window.sizeMs + 1 : 0);

@@ -4,7 +4,7 @@ import { SqlSession } from "../../../testing/fixtures/sql_session.ts";
 import { parseStatements } from "../text/statements.ts";
 import type { StatementOf } from "../text/syntax.ts";
 import { planFor, scopeOf } from "./apply.ts";
-import { OneShot } from "./one_shot.ts";
+import { ResultRows } from "./result_rows.ts";
 import { recordQuery } from "./record_query.ts";
 import { recordWriter } from "./record_writer.ts";
 
@@ -42,9 +42,9 @@ Deno.bench(`${RECORD_COUNT} records: count and sum by region`, () => {
   const [{ statement }] = parseStatements(GROUPS);
   const { query } = statement as StatementOf<"select">;
   const plan = planFor(query, session.catalog, session.surroundings, false);
-  const shot = new OneShot(plan, scope);
-  for (const record of records) shot.push(record);
-  shot.finish();
+  const result = new ResultRows(plan, scope);
+  for (const record of records) result.push(record);
+  result.takeRows();
 });
 
 const decoder = new TextDecoder();

@@ -15,14 +15,11 @@ import { SqlError } from "../sql_error.ts";
 import { fillVariables } from "../text/split_statements.ts";
 import { parseStatements } from "../text/statements.ts";
 import type { Query, StatementOf } from "../text/syntax.ts";
-import {
-  needsOrder,
-  PrintedQuery,
-  queryRows,
-} from "../topology/printed_query.ts";
+import { needsOrder, PushQuery } from "../topology/push_query.ts";
 import type { Row } from "../../values/sql_type.ts";
 import { startOf } from "./changes.ts";
 import { checkPull, checkPullClauses, checkServed } from "./pull_checks.ts";
+import { pulledRows } from "./pull_query.ts";
 import { pulledKeys } from "./pulled_keys.ts";
 import {
   type Asked,
@@ -293,16 +290,15 @@ async function openRows(
     schemas: engine.schemas,
     clock: engine.world.clock,
     hasEnd,
-    isOrdered: needsOrder(plan, hasEnd),
+    isOrdered: hasEnd ? plan.joins.length > 0 : needsOrder(plan),
   });
+  if (!hasEnd) {
+    const isEager = settings.get("cache.max.bytes.buffering") === "0";
+    return new PushQuery(plan, scope).rows(arrivals, isEager);
+  }
   // A store has each key once, so that its rows can go out as they are read.
   const source = isStored
     ? { ...plan.source, what: "STREAM" as const }
     : plan.source;
-  const printed = new PrintedQuery({ ...plan, source }, scope, hasEnd);
-  return queryRows(
-    printed,
-    arrivals,
-    !hasEnd && settings.get("cache.max.bytes.buffering") === "0",
-  );
+  return pulledRows({ ...plan, source }, scope, arrivals);
 }

@@ -3,7 +3,7 @@
 // Source: ksqlDB's reference, "REST API".
 
 import { encodeBase64 } from "../../../platform/base/bytes.ts";
-import { Tombstone } from "../engine/one_shot.ts";
+import { Tombstone } from "../engine/result_rows.ts";
 import { jsonWriter } from "../../values/json_text.ts";
 import { findFormat } from "../formats/table.ts";
 import { PLAIN_SCHEMA } from "../../schemas/columns/language.ts";

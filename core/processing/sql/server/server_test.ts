@@ -278,3 +278,25 @@ Deno.test("each refusal has its code, and the server goes on", async () => {
   );
   deepStrictEqual([...cluster.made.keys()], ["fares", "WIDE"]);
 });
+
+Deno.test("extended pull queries group, join and sort all their input, in ksqlDB's dialect", async () => {
+  const { post, run } = serverOn(new MemoryCluster());
+  const insert = (timeMs: number, zone: string, price: string) =>
+    `INSERT INTO fares (rowtime, zone, price) VALUES (${timeMs}, ${zone}, ${price});`;
+  await run(
+    MAKE + insert(900_000_000, "'b'", "1") + insert(1, "'a'", "3") +
+      insert(2, "'b'", "NULL") + insert(3, "NULL", "2"),
+  );
+  const expected = {
+    "SELECT zone FROM fares ORDER BY price DESC LIMIT 3": '["a"] [null] ["b"]',
+    "SELECT zone FROM fares WHERE NOT price > 1": '["b"] ["b"]',
+    "SELECT zone, COUNT(*) FROM fares GROUP BY zone": '["b",2] ["a",1]',
+    "SELECT zone, WINDOWSTART FROM fares WINDOW TUMBLING (SIZE 1 SECOND, GRACE PERIOD 0 SECONDS) GROUP BY zone HAVING COUNT(*) = 1 ORDER BY WINDOWSTART, zone":
+      '["a",0] ["b",0] ["b",900000000]',
+    "SELECT f.zone, z.n FROM fares f LEFT JOIN zones z ON f.zone = z.zone WHERE f.price = 3": '["a",1]',
+  };
+  for (const [sql, rows] of Object.entries(expected)) {
+    const { text } = await post("/query-stream", { sql: `${sql};`, properties: { "kq.sql.extensions": "true" } });
+    equal(text.trimEnd().split("\n").slice(1).join(" "), rows, `${sql}: ${text}`);
+  }
+});

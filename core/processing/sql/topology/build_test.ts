@@ -13,7 +13,7 @@ import { parseStatements } from "../text/statements.ts";
 import type { StatementOf } from "../text/syntax.ts";
 import { buildTopology } from "./build.ts";
 import { persistentQuery } from "./persistent_query.ts";
-import { PrintedQuery } from "./printed_query.ts";
+import { PushQuery } from "./push_query.ts";
 
 const SOURCES = [
   ...["a", "b", "c"].map((name) => ["STREAM", name, "KEY"]),
@@ -54,7 +54,7 @@ function dropsOf(what: string, select: string, records: readonly Given[]) {
   );
   const [persistent, push] = [
     persistentQuery(query, scope),
-    new PrintedQuery(plan, scope, false),
+    new PushQuery(plan, scope),
   ].map((run) => {
     surroundings.drops.clear();
     for (const [topic, key, v, timestampMs = 0] of records) {

@@ -1,5 +1,5 @@
-// A query that prints its rows: records in, rows of its columns out. Grouped and sorted
-// results are emitted at the end of the input.
+// The result of a query that prints its rows, in ksqlDB's dialect: records in, rows of its
+// columns out.
 
 import { compileTyped, condition } from "../plan/compile.ts";
 import type { QueryPlan } from "../plan/query_plan.ts";
@@ -10,42 +10,35 @@ import { type GroupChange, Groups } from "./groups.ts";
 import { filteredRows, rowsOf } from "./record_query.ts";
 import type { TopicRecord } from "./record_reader.ts";
 
-/** Rows beyond this are too many to be put in order. */
-const SORTED_ROWS_MAX = 5_000_000;
-
 /** What is printed where a table has lost a row: its key, and NULL. */
 export class Tombstone extends Array<Value> {}
 
-export class OneShot {
-  readonly #plan: QueryPlan;
+export class ResultRows {
   readonly #take: (record: TopicRecord) => unknown;
   readonly #filter: (row: Row) => readonly Row[];
   readonly #emitRow: (row: Row) => void;
   readonly #groups: Groups | null;
   readonly #finishGroup: (change: GroupChange) => void;
-  readonly #sortKeys: readonly ((row: Row) => Value)[];
   #rows: Row[] = [];
-  #sorted: { readonly keys: Row; readonly row: Row }[] = [];
   #leftCount: number;
 
-  constructor(plan: QueryPlan, scope: Scope, hasEnd = true) {
-    this.#plan = plan;
+  constructor(plan: QueryPlan, scope: Scope) {
     this.#leftCount = plan.limit ?? Infinity;
     const columns = plan.columns.map(({ expression }) =>
       compileTyped(expression, scope).f
     );
-    this.#sortKeys = plan.orderBy.map(({ of }) => compileTyped(of, scope).f);
-    const emit = (row: Row) => this.#emit(row, columns);
+    const emit = (row: Row) => {
+      if (this.#leftCount <= 0) return;
+      this.#leftCount--;
+      this.#rows.push(columns.map((f) => f(row)));
+    };
     this.#emitRow = emit;
     this.#filter = filteredRows(plan, scope);
     const { group } = plan;
     if (group === null) {
       this.#groups = null;
       this.#finishGroup = () => {};
-      const outputs = [
-        ...plan.columns.map(({ expression }) => expression),
-        ...plan.orderBy.map(({ of }) => of),
-      ];
+      const outputs = plan.columns.map(({ expression }) => expression);
       this.#take = rowsOf(plan, scope, outputs, (row, { value }) => {
         if (value !== null) emit(row);
         else countDrop(scope, "tombstone");
@@ -55,7 +48,7 @@ export class OneShot {
     const groups = new Groups(
       group,
       scope,
-      hasEnd ? "end" : plan.emitsFinal ? "final" : "changes",
+      plan.emitsFinal,
     );
     const having = group.having && condition(group.having, scope).f;
     this.#groups = groups;
@@ -76,24 +69,6 @@ export class OneShot {
     this.#take = rowsOf(plan, scope, inputs, (row, record, reader) => {
       if (record.value !== null) groups.add(row, reader.timestampMs);
       else countDrop(scope, "tombstone");
-    });
-  }
-
-  #emit(row: Row, columns: readonly ((row: Row) => Value)[]): void {
-    if (this.#sortKeys.length === 0) {
-      if (this.#leftCount <= 0) return;
-      this.#leftCount--;
-      this.#rows.push(columns.map((f) => f(row)));
-      return;
-    }
-    if (this.#sorted.length >= SORTED_ROWS_MAX) {
-      throw new RangeError(
-        `more than ${SORTED_ROWS_MAX} rows to put in order; WHERE takes fewer`,
-      );
-    }
-    this.#sorted.push({
-      keys: this.#sortKeys.map((f) => f(row)),
-      row: columns.map((f) => f(row)),
     });
   }
 
@@ -140,40 +115,11 @@ export class OneShot {
     if (reported !== undefined) this.#rows.push(Tombstone.from(reported));
   }
 
-  /** The rows since the last call. */
+  /** The rows since the last call, and one for each group that has changed. */
   takeRows(): Row[] {
+    for (const row of this.#groups?.changed() ?? []) this.#finishGroup(row);
     const rows = this.#rows;
     this.#rows = [];
     return rows;
   }
-
-  /** The groups that have changed, for queries without an end. */
-  takeChanges(): Row[] {
-    for (const row of this.#groups?.changed() ?? []) this.#finishGroup(row);
-    return this.takeRows();
-  }
-
-  /** What comes at the end of the records. */
-  finish(): Row[] {
-    for (const row of this.#groups?.changed() ?? []) this.#finishGroup(row);
-    if (this.#sortKeys.length === 0) return this.takeRows();
-    const directions = this.#plan.orderBy.map(({ descending }) =>
-      descending ? -1 : 1
-    );
-    this.#sorted.sort((a, b) => {
-      for (const [index, direction] of directions.entries()) {
-        const order = compare(a.keys[index], b.keys[index]);
-        const hasNull = a.keys[index] === null || b.keys[index] === null;
-        if (order !== 0) return hasNull ? order : order * direction;
-      }
-      return 0;
-    });
-    return this.#sorted.slice(0, this.#leftCount).map(({ row }) => row);
-  }
-}
-
-/** NULLs come last. */
-function compare(a: Value, b: Value): number {
-  if (a === null || b === null) return a === b ? 0 : a === null ? 1 : -1;
-  return a < b ? -1 : a > b ? 1 : 0;
 }
