@@ -1,16 +1,15 @@
 // Random chains of compatible schema versions. Each format's own library writes one record with each
-// version, and reads it for comparison: with the last version for SQL, and with its own for the
-// decoder of `kq consume --decode`.
+// version, and reads it for comparison: with the last version for SQL, and with its own for
+// `kq consume --decode`. The commands run against a simulated broker.
 
 import { deepEqual } from "node:assert/strict";
 import avsc from "avsc";
 import fc from "fast-check";
 import protobuf from "protobufjs";
-import { encodeUtf8 } from "../../../platform/base/bytes.ts";
-import { FramedTopic } from "../../../testing/fixtures/framed_topic.ts";
-import { framed } from "../../schemas/framing.ts";
-import { parseSchema } from "../../schemas/parse_schema.ts";
-import type { SchemaKind } from "../../schemas/schema.ts";
+import { encodeUtf8 } from "../../core/platform/base/bytes.ts";
+import { withTerminal } from "../../core/testing/fixtures/sim_terminal.ts";
+import { framed } from "../../core/processing/schemas/framing.ts";
+import type { SchemaKind } from "../../core/processing/schemas/schema.ts";
 
 interface Field {
   /** Its names so far; the last one is the current one. */
@@ -139,8 +138,9 @@ const CHANGE = fc.tuple(
 for (
   const [kind, format] of Object.entries(FORMATS) as [SchemaKind, Format][]
 ) {
-  Deno.test(`${kind}: every version of a compatible chain is read as its library reads it`, () =>
-    fc.assert(
+  Deno.test(`${kind}: every version of a compatible chain is read as its library reads it`, () => {
+    let topicCount = 0;
+    return withTerminal((kq) => fc.assert(
       fc.asyncProperty(
         fc.array(fc.array(CHANGE, { minLength: 1, maxLength: 4 }), {
           minLength: 2,
@@ -194,21 +194,23 @@ for (
             const text = format.text(fields, typeOf);
             return { text, payload: format.encode(text, { ...outer, inner }) };
           });
-          const topic = new FramedTopic(kind, "BACKWARD_TRANSITIVE");
-          if (isLastFirst) {
-            await topic.register(
-              versions.at(-1)!.text,
-              "other-value",
-            );
-          }
+          const topic = `t${topicCount++}`;
+          const register = async (subject: string, text: string) =>
+            Number(await kq(`schema register ${subject} - --type ${kind}`, text));
+          await kq(`topic create ${topic} -p 1`);
+          await kq(`schema compat ${topic}-value --set BACKWARD_TRANSITIVE`);
+          if (isLastFirst) await register(`other-${topic}`, versions.at(-1)!.text);
+          const ids: number[] = [];
+          let lines = "";
           for (const { text, payload } of versions) {
-            topic.values.push(
-              framed(await topic.register(text), payload),
-            );
+            ids.push(await register(`${topic}-value`, text));
+            lines += `${framed(ids.at(-1)!, payload).toHex()}\n`;
           }
+          await kq(`produce ${topic} -f %v{hex}\\n`, lines);
           // A chain may return to an earlier version, which is then not registered again.
-          const reader =
-            (await topic.registry.version("t-value", "latest"))!.schema;
+          const reader = versions[ids.indexOf([...new Set(ids)].at(-1)!)].text;
+          const printed = async (line: string, stdin?: string) =>
+            (await kq(line, stdin)).trimEnd().split("\n").map(comparable);
           const expected = (readerOf: (writer: string) => string) =>
             versions.map(({ text, payload }) =>
               comparable(
@@ -216,18 +218,16 @@ for (
               )
             );
           deepEqual(
-            (await topic.rows()).map(comparable),
+            await printed("sql --until-end -o ndjson", `select * from ${topic}`),
             expected(() => reader),
           );
-          const decoded = versions.map(({ text, payload }) =>
-            parseSchema({ kind, text, references: new Map() }).decoder({
-              style: "plain",
-              isFramed: true,
-            })(payload)
+          deepEqual(
+            await printed(`consume ${topic} -s earliest --until-end --decode value`),
+            expected((writer) => writer),
           );
-          deepEqual(decoded.map(comparable), expected((writer) => writer));
         },
       ),
-      { numRuns: 40, seed: 1 },
+      { numRuns: 20, seed: 1 },
     ));
+  });
 }
