@@ -318,5 +318,6 @@ export function createSchemaRegistry(
         await httpClient(host.net, await tlsClientOf(ssl, host))(request),
       host.clock,
     ),
+    host.clock,
   );
 }

@@ -140,94 +140,114 @@ for (
 ) {
   Deno.test(`${kind}: every version of a compatible chain is read as its library reads it`, () => {
     let topicCount = 0;
-    return withTerminal((kq) => fc.assert(
-      fc.asyncProperty(
-        fc.array(fc.array(CHANGE, { minLength: 1, maxLength: 4 }), {
-          minLength: 2,
-          maxLength: 6,
-        }),
-        fc.boolean(),
-        async (steps, isLastFirst) => {
-          const familyOf = ({ tag }: Field) =>
-            format.families[tag % format.families.length];
-          const typeOf = (field: Field) =>
-            familyOf(field)[Math.min(field.level, familyOf(field).length - 1)];
-          let fields: Field[] = [0, 1].map((tag) => ({
-            names: [`f${tag}`],
-            tag,
-            level: 0,
-            isNested: tag === 0,
-          }));
-          let count = 2;
-          const versions = steps.map((changes, step) => {
-            for (const [change, pick] of changes) {
-              const at = pick % fields.length;
-              const field = fields[at];
-              if (change === "add") {
-                fields = [...fields, {
-                  names: [`f${count}`],
-                  tag: count++,
-                  level: 0,
-                  isNested: pick % 2 === 0,
-                }];
-              } else if (change === "promote") {
-                fields = fields.with(at, { ...field, level: field.level + 1 });
-              } else if (change === "reorder") {
-                fields = fields.toReversed();
-              } else if (!format.renames) continue;
-              else if (change === "rename") {
-                fields = fields.with(at, {
-                  ...field,
-                  names: [...field.names, `r${count++}`],
-                });
-              } else if (field.tag > 1) fields = fields.toSpliced(at, 1);
-            }
-            const [outer, inner] = split(
-              fields,
-              (
+    return withTerminal((kq) =>
+      fc.assert(
+        fc.asyncProperty(
+          fc.array(fc.array(CHANGE, { minLength: 1, maxLength: 4 }), {
+            minLength: 2,
+            maxLength: 6,
+          }),
+          fc.boolean(),
+          async (steps, isLastFirst) => {
+            const familyOf = ({ tag }: Field) =>
+              format.families[tag % format.families.length];
+            const typeOf = (field: Field) =>
+              familyOf(
                 field,
-              ) => [
-                nameOf(field),
-                valueOf(typeOf(field), 100 * step + field.tag),
-              ],
-            ).map((entries) => Object.fromEntries(entries));
-            const text = format.text(fields, typeOf);
-            return { text, payload: format.encode(text, { ...outer, inner }) };
-          });
-          const topic = `t${topicCount++}`;
-          const register = async (subject: string, text: string) =>
-            Number(await kq(`schema register ${subject} - --type ${kind}`, text));
-          await kq(`topic create ${topic} -p 1`);
-          await kq(`schema compat ${topic}-value --set BACKWARD_TRANSITIVE`);
-          if (isLastFirst) await register(`other-${topic}`, versions.at(-1)!.text);
-          const ids: number[] = [];
-          let lines = "";
-          for (const { text, payload } of versions) {
-            ids.push(await register(`${topic}-value`, text));
-            lines += `${framed(ids.at(-1)!, payload).toHex()}\n`;
-          }
-          await kq(`produce ${topic} -f %v{hex}\\n`, lines);
-          // A chain may return to an earlier version, which is then not registered again.
-          const reader = versions[ids.indexOf([...new Set(ids)].at(-1)!)].text;
-          const printed = async (line: string, stdin?: string) =>
-            (await kq(line, stdin)).trimEnd().split("\n").map(comparable);
-          const expected = (readerOf: (writer: string) => string) =>
-            versions.map(({ text, payload }) =>
-              comparable(
-                JSON.stringify(format.decode(text, readerOf(text), payload)),
-              )
+              )[Math.min(field.level, familyOf(field).length - 1)];
+            let fields: Field[] = [0, 1].map((tag) => ({
+              names: [`f${tag}`],
+              tag,
+              level: 0,
+              isNested: tag === 0,
+            }));
+            let count = 2;
+            const versions = steps.map((changes, step) => {
+              for (const [change, pick] of changes) {
+                const at = pick % fields.length;
+                const field = fields[at];
+                if (change === "add") {
+                  fields = [...fields, {
+                    names: [`f${count}`],
+                    tag: count++,
+                    level: 0,
+                    isNested: pick % 2 === 0,
+                  }];
+                } else if (change === "promote") {
+                  fields = fields.with(at, {
+                    ...field,
+                    level: field.level + 1,
+                  });
+                } else if (change === "reorder") {
+                  fields = fields.toReversed();
+                } else if (!format.renames) continue;
+                else if (change === "rename") {
+                  fields = fields.with(at, {
+                    ...field,
+                    names: [...field.names, `r${count++}`],
+                  });
+                } else if (field.tag > 1) fields = fields.toSpliced(at, 1);
+              }
+              const [outer, inner] = split(
+                fields,
+                (
+                  field,
+                ) => [
+                  nameOf(field),
+                  valueOf(typeOf(field), 100 * step + field.tag),
+                ],
+              ).map((entries) => Object.fromEntries(entries));
+              const text = format.text(fields, typeOf);
+              return {
+                text,
+                payload: format.encode(text, { ...outer, inner }),
+              };
+            });
+            const topic = `t${topicCount++}`;
+            const register = async (subject: string, text: string) =>
+              Number(
+                await kq(`schema register ${subject} - --type ${kind}`, text),
+              );
+            await kq(`topic create ${topic} -p 1`);
+            await kq(`schema compat ${topic}-value --set BACKWARD_TRANSITIVE`);
+            if (isLastFirst) {
+              await register(`other-${topic}`, versions.at(-1)!.text);
+            }
+            const ids: number[] = [];
+            let lines = "";
+            for (const { text, payload } of versions) {
+              ids.push(await register(`${topic}-value`, text));
+              lines += `${framed(ids.at(-1)!, payload).toHex()}\n`;
+            }
+            await kq(`produce ${topic} -f %v{hex}\\n`, lines);
+            // A chain may return to an earlier version, which is then not registered again.
+            const reader =
+              versions[ids.indexOf([...new Set(ids)].at(-1)!)].text;
+            const printed = async (line: string, stdin?: string) =>
+              (await kq(line, stdin)).trimEnd().split("\n").map(comparable);
+            const expected = (readerOf: (writer: string) => string) =>
+              versions.map(({ text, payload }) =>
+                comparable(
+                  JSON.stringify(format.decode(text, readerOf(text), payload)),
+                )
+              );
+            deepEqual(
+              await printed(
+                "sql --until-end -o ndjson",
+                `select * from ${topic}`,
+              ),
+              expected(() => reader),
             );
-          deepEqual(
-            await printed("sql --until-end -o ndjson", `select * from ${topic}`),
-            expected(() => reader),
-          );
-          deepEqual(
-            await printed(`consume ${topic} -s earliest --until-end --decode value`),
-            expected((writer) => writer),
-          );
-        },
-      ),
-      { numRuns: 20, seed: 1 },
-    ));
+            deepEqual(
+              await printed(
+                `consume ${topic} -s earliest --until-end --decode value`,
+              ),
+              expected((writer) => writer),
+            );
+          },
+        ),
+        { numRuns: 20, seed: 1 },
+      )
+    );
   });
 }

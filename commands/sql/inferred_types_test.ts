@@ -330,22 +330,29 @@ Deno.test("two columns of ISO times are equal if their times are, in filters, jo
 });
 
 Deno.test("groups, DISTINCT and set operations treat the spellings of an ISO time as one value", async () => {
-  const [utc, berlin, later] = ["2024-05-01T09:30:00Z", "2024-05-01T11:30:00.000+02:00", "2024-05-01T10:00:00Z"];
+  const [utc, berlin, later] = [
+    "2024-05-01T09:30:00Z",
+    "2024-05-01T11:30:00.000+02:00",
+    "2024-05-01T10:00:00Z",
+  ];
   const text = [[utc, berlin], [berlin, null], [later, null], [null, null]]
     .map(([a, b], n) => JSON.stringify({ n, a, b, o: { a } })).join("\n");
   const set = (operator: string) =>
     `select a from (select a from @ ${operator} select b from @) order by a`;
   const expected = {
     "select a, sum(n) from @ group by a order by a": `${utc},1 ${later},2 ,3`,
-    "select a, median(n) from @ group by a order by a": `${utc},0.5 ${later},2.0 ,3.0`,
+    "select a, median(n) from @ group by a order by a":
+      `${utc},0.5 ${later},2.0 ,3.0`,
     "select distinct a from @ order by a desc": `${later} ${utc} `,
     "select count(*) from (select distinct o from @)": "3",
     "select distinct on (a) n from @ order by a, n desc": "1 2 3",
-    "select count(distinct a), array_length(array_agg(distinct a) filter (where n < 2)) from @": "2,1",
+    "select count(distinct a), array_length(array_agg(distinct a) filter (where n < 2)) from @":
+      "2,1",
     "select count(*) over (partition by a) from @ order by n": "2 2 1 1",
     "select greatest(a, '2024-05-01 09:45'), nullif(a, b) from @ where n < 2":
       `2024-05-01 09:45, 2024-05-01 09:45,${berlin}`,
-    "select n from @ where a in (select timestamp '2024-05-01 09:30:00')": "0 1",
+    "select n from @ where a in (select timestamp '2024-05-01 09:30:00')":
+      "0 1",
     [set("union")]: `${utc} ${later} `,
     [set("intersect")]: `${utc} `,
     [set("intersect all")]: `${utc} `,
@@ -354,6 +361,10 @@ Deno.test("groups, DISTINCT and set operations treat the spellings of an ISO tim
   };
   for (const [query, rows] of Object.entries(expected)) {
     const { stdout, stderr } = await queryFile(".ndjson", text, query);
-    equal(stdout.split("\n").slice(1, -1).join(" "), rows, `${query}: ${stdout}${stderr}`);
+    equal(
+      stdout.split("\n").slice(1, -1).join(" "),
+      rows,
+      `${query}: ${stdout}${stderr}`,
+    );
   }
 });

@@ -211,9 +211,21 @@ Deno.test("a folder reports the files that it leaves out, and a table format's m
 Deno.test("a script with two queries is rejected before a file is written", () =>
   inFolder(async (folder) => {
     Deno.writeTextFileSync(`${folder}/more.sql`, "select 2;");
-    for (const second of ["select 2", `define f = 'more'; run script '${folder}/\${f}.sql'`]) {
+    for (
+      const second of [
+        "select 2",
+        `define f = 'more'; run script '${folder}/\${f}.sql'`,
+      ]
+    ) {
       const { exitCode, stderr } = await runCommand(
-        ["sql", `select 1; ${second}`, "-o", "parquet", "--output-to", `${folder}/out.parquet`],
+        [
+          "sql",
+          `select 1; ${second}`,
+          "-o",
+          "parquet",
+          "--output-to",
+          `${folder}/out.parquet`,
+        ],
       );
       match(stderr, /takes the rows of one query/);
       deepEqual([exitCode, [...Deno.readDirSync(folder)].length], [2, 1]);

@@ -23,6 +23,8 @@ export interface Serde<T> {
    * so this is the place to register or fetch schemas.
    */
   prepare?(topic: string, part: "key" | "value"): Promise<void>;
+  /** Awaited after each poll, for example to check that what `prepare` has fetched still holds. */
+  refresh?(): Promise<void> | void;
   /** Awaited before input records are decoded, for example to fetch their schemas. */
   prepareDecode?(
     encoded: readonly Uint8Array[],

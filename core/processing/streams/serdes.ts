@@ -158,6 +158,7 @@ function timeWindowed<K>(inner: Serde<K>, sizeMs: number): WindowedSerde<K> {
   return {
     inner,
     prepare: inner.prepare?.bind(inner),
+    refresh: inner.refresh?.bind(inner),
     prepareDecode: inner.prepareDecode?.bind(inner),
     encode({ key, startMs }, topic) {
       const keyBytes = inner.encode(key, topic);
@@ -183,6 +184,7 @@ function sessionWindowed<K>(inner: Serde<K>): WindowedSerde<K> {
   return {
     inner,
     prepare: inner.prepare?.bind(inner),
+    refresh: inner.refresh?.bind(inner),
     prepareDecode: inner.prepareDecode?.bind(inner),
     encode: ({ key, startMs, endMs }, topic) =>
       sessionKey(inner.encode(key, topic), startMs, endMs),

@@ -48,7 +48,10 @@ import type {
   SourceName,
   Statement,
 } from "../../processing/sql/text/syntax.ts";
-import { needsOrder, PushQuery } from "../../processing/sql/topology/push_query.ts";
+import {
+  needsOrder,
+  PushQuery,
+} from "../../processing/sql/topology/push_query.ts";
 import type { Row } from "../../processing/values/sql_type.ts";
 import { fileInput } from "./files.ts";
 import type { SkippedPartitions } from "./skipped_partitions.ts";

@@ -11,6 +11,7 @@ import { isRecordQuery } from "../../processing/sql/engine/record_query.ts";
 import type { ResultRecord } from "../../processing/sql/engine/record_writer.ts";
 import { sourcesOf } from "../../processing/sql/plan/query_plan.ts";
 import { applicationConfig } from "../../processing/sql/plan/settings.ts";
+import { QuerySchemas } from "../../processing/sql/registry/query_schemas.ts";
 import { SqlError } from "../../processing/sql/sql_error.ts";
 import { buildTopology } from "../../processing/sql/topology/build.ts";
 import { persistentQuery } from "../../processing/sql/topology/persistent_query.ts";
@@ -27,10 +28,8 @@ export async function copyToEnd(
 ): Promise<void> {
   const { id, plan, sink: { topic } } = query;
   const { producer } = await inputs.cluster.topics();
-  const run = persistentQuery({
-    ...query,
-    sink: await inputs.schemas.forWriting(query.sink),
-  }, inputs.scope);
+  const schemas = new QuerySchemas(inputs.schemas, query);
+  const run = persistentQuery(await schemas.prepare(), inputs.scope);
   let count = 0;
   let failure: Error | null = null;
   const write = async (records: readonly ResultRecord[]) => {
@@ -47,6 +46,7 @@ export async function copyToEnd(
   for await (
     const arrivals of await inputs.arrivals(plan, !isRecordQuery(plan))
   ) {
+    await schemas.beforeRecords(arrivals.topic, []);
     await write(
       arrivals.records.flatMap((record) => run.push(arrivals.topic, record)),
     );
@@ -82,17 +82,17 @@ export class RunningQueries {
   }
 
   async #start(query: PersistentQuery): Promise<void> {
-    const { context, cluster, schemas, scope, catalog: { settingTexts } } =
-      this.#inputs;
+    const { context, cluster, scope, catalog: { settingTexts } } = this.#inputs;
     const { id, plan, sink } = query;
     const sources = sourcesOf(plan);
     // Other runs count their ids from 0, too.
     const mark = crc32(
       encodeUtf8([sink, ...sources].map(({ topic }) => topic).join()),
     ).toString(16);
+    const schemas = new QuerySchemas(this.#inputs.schemas, query);
     const streams = createStreams(
       { ...context.host, databases: nodeDatabases() },
-      buildTopology({ plan, sink: await schemas.forWriting(sink) }, scope),
+      buildTopology(await schemas.prepare(), scope),
       new Map([
         ...applicationConfig(settingTexts),
         [
@@ -105,7 +105,7 @@ export class RunningQueries {
       ]),
       {
         beforeRecords: (topic, records) =>
-          schemas.forRecords(sources, topic, records),
+          schemas.beforeRecords(topic, records),
       },
     );
     this.#running.set(query, streams);

@@ -108,7 +108,9 @@ export class ScriptSession {
           if (depth >= SCRIPT_DEPTH_MAX) {
             throw new SqlError(`${statement.path} runs itself`, statement.at);
           }
-          const inner = decodeUtf8(readNamedFile(this.#context, statement.path));
+          const inner = decodeUtf8(
+            readNamedFile(this.#context, statement.path),
+          );
           await this.#forEach(inner, variables, visit, depth + 1);
         }
       } catch (error) {

@@ -221,15 +221,23 @@ function checkHasOwn(
   what: string,
 ): void {
   if (subject === "" || settings.has(subject)) return;
-  throw new RegistryError(40401, `subject ${subject} has no ${what} of its own`);
+  throw new RegistryError(
+    40401,
+    `subject ${subject} has no ${what} of its own`,
+  );
 }
 
 /** Applies to changes only, so that a stored subject with such a name can be read and deleted. */
 function checkSubjectName(subject: string): void {
-  if (/\p{Cc}/u.test(subject) || /^__(GLOBAL|EMPTY)$/.test(withoutContext(subject))) {
+  if (
+    /\p{Cc}/u.test(subject) ||
+    /^__(GLOBAL|EMPTY)$/.test(withoutContext(subject))
+  ) {
     throw new RegistryError(
       42208,
-      `the subject ${JSON.stringify(subject)} is reserved or has a control character`,
+      `the subject ${
+        JSON.stringify(subject)
+      } is reserved or has a control character`,
     );
   }
 }
@@ -438,7 +446,10 @@ async function checkCompatibility(
     ? all.slice(-1)
     : all.filter(({ version }) => version === (number ?? version));
   if (typeof number === "number" && versions.length === 0) {
-    throw new RegistryError(40402, `subject ${subject} has no version ${which}`);
+    throw new RegistryError(
+      40402,
+      `subject ${subject} has no version ${which}`,
+    );
   }
   let schema: Schema;
   try {

@@ -9,7 +9,12 @@ import { siteViolation } from "../../../platform/http/site_guard.ts";
 import { SchemaError } from "../errors.ts";
 import { type JsonMap, jsonObject } from "../exact_json.ts";
 import { contextOfPath, inContext, unqualified } from "./contexts.ts";
-import { API_ROUTES, type ApiRoute, BareSchema, findRoute } from "./api_routes.ts";
+import {
+  API_ROUTES,
+  type ApiRoute,
+  BareSchema,
+  findRoute,
+} from "./api_routes.ts";
 import type { LogRegistry } from "./log_registry.ts";
 import { REGISTRY_TYPE, SCHEMAS_TOPIC } from "./registry.ts";
 import { RegistryError } from "./registry_rules.ts";

@@ -35,7 +35,11 @@ async function withServer(
   });
   const url = new URL(`http://127.0.0.1:${server.address.port}`);
   try {
-    await use(new HttpRegistry([url], httpClient(net, NO_TLS), clock), written, url);
+    await use(
+      new HttpRegistry([url], httpClient(net, NO_TLS), clock),
+      written,
+      url,
+    );
   } finally {
     await server.close();
   }
@@ -113,10 +117,15 @@ Deno.test("a registration yields to the event loop before each version that it p
 // Source: Confluent's documentation, "Schema Registry API Reference", and its REST resources.
 Deno.test("errors have the codes of Confluent's registry", () =>
   withServer(async (client, _written, url) => {
-    const [int, text, bad] = ['"int"', '"string"', "{"].map((schema) => ({ schema }));
+    const [int, text, bad] = ['"int"', '"string"', "{"].map((schema) => ({
+      schema,
+    }));
     await client.register("a", int);
     await client.register("r", { schema: record("R") });
-    await client.register("u", { schema: '["R"]', references: [{ name: "R", subject: "r", version: 1 }] });
+    await client.register("u", {
+      schema: '["R"]',
+      references: [{ name: "R", subject: "r", version: 1 }],
+    });
     const steps: [request: string, code: number, body?: unknown][] = [
       ["GET nothing", 404],
       ["PUT subjects", 405, {}],
@@ -172,6 +181,9 @@ Deno.test("errors have the codes of Confluent's registry", () =>
         body: JSON.stringify(body),
       });
       const { error_code: found = 200 } = await response.json();
-      deepEqual([response.status, found], [Number(String(code).slice(0, 3)), code], request);
+      deepEqual([response.status, found], [
+        Number(String(code).slice(0, 3)),
+        code,
+      ], request);
     }
   }));

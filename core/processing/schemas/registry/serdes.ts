@@ -1,11 +1,13 @@
 // Serdes that write and read registry-framed keys and values, for the clients and for streams.
 
+import type { Clock } from "../../../platform/host/host.ts";
 import { SchemaError } from "../errors.ts";
 import { parseExactJson } from "../exact_json.ts";
 import { FRAME_BYTES, framed, schemaIdOf } from "../framing.ts";
 import { parseSchema } from "../parse_schema.ts";
 import { SCHEMA_KINDS, type SchemaKind } from "../schema.ts";
 import type { RegisteredSchema } from "../store.ts";
+import { CachedSchema } from "./cached_schema.ts";
 import type { Registry, SchemaJson, SchemaReference } from "./registry.ts";
 import { latestSchema, schemaById, withReferences } from "./resolve.ts";
 
@@ -30,16 +32,18 @@ export interface RegistrySerdeOptions {
  * and `deserialize`. In a topology, use it like any other serde.
  */
 export interface RegistrySerde<T> {
-  /** Encodes a value, after registering or fetching the schema once. `null` stays `null`. */
+  /** Encodes a value, after registering or fetching the schema. `null` stays `null`. */
   serialize(
     topic: string,
     value: T | null,
     part?: "key" | "value",
   ): Promise<Uint8Array | null>;
-  /** Decodes bytes, after fetching their schema once. `null` stays `null`. */
+  /** Decodes bytes, after fetching their schema. `null` stays `null`. */
   deserialize(bytes: Uint8Array | null): Promise<T | null>;
   /** Registers or fetches the schema for a topic, and fetches the subject's earlier versions. */
   prepare(topic: string, part: "key" | "value"): Promise<void>;
+  /** Checks that the ids of the prepared topics still have their schemas, and else prepares them again. */
+  refresh(): Promise<void> | void;
   /** Fetches the schemas of these keys or values. */
   prepareDecode(encoded: readonly Uint8Array[]): Promise<void> | void;
   /** Requires `prepare` for the topic. */
@@ -62,21 +66,64 @@ const UNKNOWN_MAX = 10_000;
 type Encode = (value: unknown) => Uint8Array;
 type Decode = (payload: Uint8Array) => unknown;
 
-export function schemaRegistry(registry: Registry): SchemaRegistry {
-  const sources = new Map<string, Promise<RegisteredSchema | null>>();
+interface Versioned {
+  readonly cached: CachedSchema;
+  /** What `cached` had when the codec was built. */
+  readonly schema: RegisteredSchema;
+}
+
+interface Writer extends Versioned {
+  readonly encode: Encode;
+}
+
+interface Reader extends Versioned {
+  readonly decode: Decode;
+}
+
+export function schemaRegistry(
+  registry: Registry,
+  clock: Clock,
+): SchemaRegistry {
+  const schemas = new SchemaCache(registry, clock);
   return {
-    serde(options = {}) {
-      // A subject in a context selects that context's ids.
-      const { subject } = checked(options);
-      const sourceOf = (id: number) =>
-        cached(
-          sources,
-          `${id} ${subject}`,
-          () => schemaById(registry, id, subject),
-        );
-      return new Serde(registry, sourceOf, options);
-    },
+    serde: (options = {}) => new Serde(registry, schemas, checked(options)),
   };
+}
+
+/** The schemas that the serdes of one client share. A subject in a context selects that context's ids. */
+class SchemaCache {
+  readonly #known = new Map<string, Promise<CachedSchema | null>>();
+
+  constructor(
+    private readonly registry: Registry,
+    private readonly clock: Clock,
+  ) {}
+
+  async byId(
+    id: number,
+    subject: string | undefined,
+  ): Promise<CachedSchema | null> {
+    const known = await cached(this.#known, `${id} ${subject}`, async () => {
+      const schema = await schemaById(this.registry, id, subject);
+      return schema &&
+        new CachedSchema(this.registry, this.clock, schema, subject);
+    });
+    await known?.refresh();
+    return known;
+  }
+
+  /** Takes a schema that the registry has just returned. */
+  async add(
+    schema: RegisteredSchema,
+    subject: string | undefined,
+  ): Promise<CachedSchema> {
+    const key = `${schema.id} ${subject}`;
+    const known = await this.#known.get(key)?.catch(() => null) ??
+      new CachedSchema(this.registry, this.clock, schema, subject);
+    known.update(schema);
+    this.#known.set(key, Promise.resolve(known));
+    return known;
+  }
 }
 
 /** Shares one call among concurrent callers. A failure or a `null` is not kept. */
@@ -96,17 +143,20 @@ function cached<K, V>(
 
 class Serde<T> implements RegistrySerde<T> {
   readonly #own: SchemaJson | null;
-  readonly #bySubject = new Map<string, Promise<[number, Encode]>>();
-  /** The schema id and the encoder for each prepared topic. */
-  readonly #byTopic = new Map<string, [number, Encode]>();
-  readonly #decoders = new Map<number, Decode>();
+  readonly #bySubject = new Map<string, Promise<Writer>>();
+  /** The prepared topics. */
+  readonly #byTopic = new Map<
+    string,
+    { writer: Writer; readonly subject: string }
+  >();
+  readonly #decoders = new Map<number, Reader>();
   /** Why an id has no decoder. */
   readonly #unknown = new Map<number, Error>();
   readonly #reader = new Map<null, Promise<ReturnType<typeof parseSchema>>>();
 
   constructor(
     private readonly registry: Registry,
-    private readonly sourceOf: (id: number) => Promise<RegisteredSchema | null>,
+    private readonly schemas: SchemaCache,
     private readonly options: RegistrySerdeOptions,
   ) {
     const { schema, type = "AVRO", references } = options;
@@ -136,7 +186,7 @@ class Serde<T> implements RegistrySerde<T> {
       );
     }
     if (value === null) return null;
-    const [, encode] = await this.#writer(this.#subject(topic, part));
+    const { encode } = await this.#writer(this.#subject(topic, part));
     return encode(value);
   }
 
@@ -152,31 +202,60 @@ class Serde<T> implements RegistrySerde<T> {
   async prepare(topic: string, part: "key" | "value"): Promise<void> {
     const subject = this.#subject(topic, part);
     const writer = await this.#writer(subject);
-    if ((this.#byTopic.get(topic) ?? writer)[0] !== writer[0]) {
+    const other = await this.#writer(
+      this.#byTopic.get(topic)?.subject ?? subject,
+    );
+    if (other.schema.id !== writer.schema.id) {
       throw new SchemaError(
         `the keys and values of ${topic} have different schemas; use one serde for each`,
       );
     }
-    this.#byTopic.set(topic, writer);
+    this.#byTopic.set(topic, { writer, subject });
     // A state store holds what earlier versions of the application wrote.
     for (const id of await this.registry.ids(subject)) await this.#load(id);
   }
 
+  refresh(): Promise<void> | void {
+    const due = [...this.#byTopic.values()].filter((
+      { writer: { cached, schema } },
+    ) => cached.refresh() !== null || !cached.holds(schema));
+    if (due.length === 0) return;
+    return (async () => {
+      for (const topic of due) {
+        const writer = await this.#writer(topic.subject);
+        // A state store reads back what is written from now on.
+        await this.#load(writer.schema.id, writer.cached);
+        topic.writer = writer;
+      }
+    })();
+  }
+
   prepareDecode(encoded: readonly Uint8Array[]): Promise<void> | void {
     const missing = new Set<number>();
+    let lastId: number | null = null;
     for (const bytes of encoded) {
       const id = schemaIdOf(bytes);
-      if (id !== null && !this.#decoders.has(id)) missing.add(id);
+      if (id === null || id === lastId) continue;
+      const known = this.#decoders.get(lastId = id);
+      if (
+        known === undefined || known.cached.refresh() !== null ||
+        known.cached.schema !== known.schema
+      ) missing.add(id);
     }
     if (missing.size === 0) return;
     return (async () => {
-      for (const id of missing) await this.#load(id);
+      for (const id of missing) {
+        const known = this.#decoders.get(id)?.cached;
+        await known?.refresh();
+        await this.#load(id, known);
+      }
     })();
   }
 
   encode(value: T, topic: string): Uint8Array {
-    const writer = this.#byTopic.get(topic) ?? this.#writerWithoutTopic(topic);
-    if (writer) return writer[1](value);
+    const writer = this.#byTopic.get(topic)?.writer ??
+      this.#writerWithoutTopic(topic);
+    if (writer) return writer.encode(value);
     throw new SchemaError(
       `the serde is not prepared for the topic ${topic}; await serialize() or prepare() first`,
     );
@@ -187,7 +266,7 @@ class Serde<T> implements RegistrySerde<T> {
     if (id === null) {
       throw new SchemaError("the bytes do not begin with a schema id");
     }
-    const decode = this.#decoders.get(id);
+    const decode = this.#decoders.get(id)?.decode;
     if (decode !== undefined) return decode(bytes.subarray(FRAME_BYTES)) as T;
     throw this.#unknown.get(id) ?? new SchemaError(
       `schema ${id} has not been fetched; await deserialize() or prepareDecode() first`,
@@ -195,50 +274,78 @@ class Serde<T> implements RegistrySerde<T> {
   }
 
   /** Streams also encodes values only to compare or hash them, or to look them up in a store. */
-  #writerWithoutTopic(topic: string): [number, Encode] | undefined {
+  #writerWithoutTopic(topic: string): Writer | undefined {
     const isInternal = topic === "" || topic.endsWith("-changelog");
     const [first] = this.#byTopic.values();
-    return isInternal || this.options.subject ? first : undefined;
+    return isInternal || this.options.subject ? first?.writer : undefined;
   }
 
   #subject(topic: string, part: "key" | "value"): string {
     return this.options.subject ?? `${topic}-${part}`;
   }
 
-  #writer(subject: string): Promise<[number, Encode]> {
-    return cached(this.#bySubject, subject, async () => {
-      const source = this.#own === null
-        ? await latestSchema(this.registry, subject)
-        : await this.sourceOf(await this.registry.register(subject, this.#own));
-      if (source === null) {
-        throw new SchemaError(
-          `subject ${subject} does not exist; register it, or give the serde a schema`,
-        );
-      }
-      const messageName = this.options.message;
-      const encode = parseSchema(source).encoder({ ...CODEC, messageName });
-      return [source.id, (value) => framed(source.id, encode(value))];
+  /** Registers or fetches the schema again if its id is gone or belongs to another one. */
+  async #writer(subject: string): Promise<Writer> {
+    const known = cached(
+      this.#bySubject,
+      subject,
+      () => this.#newWriter(subject),
+    );
+    const writer = await known;
+    const lookup = writer.cached.refresh();
+    if (lookup !== null) await lookup;
+    if (writer.cached.holds(writer.schema)) return writer;
+    if (this.#bySubject.get(subject) === known) this.#bySubject.delete(subject);
+    return await this.#writer(subject);
+  }
+
+  async #newWriter(subject: string): Promise<Writer> {
+    const { registry, options } = this;
+    const found = this.#own === null
+      ? await latestSchema(registry, subject)
+      : await schemaById(
+        registry,
+        await registry.register(subject, this.#own),
+        subject,
+      );
+    if (found === null) {
+      throw new SchemaError(
+        `subject ${subject} does not exist; register it, or give the serde a schema`,
+      );
+    }
+    const cached = await this.schemas.add(found, subject);
+    const { schema } = cached;
+    const encode = parseSchema(schema).encoder({
+      ...CODEC,
+      messageName: options.message,
     });
+    return {
+      cached,
+      schema,
+      encode: (value) => framed(schema.id, encode(value)),
+    };
   }
 
   /** Fails only if the registry does. A bad id fails `decode`, where streams can skip the record. */
-  async #load(id: number): Promise<void> {
-    if (this.#decoders.has(id)) return;
+  async #load(id: number, known?: CachedSchema): Promise<void> {
     const reader = await this.#readerSchema();
     try {
-      const source = id > 0 ? await this.sourceOf(id) : null;
-      if (source === null) {
+      const cached = known ??
+        (id > 0 ? await this.schemas.byId(id, this.options.subject) : null);
+      if (cached === null) {
         throw new SchemaError(`the registry has no schema ${id}`);
       }
-      const toJson = parseSchema(source).decoder({ ...CODEC, reader });
-      const exact = source.kind === "AVRO" ? avroNumber : jsonNumber;
-      this.#decoders.set(
-        id,
-        (payload) => parseExactJson(toJson(payload), exact),
-      );
+      const { schema } = cached;
+      if (this.#decoders.get(id)?.schema === schema) return;
+      const toJson = parseSchema(schema).decoder({ ...CODEC, reader });
+      const exact = schema.kind === "AVRO" ? avroNumber : jsonNumber;
+      const decode: Decode = (payload) =>
+        parseExactJson(toJson(payload), exact);
+      this.#decoders.set(id, { cached, schema, decode });
     } catch (error) {
       if (!(error instanceof SchemaError)) throw error;
       if (this.#unknown.size >= UNKNOWN_MAX) this.#unknown.clear();
+      this.#decoders.delete(id);
       this.#unknown.set(id, error);
     }
   }

@@ -2,9 +2,13 @@
 
 import { deepEqual, equal, rejects, throws } from "node:assert/strict";
 import { denoHost } from "../../../platform/host/deno_host.ts";
+import { sleep } from "../../../platform/host/host.ts";
 import { TopicRegistry } from "../../sql/registry/topic_registry.ts";
 import { serdes, streamsBuilder, testDriver } from "../../streams/mod.ts";
 import { MemoryCluster } from "../../../testing/fixtures/sql_world.ts";
+import { replaceableRegistry } from "../../../testing/fixtures/replaceable_registry.ts";
+import { simHost } from "../../../testing/sim/host.ts";
+import { FRESH_MS } from "./cached_schema.ts";
 import { schemaRegistry } from "./serdes.ts";
 
 const record = (...fields: object[]) => ({ type: "record", name: "R", fields });
@@ -16,7 +20,7 @@ function registries() {
     denoHost().clock,
     "BACKWARD",
   );
-  return { stored, connect: () => schemaRegistry(stored) };
+  return { stored, connect: () => schemaRegistry(stored, denoHost().clock) };
 }
 
 Deno.test("another client reads what a serde wrote, with every digit", async () => {
@@ -107,4 +111,38 @@ Deno.test("a topology reads, repartitions, stores and writes with registry serde
   equal((await stored.ids("out-value")).length, 1);
   deepEqual(value.encode({ id: 5 }, ""), last.value);
   throws(() => value.encode({ id: 5 }, "other"), /not prepared/);
+});
+
+Deno.test("serdes follow a replaced registry, and outlast one that hangs", () => {
+  const machine = simHost(1);
+  const { clock } = machine.host;
+  return machine.run(async () => {
+    const { registry, replace } = replaceableRegistry(clock);
+    const client = schemaRegistry(registry, clock);
+    const [own, latest, reader] = [
+      client.serde({ schema: '"int"' }),
+      client.serde(),
+      client.serde(),
+    ];
+    const ids = async () => [
+      (await own.serialize("t", 1))![4],
+      (await latest.serialize("t", 1))![4],
+    ];
+    const first = Uint8Array.of(0, 0, 0, 0, 1, 2, 65);
+    deepEqual(await ids(), [1, 1]);
+    equal(await reader.deserialize(Uint8Array.of(0, 0, 0, 0, 1, 2)), 1);
+
+    await registry.register("t-value", { schema: '"long"' });
+    await sleep(clock, FRESH_MS);
+    deepEqual(await ids(), [1, 1], "a new version alone changes nothing");
+
+    await replace('"string"');
+    deepEqual(await ids(), [2, 2]);
+    equal(await reader.deserialize(first), "A");
+
+    registry.byId = () => new Promise(() => {});
+    await sleep(clock, FRESH_MS);
+    deepEqual(await ids(), [2, 2]);
+    equal(await reader.deserialize(first), "A");
+  });
 });

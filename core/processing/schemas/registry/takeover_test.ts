@@ -120,7 +120,7 @@ Deno.test("each context has its own ids and resolves its own references", async 
   }
   deepEqual(ids, [2, 3, 1]);
   deepEqual(await call("GET /contexts"), [".", ".new", ".staging"]);
-  const serde = schemaRegistry(registry).serde({
+  const serde = schemaRegistry(registry, registry.clock).serde({
     subject: ":.new:x",
     schema: '"int"',
   });

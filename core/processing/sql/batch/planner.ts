@@ -117,7 +117,10 @@ export class Planner {
     by: readonly Column[],
     calls: readonly AggregateCall[],
   ): Plan {
-    const [input, keys] = this.materialize(rows, by.map((key) => this.keyOf(key)));
+    const [input, keys] = this.materialize(
+      rows,
+      by.map((key) => this.keyOf(key)),
+    );
     const spellings = by.filter(({ type }) => hasTimeText(type)).map((
       column,
     ): AggregateCall => ({

@@ -316,7 +316,10 @@ export class SqlExpressions {
   }
 }
 
-function distinct(accumulator: Accumulator, types: readonly SqlType[]): Accumulator {
+function distinct(
+  accumulator: Accumulator,
+  types: readonly SqlType[],
+): Accumulator {
   const seen = new Set<string>();
   return {
     add(args) {

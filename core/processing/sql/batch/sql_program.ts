@@ -335,10 +335,13 @@ export class SqlProgram {
     }
     // SQLite lacks INTERSECT ALL and EXCEPT ALL. Numbering equal rows makes them distinct.
     const isNumbered = isAll && operator !== "UNION";
-    return this.#sides(plan, (side) =>
-      isNumbered
-        ? [`row_number() OVER (PARTITION BY ${columnList(sides[side])})`]
-        : []).join(` ${operator}${isAll && !isNumbered ? " ALL" : ""} `);
+    return this.#sides(
+      plan,
+      (side) =>
+        isNumbered
+          ? [`row_number() OVER (PARTITION BY ${columnList(sides[side])})`]
+          : [],
+    ).join(` ${operator}${isAll && !isNumbered ? " ALL" : ""} `);
   }
 
   /** A SELECT for each side of a set operation, with further items after its columns. */

@@ -57,10 +57,8 @@ export class Groups {
   constructor(plan: GroupPlan, scope: Scope, emitsFinal: boolean) {
     const { window } = plan;
     this.#isFinal = emitsFinal && window !== null;
-    this.#lateMs = window === null
-      ? Infinity
-      : graceOf(window, this.#isFinal) +
-        (window.kind === "SESSION" ? window.sizeMs + 1 : 0);
+    this.#lateMs = window === null ? Infinity : graceOf(window, this.#isFinal) +
+      (window.kind === "SESSION" ? window.sizeMs + 1 : 0);
     this.#plan = plan;
     this.#scope = scope;
     this.#by = plan.by.map((key) => compileTyped(key, scope).f);

@@ -36,6 +36,8 @@ export interface SideSchemas {
   readonly fullName: string | null;
   /** The schema that is written by, where a statement names it. */
   readonly writeId: number | null;
+  /** Only for a running query: the id that the schema of `writeId` has in the registry now. */
+  readonly currentId?: () => number;
   readonly nullable: SchemaOptions["nullable"];
   /** Only for inferred columns: by schema id, the newest version of its event type. */
   readonly readers?: ReadonlyMap<number, RegisteredSchema>;

@@ -14,6 +14,7 @@ import type {
 import { jsonSchema } from "../../schemas/columns/json_schema_columns.ts";
 import { protobuf } from "../../schemas/columns/protobuf_columns.ts";
 import {
+  isSameSource,
   NO_REFERENCES,
   type RegisteredSchema,
   type SchemaKind,
@@ -94,7 +95,9 @@ export function messageReader(
       codec = (isExact ? formatOfKind(schema.kind).language : language).codecOf(
         schema,
         { ...own, fullName: null, column },
-        reader?.kind === schema.kind && reader.id !== id ? reader : null,
+        reader?.kind === schema.kind && !isSameSource(reader, schema)
+          ? reader
+          : null,
       );
       codecs.set(schema, codec);
     }
@@ -224,7 +227,7 @@ function make(
         // Registered with the first row, so that a format that is never written has no schema.
         id ??= schemas?.store.register(schemas.subject, language.kind, text) ??
           0;
-        return framed(id, value);
+        return framed(schemas?.currentId?.() ?? id, value);
       };
     },
   };

@@ -122,7 +122,9 @@ export class Leaf {
     const stored = next();
     const value = dictionary === null ? stored : dictionary[stored as number];
     if (value === undefined) throw new Error("a page lacks values");
-    const result = dictionary === null ? this.scalar.convert(value) : value as Value;
+    const result = dictionary === null
+      ? this.scalar.convert(value)
+      : value as Value;
     this.skip();
     return result;
   }
@@ -199,7 +201,9 @@ class ChunkReader {
       }
       // A large buffer belongs to its page alone.
       memory = this.#ahead;
-      this.#ahead = memory.length < LARGE_BYTES ? memory.subarray(end) : new Uint8Array(memory.subarray(end));
+      this.#ahead = memory.length < LARGE_BYTES
+        ? memory.subarray(end)
+        : new Uint8Array(memory.subarray(end));
       this.#position += end;
       checkCrc(stored, header.crc);
       const content = () =>
@@ -238,7 +242,8 @@ class ChunkReader {
           ? this.#dictionary
           : null;
         // Numbers that are not aligned in the page have been copied.
-        const isCopy = ArrayBuffer.isView(dataPage) && dataPage.buffer !== memory.buffer;
+        const isCopy = ArrayBuffer.isView(dataPage) &&
+          dataPage.buffer !== memory.buffer;
         if (isCopy) release(memory);
         let index = 0;
         return {

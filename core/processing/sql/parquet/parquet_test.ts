@@ -199,6 +199,8 @@ Deno.test("pages that are large enough to be freed early keep their values", asy
     });
     const { rows } = await scanned(new Uint8Array(buffer));
     equal(rows.length, texts.length);
-    ok(rows.every(([s, n], index) => s === texts[index] && n === numbers[index]));
+    ok(
+      rows.every(([s, n], index) => s === texts[index] && n === numbers[index]),
+    );
   }
 });

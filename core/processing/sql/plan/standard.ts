@@ -46,7 +46,9 @@ export function castExpression(of: Expression, type: SqlType): Expression {
 /** The type that holds values of both; DATE widens to TIMESTAMP. */
 export function unifiedType(a: SqlType, b: SqlType): SqlType | null {
   const kinds = [a.kind, b.kind].sort().join();
-  if (kinds === "STRING,TIMESTAMP" && [a, b].includes(TIME_TEXT)) return TIME_TEXT;
+  if (kinds === "STRING,TIMESTAMP" && [a, b].includes(TIME_TEXT)) {
+    return TIME_TEXT;
+  }
   return kinds === "DATE,TIMESTAMP" ? TIMESTAMP : commonType(a, b);
 }
 
@@ -162,9 +164,11 @@ class StandardCompiler {
     const f: Evaluate = (row) => {
       if (isEqual) return isEqual(row) === true ? null : reads[0](row);
       const texts = reads.flatMap((read) => read(row) as string | null ?? []);
-      const isBetter = (a: string, b: string) => name === "LEAST" ? a < b : a > b;
+      const isBetter = (a: string, b: string) =>
+        name === "LEAST" ? a < b : a > b;
       return texts.reduce<string | null>(
-        (best, text) => best === null || isBetter(timeKey(text), timeKey(best)) ? text : best,
+        (best, text) =>
+          best === null || isBetter(timeKey(text), timeKey(best)) ? text : best,
         null,
       );
     };

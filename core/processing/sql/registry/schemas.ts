@@ -17,19 +17,18 @@ import type {
   SchemaOptions,
 } from "../../schemas/columns/language.ts";
 import {
+  isSameSource,
   NO_REFERENCES,
   type RegisteredSchema,
   type SchemaStore,
 } from "../../schemas/store.ts";
+import { SqlError } from "../sql_error.ts";
 import type { Statement } from "../text/syntax.ts";
 import { type Field, typeText } from "../../values/sql_type.ts";
+import { BACKOFF_MS, FRESH_MS } from "../../schemas/registry/cached_schema.ts";
 import type { Registry } from "../../schemas/registry/registry.ts";
 import { latestSchema, schemaById } from "../../schemas/registry/resolve.ts";
 
-/** After this time an id is looked up again, because a restored registry may give it to another schema. */
-const FRESH_MS = 5000;
-/** While the registry is unavailable, a known schema stays in use for this long. */
-const BACKOFF_MS = 60_000;
 const LOOKUPS_MAX = 10_000;
 
 /** The latest schema of a subject, or one by its id, as a statement found it. */
@@ -177,9 +176,11 @@ export class Schemas {
     columns: readonly Field[],
     { isQueried }: Source,
   ): Promise<SideFormat> {
-    if (
-      !isFramed(side) || side.schemas.writeId !== null || columns.length === 0
-    ) return side;
+    if (!isFramed(side) || columns.length === 0) return side;
+    if (side.schemas.writeId !== null) {
+      await this.#checkUnchanged(side.schemas.writeId);
+      return side;
+    }
     const { schemas, format: { language } } = side;
     const options = schemaOptions(side.format, side);
     // Into a topic of others goes what their readers know.
@@ -196,6 +197,18 @@ export class Schemas {
       this.store.add(null, schema);
     }
     return { ...side, schemas: { ...schemas, writeId: schema.id } };
+  }
+
+  /** @throws {SqlError} If an id that a statement names no longer has the schema that it had then. */
+  async #checkUnchanged(id: number): Promise<void> {
+    const [known, found] = [
+      this.store.byId(id),
+      await schemaById(await this.registry(), id),
+    ];
+    if (known !== null && found !== null && isSameSource(known, found)) return;
+    throw new SqlError(
+      `the registry no longer has schema ${id} as it was declared; restore it, or declare the source again`,
+    );
   }
 
   /** Fetches the latest schema of a subject, with its references. */

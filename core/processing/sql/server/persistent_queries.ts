@@ -3,9 +3,9 @@
 import { scopeOf, type Surroundings } from "../engine/apply.ts";
 import type { Catalog, PersistentQuery } from "../engine/catalog.ts";
 import { faultLines } from "../engine/misfits.ts";
-import { sourcesOf } from "../plan/query_plan.ts";
 import type { Scope } from "../plan/scope.ts";
 import type { SettingTexts } from "../plan/settings.ts";
+import { QuerySchemas } from "../registry/query_schemas.ts";
 import type { Schemas } from "../registry/schemas.ts";
 import type { Command } from "./command_records.ts";
 import { ProcessingLog } from "./processing_log.ts";
@@ -47,20 +47,20 @@ export class PersistentQueries {
   }
 
   async #start(query: PersistentQuery): Promise<void> {
-    const { schemas, world } = this.#engine;
-    const { id, plan, sink } = query;
+    const { world } = this.#engine;
+    const { id } = query;
     const { settings, starts } = this.#engine.commandOf(query);
     const scope = this.scopeFor(id, settings);
     this.#known.set(id, { query, scope });
     if (query.isPaused) return;
+    const schemas = new QuerySchemas(this.#engine.schemas, query);
     await world.runner.start({
       id,
       scope,
       settings,
       starts,
-      prepare: async () => ({ ...query, sink: await schemas.forWriting(sink) }),
-      beforeRecords: (topic, records) =>
-        schemas.forRecords(sourcesOf(plan), topic, records),
+      prepare: () => schemas.prepare(),
+      beforeRecords: (topic, records) => schemas.beforeRecords(topic, records),
     });
   }
 

@@ -19,8 +19,15 @@ export function pulledRows(
   // The sort keys are further columns.
   const unsorted: QueryPlan = {
     ...plan,
-    group: group && { ...group, window: group.window && { ...group.window, graceMs: Infinity } },
-    columns: [...columns, ...orderBy.map(({ of }) => ({ name: "", type: STRING, expression: of }))],
+    group: group &&
+      {
+        ...group,
+        window: group.window && { ...group.window, graceMs: Infinity },
+      },
+    columns: [
+      ...columns,
+      ...orderBy.map(({ of }) => ({ name: "", type: STRING, expression: of })),
+    ],
     limit: orderBy.length === 0 ? limit : null,
   };
   const result = new ResultRows(unsorted, scope);
@@ -53,7 +60,9 @@ async function* sorted(
   for await (const list of lists) {
     for (const row of list) rows.push(row);
     if (rows.length > SORTED_ROWS_MAX) {
-      throw new RangeError(`ORDER BY has more than ${SORTED_ROWS_MAX} rows to sort; add a WHERE clause`);
+      throw new RangeError(
+        `ORDER BY has more than ${SORTED_ROWS_MAX} rows to sort; add a WHERE clause`,
+      );
     }
   }
   rows.sort((a, b) => {

@@ -293,10 +293,18 @@ Deno.test("extended pull queries group, join and sort all their input, in ksqlDB
     "SELECT zone, COUNT(*) FROM fares GROUP BY zone": '["b",2] ["a",1]',
     "SELECT zone, WINDOWSTART FROM fares WINDOW TUMBLING (SIZE 1 SECOND, GRACE PERIOD 0 SECONDS) GROUP BY zone HAVING COUNT(*) = 1 ORDER BY WINDOWSTART, zone":
       '["a",0] ["b",0] ["b",900000000]',
-    "SELECT f.zone, z.n FROM fares f LEFT JOIN zones z ON f.zone = z.zone WHERE f.price = 3": '["a",1]',
+    "SELECT f.zone, z.n FROM fares f LEFT JOIN zones z ON f.zone = z.zone WHERE f.price = 3":
+      '["a",1]',
   };
   for (const [sql, rows] of Object.entries(expected)) {
-    const { text } = await post("/query-stream", { sql: `${sql};`, properties: { "kq.sql.extensions": "true" } });
-    equal(text.trimEnd().split("\n").slice(1).join(" "), rows, `${sql}: ${text}`);
+    const { text } = await post("/query-stream", {
+      sql: `${sql};`,
+      properties: { "kq.sql.extensions": "true" },
+    });
+    equal(
+      text.trimEnd().split("\n").slice(1).join(" "),
+      rows,
+      `${sql}: ${text}`,
+    );
   }
 });

@@ -28,7 +28,10 @@ export class KeyForm {
     readonly format: SideFormat,
     readonly window: KeyWindow | null = null,
   ) {
-    this.#write = format.format.writer(columns, format);
+    // The keys of a store keep their bytes when their schema gets another id.
+    const schemas = format.schemas &&
+      { ...format.schemas, currentId: undefined };
+    this.#write = format.format.writer(columns, { ...format, schemas });
     this.#reader = format.format.reader(columns, format);
   }
 

@@ -15,7 +15,12 @@ export class PushQuery {
 
   constructor(private readonly plan: QueryPlan, scope: Scope) {
     this.#result = new ResultRows(plan, scope);
-    this.#input = new QueryInput(plan, scope, this.#result, (before, after) => this.#replace(before, after));
+    this.#input = new QueryInput(
+      plan,
+      scope,
+      this.#result,
+      (before, after) => this.#replace(before, after),
+    );
   }
 
   /** A row of a table replaces the one before, which groups have to forget. */
@@ -23,7 +28,9 @@ export class PushQuery {
     const result = this.#result;
     if (before !== null) {
       result.remove(before.row, before.timestampMs);
-      if (result.takes(before.row) && (after === null || !result.takes(after.row))) {
+      if (
+        result.takes(before.row) && (after === null || !result.takes(after.row))
+      ) {
         result.tell(this.#keyOf(before.row));
       }
     }
@@ -45,7 +52,10 @@ export class PushQuery {
   }
 
   /** @param isEager Whether a group is emitted after each record, and not once for a batch. */
-  async *rows(arrivals: AsyncIterable<Arrivals>, isEager = false): AsyncGenerator<readonly Row[]> {
+  async *rows(
+    arrivals: AsyncIterable<Arrivals>,
+    isEager = false,
+  ): AsyncGenerator<readonly Row[]> {
     const result = this.#result;
     for await (const { topic, records } of arrivals) {
       for (const record of records) {

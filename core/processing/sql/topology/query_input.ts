@@ -49,7 +49,9 @@ export class QueryInput {
           } else if (row !== null) result.add(row, timestampMs);
         },
       }));
-      return builder.build().onDrop((reason) => countDrop(scope, DROP_REASONS[reason]));
+      return builder.build().onDrop((reason) =>
+        countDrop(scope, DROP_REASONS[reason])
+      );
     });
   }
 

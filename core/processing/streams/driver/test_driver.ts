@@ -139,7 +139,9 @@ class Driver implements TestDriver {
   }
 
   prepare(): Promise<void> {
-    return prepareSerdes(this.#topology.plan, this.#applicationId);
+    return prepareSerdes(this.#topology.plan, this.#applicationId).then(
+      () => {},
+    );
   }
 
   async settle(): Promise<void> {

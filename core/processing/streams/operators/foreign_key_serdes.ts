@@ -49,6 +49,7 @@ export interface SubscriptionResponse<W> {
 export function questionSerde<K>(key: Serde<K>): Serde<Question<K>> {
   return {
     prepare: key.prepare?.bind(key),
+    refresh: key.refresh?.bind(key),
     encode({ instruction, hash, primaryKey, partition }, topic) {
       const flags = QUESTION_VERSION | (hash === null ? NO_HASH : 0);
       const partitionBytes = new Uint8Array(PARTITION_BYTES);
@@ -85,6 +86,7 @@ export function responseSerde<W>(
 ): Serde<SubscriptionResponse<W>> {
   return {
     prepare: value.prepare?.bind(value),
+    refresh: value.refresh?.bind(value),
     encode: (reply, topic) =>
       concatBytes([
         Uint8Array.of(reply.hash === null ? NO_HASH : 0),

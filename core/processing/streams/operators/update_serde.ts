@@ -23,6 +23,7 @@ const WITH_LATEST = 3;
 export function updateSerde<V>(inner: Serde<V>): Serde<Update<V>> {
   return {
     prepare: inner.prepare?.bind(inner),
+    refresh: inner.refresh?.bind(inner),
     encode({ value, old }, topic) {
       if (value === null && old === null) {
         throw new TypeError("expected a change, got neither value");

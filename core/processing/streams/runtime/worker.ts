@@ -15,6 +15,7 @@ import { plainRecord } from "../task/input_fields.ts";
 import type { GlobalState } from "../task/task_api.ts";
 import type { BadRecordHook, TaskHost } from "../task/task_host.ts";
 import type { TopologyPlan } from "../topology/plan.ts";
+import type { Serde } from "../serde.ts";
 import {
   type DecodePreparer,
   decodePreparer,
@@ -68,6 +69,7 @@ export class Worker {
   readonly #globals: GlobalTables | null;
   readonly #purge: Purge;
   readonly #prepareDecode: DecodePreparer;
+  #preparedSerdes: readonly Serde<unknown>[] = [];
   readonly #commitTimes: CommitTimes;
   #hosts: readonly HostPartitions[] = [];
   #nextRebalanceMs: number | null = null;
@@ -166,7 +168,7 @@ export class Worker {
     try {
       onState("REBALANCING");
       const isExactlyOnce = settings.isExactlyOnce;
-      await prepareSerdes(plan, settings.applicationId);
+      this.#preparedSerdes = await prepareSerdes(plan, settings.applicationId);
       await Promise.all([
         this.#globals?.load(),
         // Ends what this instance has left open when it died.
@@ -245,6 +247,7 @@ export class Worker {
       isBusy ? 0 : Math.min(POLL_MAX_MS, leftMs),
     );
     if (this.#failure !== null) throw this.#failure;
+    for (const serde of this.#preparedSerdes) await serde.refresh!();
     for (const chunk of chunks) {
       await this.#parts.beforeRecords?.(
         chunk.topic,

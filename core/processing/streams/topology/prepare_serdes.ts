@@ -19,16 +19,24 @@ export type DecodePreparer = (
   records: readonly Encoded[],
 ) => Promise<unknown> | null;
 
-/** Awaits `Serde.prepare` for every sink with a fixed topic, and for every store. */
+/**
+ * Awaits `Serde.prepare` for every sink with a fixed topic, and for every store.
+ *
+ * @returns The prepared serdes that have `refresh`.
+ */
 export async function prepareSerdes(
   plan: TopologyPlan,
   applicationId: string,
-): Promise<void> {
+): Promise<Serde<unknown>[]> {
+  const prepared = new Set<Serde<unknown>>();
   const prepare = async (
     topic: string,
     serdes: Readonly<Record<"key" | "value", Serde<unknown>>>,
   ): Promise<void> => {
-    for (const part of PARTS) await serdes[part]?.prepare?.(topic, part);
+    for (const part of PARTS) {
+      await serdes[part]?.prepare?.(topic, part);
+      if (serdes[part]?.refresh) prepared.add(serdes[part]);
+    }
   };
   for (const { nodes, stores } of plan.subtopologies) {
     for (const node of nodes) {
@@ -40,6 +48,7 @@ export async function prepareSerdes(
     }
   }
   for (const { store, topic } of plan.globalTables) await prepare(topic, store);
+  return [...prepared];
 }
 
 /** Returns a function that calls `Serde.prepareDecode` of a topic's source. */
