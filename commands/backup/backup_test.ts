@@ -723,6 +723,16 @@ test("a reinstalled cluster with the same id does not bury the backups", async (
     await offline(world, `consume orders --backup /b --backup-id ${id}`),
     values("v", 3),
   );
+  await fails(
+    world.kq(`${prune} --forget-topic ordres`),
+    4,
+    /ordres matches no topic/,
+  );
+  await fails(
+    world.kq(`${prune} --forget-topic tmp-.*`),
+    0,
+    /warning: .* matches no topic/,
+  );
   await offline(world, `${prune} --forget-topic orders`);
   equal(files(world, "backups").length, 1);
 });
@@ -752,6 +762,51 @@ function follow(world: MirrorWorld, flags = "") {
     ended: run(words, { host: world.user.host, process, table: commands }),
   };
 }
+
+test("--follow reports a missing mount at once, and also while nothing changes", async (world) => {
+  const { a, user: { host: { disk } } } = world;
+  await a.write("t", ["x"]);
+  const { process, ended } = follow(world);
+  const reportCount = () =>
+    process.stderr.split("is a mount missing").length - 1;
+  await world.sleep(3000);
+  disk.rename("/b", "/unmounted");
+  await a.write("t", ["y"]);
+  await world.sleep(1500);
+  equal(reportCount(), 1);
+  disk.rename("/unmounted", "/b");
+  await world.sleep(5000);
+  disk.rename("/b", "/unmounted");
+  await world.sleep(61_000);
+  equal(reportCount(), 2);
+  disk.rename("/unmounted", "/b");
+  process.signal("SIGTERM");
+  equal(await ended, 0);
+  deepEqual(await offline(world, "consume t --backup /b"), ["x", "y"]);
+});
+
+test("a new location inside another one is recognized", async ({ a }) => {
+  await a.write("t", ["x"]);
+  await a.kq(CREATE);
+  await fails(
+    a.attempt(`${CREATE}/data/new`),
+    3,
+    /inside the backup location \/b:/,
+  );
+  await fails(a.attempt(`${CREATE}/other`), 0, /warning: \/b\/other is inside/);
+  equal((await a.attempt(`${CREATE}/other`)).stderr.includes("inside"), false);
+});
+
+test("--until before every record restores nothing", async ({ a, b }) => {
+  await a.write("t", ["x"]);
+  await a.kq(CREATE);
+  await fails(
+    b.attempt(`${RESTORE} --until -2h`),
+    4,
+    /no record of t that is as old as/,
+  );
+  deepEqual(await b.kq("topic list -o name"), []);
+});
 
 test("the old cluster's --follow ends when another cluster takes the location", async (world) => {
   const { a, b } = world;

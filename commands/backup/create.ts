@@ -4,6 +4,7 @@ import {
   BackupRun,
   type CreatedBackup,
 } from "../../core/tools/backup/create/backup_run.ts";
+import { checkNotNested } from "../../core/tools/backup/create/nested_location.ts";
 import {
   delay,
   isTransient,
@@ -131,6 +132,7 @@ export default command({
         () => checkSelection(context, admin, flags),
         shouldRetry,
       );
+      await checkNotNested(context, flags.to!, repository);
       const progress = new Progress(context);
       const run = new BackupRun(job, admin, repository, {
         isWanted,

@@ -1,17 +1,18 @@
 // kq backup prune
 
-import { retrying } from "../../core/tools/backup/errors.ts";
+import { type Job, retrying } from "../../core/tools/backup/errors.ts";
 import { withLocation } from "../../core/tools/backup/location.ts";
 import { noBackups } from "../../core/tools/backup/open_snapshot.ts";
 import {
   expiredBackups,
+  lastBackupsOfTopics,
   prune,
-  topicsLastIn,
 } from "../../core/tools/backup/prune.ts";
 import { outputFlags } from "../../core/tools/cli/args/flags.ts";
 import { command } from "../../core/tools/cli/command.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
-import { UsageError } from "../../core/tools/cli/usage_error.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import { fromFlags } from "./_backup.ts";
 import {
   requireConfirmation,
@@ -77,8 +78,19 @@ export default command({
         const ids = await retrying(job, () => repository.listBackups());
         if (ids.length === 0) throw noBackups(repository);
         const old = expiredBackups(ids, policy, job.clock.wallMs());
-        const former = (await topicsLastIn(job, repository, ids, old))
-          .filter(({ name }) => !forgotten.some((each) => each.test(name)));
+        const topics = old.length + forgotten.length === 0
+          ? []
+          : await lastBackupsOfTopics(job, repository, ids);
+        checkForgotten(
+          job,
+          flags["forget-topic"],
+          topics.filter(({ backupId }) => backupId !== ids.at(-1)),
+        );
+        const isOld = new Set(old);
+        const former = topics.filter(({ name, backupId, hasRecords }) =>
+          hasRecords && isOld.has(backupId) &&
+          !forgotten.some((each) => each.test(name))
+        );
         const needed = Map.groupBy(former, ({ backupId }) => backupId);
         for (const [id, topics] of needed) {
           job.note(
@@ -121,3 +133,24 @@ export default command({
     );
   },
 });
+
+/** A pattern only gets a warning, because a schedule may have one for short-lived topics. */
+function checkForgotten(
+  job: Job,
+  texts: readonly string[],
+  former: readonly { name: string }[],
+): void {
+  for (const text of texts) {
+    const pattern = topicPattern(text);
+    if (former.some(({ name }) => pattern.test(name))) continue;
+    const problem =
+      `--forget-topic ${text} matches no topic that only earlier backups have`;
+    if (/^[\w.-]+$/.test(text)) {
+      throw new ExitError(
+        ExitCode.NOT_FOUND,
+        `${problem}: --dry-run without it shows which are kept`,
+      );
+    }
+    job.note(`warning: ${problem}`);
+  }
+}

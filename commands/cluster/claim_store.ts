@@ -23,9 +23,9 @@ const CLAIM = exchange(claimTieredStoreRequest, claimTieredStoreResponse);
 export default command({
   details:
     "Brokers stop tiering if remote.log.storage.url is empty, is an old " +
-    "copy, or was last\nwritten by another cluster or a clone. This command " +
-    "accepts the store as it is. Any other\ncluster that uses it stops " +
-    "tiering, and this cluster's retention applies to its objects.",
+    "copy, or was last\nwritten by another cluster, and after a move or a copy of all their data. This command\n" +
+    "accepts the store as it is. Any other cluster that uses it stops " +
+    "tiering, and this\ncluster's retention applies to its objects.",
   args: [],
   flags: {
     yes: { kind: "switch", short: "y", doc: "Do not ask for confirmation" },

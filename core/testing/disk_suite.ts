@@ -74,6 +74,19 @@ export function diskSuite(test: RegisterCase): void {
     strictEqual(disk.cacheId(`${root}/missing`), null);
   });
 
+  test(
+    "a directory's creationId survives changes and a rename",
+    ({ disk }, root) => {
+      disk.makeDirectory(`${root}/a`);
+      const { creationId } = disk.stat(`${root}/a`)!;
+      ok(creationId);
+      disk.makeDirectory(`${root}/a/b`);
+      disk.setModified(`${root}/a`, Date.UTC(2100));
+      disk.rename(`${root}/a`, `${root}/c`);
+      strictEqual(disk.stat(`${root}/c`)!.creationId, creationId);
+    },
+  );
+
   test("space() knows what is free", ({ disk }, root) => {
     const { totalBytes, freeBytes } = disk.space(root);
     ok(totalBytes > 0 && freeBytes > 0 && freeBytes <= totalBytes);

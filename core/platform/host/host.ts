@@ -102,6 +102,8 @@ export interface FileInfo {
   readonly modifiedMs: number;
   /** Whether every user of the machine may read it; left out where there are no users. */
   readonly isReadByAll?: boolean;
+  /** Of a directory. It survives a reboot and a rename, but a copy has another one. */
+  readonly creationId?: string;
 }
 
 /** The file systems of one node. Every failure is a `HostError` that names the path. */

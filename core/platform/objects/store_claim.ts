@@ -5,6 +5,9 @@
 // A renewal adds a random token to the cluster's record, writes it to the store as an empty
 // object `SEQUENCE_STORE_TOKEN`, and confirms the sequence number in the record. After a
 // crash at any step, the store's newest token is one that the cluster knows.
+//
+// A clone knows the token too, until the original renews it. So the record also lists the
+// fingerprints of the brokers' disks, which a clone does not have.
 
 import { encodeHex, NO_BYTES } from "../base/bytes.ts";
 import type { ClientHost } from "../host/host.ts";
@@ -18,6 +21,8 @@ export interface ClaimRecord {
   readonly sequence: number;
   /** Newest first. */
   readonly tokens: readonly string[];
+  /** Of the cluster's brokers, the most recently seen first. */
+  readonly fingerprints: readonly string[];
 }
 
 export interface ClaimRecords {
@@ -52,6 +57,11 @@ const MISMATCHES = {
   outdated: "is an old copy: it lacks what this cluster wrote last",
 } as const;
 
+/** The end of a sentence about a store whose record has none of the cluster's fingerprints. */
+export const COPIED =
+  "was last written from other disks or machines, so this cluster " +
+  "is a clone or has been moved";
+
 export function isMismatch(state: ClaimState): state is ClaimMismatch {
   return state in MISMATCHES;
 }
@@ -82,6 +92,7 @@ const CLAIM_NAME = /^(\d{12})_([\da-f]{16})_([\da-f]{16}|none)$/;
 /** The token of a writer that cannot keep a record. */
 const NO_TOKEN = "none";
 const TOKENS_MAX = 8;
+const FINGERPRINTS_MAX = 48;
 const RECORDS_MAX = 100;
 /** A listing beside a renewal must not miss both the old and the new claim. */
 const CLAIMS_KEPT = 3;
@@ -108,6 +119,23 @@ export class StoreClaim {
     return this.#storeId;
   }
 
+  /** As of the last inspection: false if the record lists fingerprints, but none of these. */
+  recognizes(fingerprints: readonly string[]): boolean {
+    const listed =
+      this.#known?.records.find(({ storeId }) => storeId === this.#storeId)
+        ?.fingerprints ?? [];
+    return listed.length === 0 ||
+      fingerprints.some((each) => listed.includes(each));
+  }
+
+  /** Adds fingerprints to the record of an inspected store. Returns false after a conflict. */
+  enroll(fingerprints: readonly string[]): Promise<boolean> {
+    return this.#register(
+      this.#storeId!,
+      (record) => withFingerprints(record, fingerprints),
+    );
+  }
+
   /** Changes nothing. It costs one listing while the store is this cluster's own. */
   async inspect(): Promise<ClaimState> {
     const { registry } = this.#options;
@@ -131,16 +159,18 @@ export class StoreClaim {
   }
 
   /** Changes the token, unless there is a mismatch. Returns the state before. */
-  async renew(): Promise<ClaimState> {
+  async renew(fingerprints: readonly string[]): Promise<ClaimState> {
     for (;;) {
       const state = await this.inspect();
-      if (isMismatch(state) || await this.#advance(false)) return state;
+      if (isMismatch(state) || await this.#advance(false, fingerprints)) {
+        return state;
+      }
     }
   }
 
   /** Makes the store this cluster's own. Every other writer then finds a mismatch. */
-  async takeOver(): Promise<void> {
-    do await this.inspect(); while (!await this.#advance(true));
+  async takeOver(fingerprints: readonly string[]): Promise<void> {
+    do await this.inspect(); while (!await this.#advance(true, fingerprints));
   }
 
   #judge(known: ClaimRecords | null, newest: Claim | undefined): ClaimState {
@@ -167,7 +197,10 @@ export class StoreClaim {
   }
 
   /** Returns false if another process has changed the records since `inspect`. */
-  async #advance(isTakeover: boolean): Promise<boolean> {
+  async #advance(
+    isTakeover: boolean,
+    fingerprints: readonly string[],
+  ): Promise<boolean> {
     const { host, store, folder } = this.#options;
     const newId = () => encodeHex(host.randomBytes(8));
     const claims = this.#claims, newest = claims.at(-1);
@@ -178,8 +211,9 @@ export class StoreClaim {
         newId();
     const sequence = (newest?.sequence ?? 0) + 1;
     let token = newId();
-    const isRegistered = await this.#register(storeId, ({ tokens }) => ({
-      tokens: [...new Set([token, newest?.token ?? token, ...tokens])]
+    const isRegistered = await this.#register(storeId, (record) => ({
+      ...withFingerprints(record, fingerprints),
+      tokens: [...new Set([token, newest?.token ?? token, ...record.tokens])]
         .filter((each) => each !== NO_TOKEN).slice(0, TOKENS_MAX),
     }));
     if (!isRegistered) {
@@ -212,7 +246,7 @@ export class StoreClaim {
     if (this.#known === null || !this.#canRegister) return false;
     const { records: all, version } = this.#known;
     const record = all.find((each) => each.storeId === storeId) ??
-      { storeId, url: "", sequence: 0, tokens: [] };
+      { storeId, url: "", sequence: 0, tokens: [], fingerprints: [] };
     const records = [
       { ...record, ...change(record), url: url ?? store.url },
       ...all.filter((each) => each !== record),
@@ -235,4 +269,16 @@ export class StoreClaim {
       return token ? [{ key, sequence: Number(number), storeId, token }] : [];
     });
   }
+}
+
+function withFingerprints(
+  record: ClaimRecord,
+  added: readonly string[],
+): Partial<ClaimRecord> {
+  return {
+    fingerprints: [...new Set([...added, ...record.fingerprints])].slice(
+      0,
+      FINGERPRINTS_MAX,
+    ),
+  };
 }

@@ -275,6 +275,11 @@ class TieredRun {
     const world = this.#world, { host } = world.zk;
     await this.#settle();
     const { broker } = world.broker(1);
+    const { config, clusterId, cluster: { image } } = broker;
+    // Then no renewal shows the clone that it is one.
+    if (this.#run.random.chance(0.5)) {
+      for (const id of IDS) this.#crash(id);
+    }
     const znodes = await connectZnodes({
       host,
       connect: "zk:2181",
@@ -285,19 +290,16 @@ class TieredRun {
     const { store } = new StoreOwnership({
       host,
       store: world.bucket.connect(host.clock),
-      config: () => broker.config,
+      config: () => config,
       logger: this.#run.logger,
-      cluster: {
-        ...broker.cluster,
-        clusterId: broker.clusterId,
-        isController: true,
-      },
+      cluster: { image, clusterId, isController: true },
+      fingerprints: { own: ["clone"], proofs: ["clone"] },
       registry: memoryClaimRegistry(
         this.#run.random.chance(0.7) ? records : [],
       ),
       hasRemoteRecords: () => true,
     });
-    for (let attempt = 0; attempt < 10; attempt++) {
+    for (let attempt = 0; attempt < 12; attempt++) {
       const isDeleted = await store.delete("tiered/cluster").then(
         () => true,
         () => false,
@@ -305,6 +307,7 @@ class TieredRun {
       check(!isDeleted, "A clone or a reinstall has deleted an object");
       await world.sleep(500);
     }
+    await this.#start([...this.#down]);
   }
 
   /** Reads what the leader has only in the store, through a connection without faults. */

@@ -85,6 +85,7 @@ export class SimMount implements Disk {
       sizeBytes: isDirectory ? 0 : node.content.sizeBytes,
       isDirectory,
       modifiedMs: node.modifiedMs,
+      creationId: isDirectory ? `${node.createdMs}` : undefined,
     };
   }
 

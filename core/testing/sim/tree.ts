@@ -19,8 +19,10 @@ export class SimFileNode {
 export class SimDirectory {
   readonly kind = "directory";
   readonly entries = new Map<string, SimNode>();
+  readonly createdMs: number;
   modifiedMs: number;
   constructor(nowMs: number) {
+    this.createdMs = nowMs;
     this.modifiedMs = nowMs;
   }
 }

@@ -15,6 +15,9 @@ export const DATA_HEALTH_MBEANS: readonly string[] = [
   "kq:type=BadReplica,*",
 ];
 
+/** Doctor has a check of its own for this. */
+const TIERED_OUTAGE = "kq:type=TieredOutage";
+
 interface DataHealth {
   /** One line each: what keeps the cluster from working until it is repaired. */
   readonly problems: string[];
@@ -39,7 +42,7 @@ export async function dataHealth(
   const brokers = await Promise.all(
     [...brokerIds].sort((a, b) => a - b).map(async (id) => ({
       id,
-      ...await mbeansOf(admin, id, DATA_HEALTH_MBEANS),
+      ...await mbeansOf(admin, id, [...DATA_HEALTH_MBEANS, TIERED_OUTAGE]),
     })),
   );
   const health = judgeDataHealth(brokers);
@@ -108,6 +111,11 @@ export function judgeDataHealth(brokers: readonly BrokerReport[]): DataHealth {
     if (waiting) {
       problems.push(
         `partitions whose election waits for offline replicas: ${waiting} (start them, or kq election unclean)`,
+      );
+    }
+    for (const { attributes } of called(mbeans, "TieredOutage")) {
+      dataProblems.push(
+        `broker ${id}: tiered storage fails for ${attributes.PartitionCount} of its partitions: ${attributes.Message}`,
       );
     }
     const count = figureOf(called(mbeans, "SetAsideLogs"), "LogCount");

@@ -22,6 +22,9 @@ export class CorruptBackupError extends ExitError {
 /** The cluster or the store changed during a step, which must be repeated. */
 export class RetryError extends Error {}
 
+/** Is reported at once, because even a short one needs attention. */
+export class UrgentRetryError extends RetryError {}
+
 const BACKOFF = { firstMs: 100, maxMs: 5000 };
 /** Shorter outages are not reported. */
 const REPORT_AFTER_MS = 3000;
@@ -84,7 +87,9 @@ export async function retrying<T>(
       const stalledMs = job.clock.monotonicMs() - sinceMs;
       if (!shouldRetry(error) || stalledMs >= job.retryTimeoutMs) throw error;
       const { message } = asError(error);
-      if (stalledMs >= REPORT_AFTER_MS && message !== reported) {
+      const isDue = stalledMs >= REPORT_AFTER_MS ||
+        error instanceof UrgentRetryError;
+      if (isDue && message !== reported) {
         job.note(`retrying: ${reported = message}`);
       }
       await delay(job, backoffMs(BACKOFF, ++failureCount));

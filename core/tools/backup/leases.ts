@@ -4,9 +4,8 @@
 import { encodeHex, NO_BYTES } from "../../platform/base/bytes.ts";
 import { DAY_MS, HOUR_MS } from "../../platform/base/units.ts";
 import type { ClientHost } from "../../platform/host/host.ts";
-import type { Repository } from "./format/repository.ts";
+import { LEASES, type Repository } from "./format/repository.ts";
 
-const LEASES = "reading/";
 const RENEW_EVERY_MS = HOUR_MS;
 const EXPIRES_AFTER_MS = DAY_MS;
 

@@ -180,6 +180,7 @@ class TimeCut {
       if (topic.topicId !== earlier.get(name)?.topicId) recreated.add(name);
     }
     if (before === null) {
+      this.#checkEmptied(topics, later);
       this.source.job.note(
         `warning: no backup is older than ${formatMoment(this.untilMs)}, so ` +
           "settings, ACLs and group offsets are those of " +
@@ -199,6 +200,29 @@ class TimeCut {
       before?.offsets.filter(({ topic }) => !recreated.has(topic)) ??
         after.offsets;
     return { ...before ?? after, topics, offsets };
+  }
+
+  /** Before the first backup, nothing shows that a topic was empty. */
+  #checkEmptied(
+    topics: readonly SnapshotTopic[],
+    whole: ReadonlyMap<string, TopicState>,
+  ): void {
+    const emptied = topics.filter((topic) =>
+      isEmpty(topic.partitions) && !isEmpty(whole.get(topic.name)!.partitions)
+    );
+    if (emptied.length === 0) return;
+    const problem =
+      `the backups have no record of ${
+        emptied.map(({ name }) => name).join(", ")
+      } ` +
+      `that is as old as ${formatMoment(this.untilMs)}`;
+    if (topics.every(({ partitions }) => isEmpty(partitions))) {
+      throw new ExitError(
+        ExitCode.NOT_FOUND,
+        `${problem}: choose a later time; see kq backup list`,
+      );
+    }
+    this.source.job.note(`warning: ${problem}`);
   }
 
   async #topic(
@@ -230,10 +254,7 @@ class TimeCut {
       PARTITIONS_AT_ONCE,
       ([first, second]) => this.#partition(first, second),
     );
-    const isEmpty = partitions.every((each) =>
-      each.endOffset === each.startOffset
-    );
-    if (base === undefined && isEmpty && before !== null) {
+    if (base === undefined && isEmpty(partitions) && before !== null) {
       return earlier ? keepEarlier("it was recreated later") : null;
     }
     const mayTear = pairs.some(([first, second]) =>
@@ -266,6 +287,12 @@ class TimeCut {
     if (endOffset === from) return open(first);
     return joined(open(first), open(second, endOffset));
   }
+}
+
+function isEmpty(
+  partitions: readonly { startOffset: number; endOffset: number }[],
+): boolean {
+  return partitions.every((each) => each.endOffset === each.startOffset);
 }
 
 /** Whether the later state has the same history, and the ends of the open transactions. */

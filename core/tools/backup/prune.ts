@@ -71,19 +71,17 @@ export function expiredBackups(
 }
 
 /**
- * The topics with records whose last backup has expired. A topic that was recreated counts
- * as another one. Corrupt manifests are skipped.
+ * Each topic with its last backup. A topic that was recreated counts as another one. Corrupt
+ * manifests are skipped.
  */
-export async function topicsLastIn(
+export async function lastBackupsOfTopics(
   job: Job,
   repository: Repository,
   ids: readonly string[],
-  expired: readonly string[],
-): Promise<FormerTopic[]> {
-  if (expired.length === 0) return [];
+): Promise<(FormerTopic & { hasRecords: boolean })[]> {
   const last = new Map<string, FormerTopic & { hasRecords: boolean }>();
   await inTurns(
-    ids.slice(ids.indexOf(expired[0])),
+    ids,
     REQUESTS_AT_ONCE,
     async (backupId) => {
       const manifest = await retrying(
@@ -101,10 +99,7 @@ export async function topicsLastIn(
       }
     },
   );
-  const isExpired = new Set(expired);
-  return [...last.values()].filter((each) =>
-    each.hasRecords && isExpired.has(each.backupId)
-  );
+  return [...last.values()];
 }
 
 /** @throws {CorruptBackupError} Before anything is deleted, if a kept backup is unusable. */

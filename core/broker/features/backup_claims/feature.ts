@@ -11,6 +11,7 @@ import {
 import { serve } from "../../api/context.ts";
 import type { BrokerFeature } from "../../api/feature.ts";
 import { ZnodeClaimRegistry } from "../../common/claim_registry.ts";
+import { diskFingerprints } from "../../common/fingerprints.ts";
 
 const RECORDS_MAX_BYTES = 256 * KIB;
 
@@ -24,6 +25,7 @@ const describeBackupClaims = serve(
       throttleTimeMs: 0,
       errorCode: 0,
       ...await broker.features.get(ZnodeClaimRegistry).read(),
+      fingerprints: diskFingerprints(broker.host, broker.config),
     }),
     failure: ({ errorCode, errorMessage }) => ({
       throttleTimeMs: 0,
@@ -31,6 +33,7 @@ const describeBackupClaims = serve(
       errorMessage,
       version: -1,
       records: [],
+      fingerprints: [],
     }),
   },
 );

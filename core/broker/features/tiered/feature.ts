@@ -11,6 +11,11 @@ import { describeTieredLog } from "./describe_tiered_log.ts";
 import { RemoteLogManager } from "./remote_log_manager.ts";
 import { tieredRows } from "./tiered_mbeans.ts";
 import { ZnodeClaimRegistry } from "../../common/claim_registry.ts";
+import {
+  diskFingerprints,
+  hasNewDisks,
+  placeFingerprint,
+} from "../../common/fingerprints.ts";
 import { claimTieredStore } from "./claim_tiered_store.ts";
 
 export interface TieredOptions {
@@ -20,13 +25,24 @@ export interface TieredOptions {
 
 export function tieredFeature(
   options: TieredOptions,
-): BrokerFeature<ObjectStore | null> {
+): BrokerFeature<{ store: ObjectStore | null; isNew: boolean }> {
   return {
     apis: [describeTieredLog, claimTieredStore],
-    open: (setup) => openStore(setup, options),
-    start: ({ broker, session, deleted, loggerOf }, store) => {
+    open: async (setup) => {
+      const store = await openStore(setup, options);
+      return {
+        store,
+        isNew: store !== null && hasNewDisks(setup.host, setup.config),
+      };
+    },
+    start: ({ broker, session, deleted, loggerOf }, { store, isNew }) => {
+      const { host, config } = broker;
+      const disks = store === null ? [] : diskFingerprints(host, config);
+      const own = store === null
+        ? []
+        : [...disks, placeFingerprint(host, config)];
       const manager = new RemoteLogManager({
-        host: broker.host,
+        host,
         cluster: broker.cluster,
         config: () => broker.config,
         store,
@@ -34,6 +50,7 @@ export function tieredFeature(
         partitions: broker.partitions,
         trash: deleted,
         registry: new ZnodeClaimRegistry(session, "tiered"),
+        fingerprints: { own, proofs: isNew ? own : disks },
         logger: loggerOf("logs"),
       });
       manager.start();

@@ -21,7 +21,8 @@ interface Lookup {
 
 export class LostLogs {
   readonly #context: PartitionContext;
-  readonly #onError: (partition: Partition, error: unknown) => void;
+  /** The error is `null` after a lookup that has succeeded. */
+  readonly #onResult: (partition: Partition, error: unknown) => void;
   readonly #lookups = new WeakMap<PartitionLog, Lookup>();
   /** By topic id. A sole broker keeps its leader epoch when it comes back empty. */
   readonly #countsAtStart: ReadonlyMap<string, number>;
@@ -29,10 +30,10 @@ export class LostLogs {
   constructor(
     context: PartitionContext,
     { topicsById }: ClusterImage,
-    onError: (partition: Partition, error: unknown) => void,
+    onResult: (partition: Partition, error: unknown) => void,
   ) {
     this.#context = context;
-    this.#onError = onError;
+    this.#onResult = onResult;
     this.#countsAtStart = new Map(
       topicsById.entries().map(([id, topic]) => [id, topic.partitions.length]),
     );
@@ -63,8 +64,11 @@ export class LostLogs {
     if (!lookup.isDone && clock.monotonicMs() >= lookup.retryAtMs) {
       lookup.retryAtMs = Infinity;
       this.#resume(partition, log).then(
-        (isDone) => lookup.isDone = isDone,
-        (error) => this.#onError(partition, error),
+        (isDone) => {
+          lookup.isDone = isDone;
+          this.#onResult(partition, null);
+        },
+        (error) => this.#onResult(partition, error),
       ).finally(() =>
         lookup.retryAtMs = clock.monotonicMs() + BACKGROUND_BACKOFF_MS
       );

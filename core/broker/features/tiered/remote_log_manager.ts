@@ -33,21 +33,21 @@ import {
   TopicObjects,
 } from "./topic_objects.ts";
 import { isTiered, type RemoteLogs } from "../../common/remote_logs.ts";
-import type { ClaimRegistry } from "../../../platform/objects/store_claim.ts";
 import { LostLogs } from "./lost_logs.ts";
-import { StoreOwnership } from "./store_ownership.ts";
+import { type OwnershipOptions, StoreOwnership } from "./store_ownership.ts";
 
 /** Partitions that are worked on at the same time. Each may hold about 20 MiB. */
 const WORKERS = 4;
 
 interface RemoteLogManagerOptions
-  extends Omit<TieredContext, "store" | "memory" | "ownership"> {
+  extends
+    Omit<TieredContext, "store" | "memory" | "ownership">,
+    Pick<OwnershipOptions, "registry" | "fingerprints"> {
   /** `null` without `remote.log.storage.url`. The manager closes it. */
   readonly store: ObjectStore | null;
   readonly partitions: Partitions;
   readonly cluster: TieredCluster;
   readonly trash: Tombstones;
-  readonly registry: ClaimRegistry;
 }
 
 export class RemoteLogManager implements RemoteLogs {
@@ -88,8 +88,10 @@ export class RemoteLogManager implements RemoteLogs {
       logger,
     };
     const topics = new TopicObjects(shared, cluster, trash);
+    const reader = new RemoteReader(shared);
     const context = {
       ...shared,
+      reader,
       copyThrottle: new Throttle(
         host.clock,
         () => config()["remote.log.manager.copy.max.bytes.per.second"],
@@ -97,19 +99,13 @@ export class RemoteLogManager implements RemoteLogs {
       describe: (log: PartitionLog) => topics.describe(log),
       isClosed: () => this.#isClosed,
     };
-    this.#parts = {
-      context,
-      topics,
-      ownership,
-      reader: new RemoteReader(shared),
-    };
+    this.#parts = { context, topics, ownership, reader };
     const lost = new LostLogs(context, cluster.image, (partition, error) => {
       if (this.#isClosed) return;
+      if (error === null) return this.#of(partition).onOffline("");
       const why = isExpected(error) ? error.message : stackOf(error);
-      this.#of(partition).onError(
-        new Error(
-          `The empty log of ${partition.topic}-${partition.partition} is offline until tiered storage shows where it continues: ${why}`,
-        ),
+      this.#of(partition).onOffline(
+        `The empty log of ${partition.topic}-${partition.partition} is offline until tiered storage shows where it continues: ${why}`,
       );
     });
     options.partitions.leaderCheck = (partition, log) =>
@@ -257,6 +253,7 @@ export class RemoteLogManager implements RemoteLogs {
     const { log } = partition;
     if (log === null || !log.isOpen || !isTiered(log)) return null;
     if (this.#parts !== null) return this.#of(partition).status(log);
+    const error = "remote.log.storage.url is not set on this broker";
     return {
       lagSegments: 0,
       lagBytes: 0,
@@ -264,7 +261,8 @@ export class RemoteLogManager implements RemoteLogs {
       heldBytes: 0,
       remoteBytes: 0,
       missingOffsets: 0,
-      error: "remote.log.storage.url is not set on this broker",
+      error,
+      outage: log.remote.startOffset === null ? "" : error,
       reason: "",
     };
   }
@@ -314,13 +312,12 @@ export class RemoteLogManager implements RemoteLogs {
       }
       if (!this.#running.has(tiered)) this.#queued.add(tiered);
     }
-    const { cluster } = this.#options;
-    const renews = cluster.isController && cluster.image.topics.values()
+    const isUsed = this.#options.cluster.image.topics.values()
       .some(({ config }) =>
         config.get("remote.storage.enable")?.toLowerCase() === "true"
       );
-    // The controller may have no tiered replica. Brokers that have one report the error.
-    if (renews) this.ownership!.mayWrite().catch(() => {});
+    // A broker without a tiered replica may have to renew the claim. The others report errors.
+    if (isUsed) this.ownership!.mayWrite().catch(() => {});
     const isIdle = reader.evictIdle() && this.#running.size === 0;
     if (isIdle) this.#parts!.context.memory.clear();
     this.#startWorkers();

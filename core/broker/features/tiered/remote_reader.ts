@@ -57,7 +57,7 @@ export interface ReadTarget {
   readonly partition: Partition;
   readonly catalog: Catalog;
   /** Called when a read finds no usable object, or fails. */
-  readonly onError: (error: Error) => void;
+  readonly onError: (error: Error, offset: number) => void;
 }
 
 /** What to load from an offset on; by default, one block. */
@@ -169,6 +169,18 @@ export class RemoteReader {
     return null;
   }
 
+  /** Loads the block of an offset, and discards it. @returns Whether that has succeeded. */
+  canRead(
+    target: ReadTarget,
+    log: PartitionLog,
+    offset: number,
+  ): Promise<boolean> {
+    return this.#load(target, log, offset, {}).then(
+      () => true,
+      (error) => error instanceof KafkaError ? false : Promise.reject(error),
+    );
+  }
+
   /** What is only in the store, from a new listing if the last one has gaps. */
   async spans({ catalog, onError }: ReadTarget, log: PartitionLog) {
     const spansOf = ({ segments }: { segments: readonly RemoteSegment[] }) =>
@@ -182,7 +194,7 @@ export class RemoteReader {
       return hasGap ? spansOf(await catalog.refresh()) : spans;
     } catch (error) {
       if (!isExpected(error)) throw error;
-      onError(error);
+      onError(error, log.earliestOffset);
       throw new KafkaError("KAFKA_STORAGE_ERROR", error.message);
     }
   }
@@ -322,7 +334,7 @@ export class RemoteReader {
       `Cannot read offset ${offset} of ${log.name} from tiered storage: ${reason}`,
     );
     metrics.fetchErrors.count++;
-    if (offset >= log.earliestOffset) onError(error);
+    if (offset >= log.earliestOffset) onError(error, offset);
     throw error;
   }
 

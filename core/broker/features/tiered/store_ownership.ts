@@ -1,8 +1,12 @@
 // Lets a broker change the object store only while that is its cluster's own.
 //
 // The controller renews the claim periodically. A clone of the cluster starts with a valid
-// token too, so a broker that starts only watches at first: if the original is running, the
-// token changes to one that the clone does not know.
+// token too, so a broker that starts only watches at first:
+//
+//   the token changes to one that the cluster knows   the broker may write
+//   it changes to another one                         a mismatch: the original is running
+//   it stays, and the broker's fingerprint is listed  the broker renews it
+//   it stays, and no broker's fingerprint is listed   a mismatch: a clone or a move
 
 import { INFO } from "../../../platform/base/logger.ts";
 import { Serial } from "../../../platform/base/serial.ts";
@@ -14,6 +18,7 @@ import {
 } from "../../../platform/objects/object_store.ts";
 import {
   type ClaimRegistry,
+  COPIED,
   describeMismatch,
   isMismatch,
   StoreClaim,
@@ -29,10 +34,16 @@ const WATCH_FOR = 5;
 /** A write relies on a check of at most this age. */
 const CHECK_VALID_MS = SECOND_MS;
 
-interface OwnershipOptions
+export interface OwnershipOptions
   extends Pick<TieredContext, "host" | "store" | "config" | "logger"> {
   readonly cluster: TieredCluster;
   readonly registry: ClaimRegistry;
+  readonly fingerprints: {
+    /** What is recorded of this broker. */
+    readonly own: readonly string[];
+    /** Those that a clone would not have. */
+    readonly proofs: readonly string[];
+  };
   /** Whether a log of this broker has records that are only in the store. */
   readonly hasRemoteRecords: () => boolean;
 }
@@ -49,6 +60,8 @@ export class StoreOwnership {
   #queued: Promise<void> | null = null;
   #mayWrite = false;
   #renewedMs = -Infinity;
+  /** The store whose record has this broker's fingerprints. */
+  #enrolledIn: string | null = null;
   /** The last check; `endedMs` is `Infinity` while it is in progress. */
   #last = { result: Promise.resolve(false), endedMs: -Infinity };
 
@@ -111,10 +124,11 @@ export class StoreOwnership {
   takeOver(isDryRun: boolean): Promise<{ url: string; mismatch: string }> {
     const { store, cluster: { clusterId }, logger } = this.#options;
     return this.#turns.run(async () => {
-      const mismatch = await this.#mismatch();
+      const mismatch = await this.#mismatch() ||
+        (this.#isRecognized ? "" : COPIED);
       if (mismatch !== "" && !isDryRun) {
         await writeDocument(store, CLUSTER_KEY, { clusterId });
-        await this.#claim.takeOver();
+        await this.#claim.takeOver(this.#options.fingerprints.own);
         this.#mayWrite = true;
         logger(`Claimed ${store.url}, which ${mismatch}`, INFO);
       }
@@ -126,24 +140,41 @@ export class StoreOwnership {
     return this.#options.config()["remote.log.manager.task.interval.ms"];
   }
 
+  get #isRecognized(): boolean {
+    return this.#mayWrite ||
+      this.#claim.recognizes(this.#options.fingerprints.proofs);
+  }
+
   async #check(): Promise<boolean> {
-    const { host, store, cluster } = this.#options;
+    const { host, store, cluster, fingerprints } = this.#options;
     this.#reject(await this.#mismatch());
     const nowMs = host.clock.monotonicMs(), { token } = this.#claim;
     const watched = this.#watched ??= { token, sinceMs: nowMs };
     if (token === null) {
       await writeDocument(store, CLUSTER_KEY, { clusterId: cluster.clusterId });
-    } else if (token !== watched.token) this.#mayWrite = true;
-    const isDue = this.#mayWrite
-      ? cluster.isController &&
-        nowMs - this.#renewedMs > (RENEW_EVERY - 0.5) * this.#intervalMs
-      : token === null ||
-        nowMs - watched.sinceMs >= WATCH_FOR * this.#intervalMs;
+    } else if (token !== watched.token) {
+      this.#watched = { token, sinceMs: nowMs };
+      this.#mayWrite = true;
+    }
+    const unchangedFor = (nowMs - this.#watched.sinceMs) / this.#intervalMs;
+    if (!this.#isRecognized) {
+      // A broker that is recognized has had its turn by then.
+      if (unchangedFor >= 2 * WATCH_FOR) this.#reject(COPIED);
+      return false;
+    }
+    const isDue = token === null || unchangedFor >= WATCH_FOR ||
+      this.#mayWrite && cluster.isController &&
+        nowMs - this.#renewedMs > (RENEW_EVERY - 0.5) * this.#intervalMs;
     if (isDue) {
-      const state = await this.#claim.renew();
+      const state = await this.#claim.renew(fingerprints.own);
       if (isMismatch(state)) this.#reject(describeMismatch(state));
       this.#renewedMs = nowMs;
       this.#mayWrite = true;
+    } else if (
+      this.#enrolledIn !== this.storeId &&
+      await this.#claim.enroll(fingerprints.own)
+    ) {
+      this.#enrolledIn = this.storeId;
     }
     return this.#mayWrite;
   }

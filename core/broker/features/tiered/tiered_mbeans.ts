@@ -43,7 +43,17 @@ export function tieredRows(
     },
     string: { Error: (each) => each.error, Reason: (each) => each.reason },
   });
-  if (!tiered.isEnabled) return [...replicas];
+  const failing = () => {
+    const some = all().filter(({ outage }) => outage !== "");
+    return some.length === 0 ? [] : [some];
+  };
+  const outages = new Rows("kq:type=TieredOutage", subjects(failing, {})).plain(
+    {
+      long: { PartitionCount: (some) => some.length },
+      string: { Message: (some) => some[0].outage },
+    },
+  );
+  if (!tiered.isEnabled) return [...replicas, ...outages];
   const totals = {
     RemoteCopyLagBytes: (some: Status[]) =>
       sumOf(some, (each) => each.lagBytes),
@@ -59,6 +69,7 @@ export function tieredRows(
   const meters = metrics.tiered;
   return [
     ...replicas,
+    ...outages,
     ...new Rows(TOPICS, byTopic).gauges({ long: totals }),
     ...new Rows(TOPICS, subjects(() => [all()], {})).gauges({ long: totals }),
     ...new Rows(TOPICS, only(null)).meters("bytes", {

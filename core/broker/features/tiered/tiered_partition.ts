@@ -17,7 +17,7 @@ import { Catalog } from "./catalog.ts";
 import { isExpected, type TieredContext } from "./context.ts";
 import { cover, spansAt } from "./coverage.ts";
 import { partitionFolder } from "./layout.ts";
-import type { ReadTarget } from "./remote_reader.ts";
+import type { ReadTarget, RemoteReader } from "./remote_reader.ts";
 import {
   advanceStart,
   deleteOrphans,
@@ -30,11 +30,11 @@ import { isLost, verifySegment } from "./segment_objects.ts";
 
 /** An error that persists is logged again after this long. */
 const LOG_AGAIN_MS = 5 * MINUTE_MS;
-/** A failed read is shown for this long. */
-const READ_ERROR_MS = 5 * MINUTE_MS;
+const FAILED_READS_MAX = 16;
 
 export interface PartitionContext extends TieredContext {
   readonly copyThrottle: Throttle;
+  readonly reader: RemoteReader;
   /** Makes the store describe the topic. It precedes every write. */
   readonly describe: (log: PartitionLog) => Promise<void>;
   readonly isClosed: () => boolean;
@@ -55,6 +55,8 @@ export interface TieredStatus {
   readonly missingOffsets: number;
   /** The last error, if it has not passed; else `""`. */
   readonly error: string;
+  /** Why records cannot be read, or the store cannot be used at all; else `""`. */
+  readonly outage: string;
   /** Why work is behind; `""` if none is. */
   readonly reason: string;
 }
@@ -70,7 +72,11 @@ export class TieredPartition implements ReadTarget {
   #copied: { leadershipId: number; endOffset: number } | null = null;
   #sweptMs = -Infinity;
   #error = "";
-  #readError = { message: "", atMs: -Infinity };
+  /** Of the last check of the store. */
+  #storeError = "";
+  #offlineError = "";
+  /** By offset. Each pass tries them again. */
+  readonly #failedReads = new Map<number, string>();
   #loggedMs = -Infinity;
   #progressMs: number;
 
@@ -84,10 +90,19 @@ export class TieredPartition implements ReadTarget {
     this.#progressMs = context.host.clock.monotonicMs();
   }
 
-  readonly onError = ({ message }: Error): void => {
-    this.#readError = { message, atMs: this.#context.host.clock.monotonicMs() };
+  readonly onError = ({ message }: Error, offset: number): void => {
+    this.#failedReads.set(offset, message);
+    if (this.#failedReads.size > FAILED_READS_MAX) {
+      this.#failedReads.delete(offset);
+    }
     this.#log(message);
   };
+
+  /** @param message Why the leader's empty log is held offline; `""` once it is not. */
+  onOffline(message: string): void {
+    this.#offlineError = message;
+    if (message !== "") this.#log(message);
+  }
 
   /** Called at each interval, also while a pass is queued or in progress. */
   tick(log: PartitionLog): void {
@@ -127,7 +142,14 @@ export class TieredPartition implements ReadTarget {
     await step(() => this.#prepare(log));
     let hasCopied = false;
     const mayWrite = await step(
-      () => pass.ownership.mayWrite(),
+      () =>
+        pass.ownership.mayWrite().then((mayWrite) => {
+          this.#storeError = "";
+          return mayWrite;
+        }, (error) => {
+          this.#storeError = error.message;
+          throw error;
+        }),
       metrics.copyErrors,
     );
     if (!partition.isLeader || !mayWrite) this.#copied = null;
@@ -137,6 +159,7 @@ export class TieredPartition implements ReadTarget {
         false;
     }
     if (mayWrite) await step(() => this.#deleteLocal(log));
+    await step(() => this.#retryReads(log));
     if (error !== "") this.#log(`Tiering of ${log.name} failed: ${error}`);
     else if (this.#error !== "") {
       this.#context.logger(`Tiering of ${log.name} works again`, INFO);
@@ -165,16 +188,26 @@ export class TieredPartition implements ReadTarget {
       { startOffset: log.earliestOffset, endOffset: log.logStartOffset },
     );
     const isBehind = due.length + held.length > 0;
-    const { message, atMs } = this.#readError;
+    const gaps = spans.filter(({ segment }) => segment === null);
+    const readError = (this.partition.isLeader ? this.#offlineError : "") ||
+      (this.#failedReads.values().next().value ?? "");
+    const missing = gaps.length === 0
+      ? ""
+      : `offsets ${gaps[0].startOffset} to ${
+        gaps[0].endOffset - 1
+      } of ${log.name} are missing from the store`;
     return {
       lagSegments: due.length,
       lagBytes: sum(due),
       stalledMs: isBehind ? Math.round(nowMs - this.#progressMs) : 0,
       heldBytes: sum(held),
       remoteBytes: sum(listing?.segments ?? []),
-      missingOffsets: spans.filter(({ segment }) => segment === null)
-        .reduce((total, gap) => total + gap.endOffset - gap.startOffset, 0),
-      error: this.#error || (nowMs - atMs < READ_ERROR_MS ? message : ""),
+      missingOffsets: gaps.reduce(
+        (total, gap) => total + gap.endOffset - gap.startOffset,
+        0,
+      ),
+      error: this.#error || readError,
+      outage: this.#storeError || readError || missing,
       reason: isBehind ? this.#error || this.#reasonOf(log, due[0]) : "",
     };
   }
@@ -225,6 +258,17 @@ export class TieredPartition implements ReadTarget {
     const nowMs = this.#context.host.clock.wallMs();
     const count = log.remote.countLocallyExpired(nowMs);
     return log.segments.all().slice(0, Math.min(count, log.segments.count - 1));
+  }
+
+  async #retryReads(log: PartitionLog): Promise<void> {
+    for (const offset of [...this.#failedReads.keys()]) {
+      const isRemote = offset >= log.earliestOffset &&
+        offset < log.logStartOffset;
+      if (isRemote && !await this.#context.reader.canRead(this, log, offset)) {
+        return;
+      }
+      this.#failedReads.delete(offset);
+    }
   }
 
   /** Rolls an active segment that would otherwise never be copied. */

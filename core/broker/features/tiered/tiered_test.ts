@@ -79,6 +79,21 @@ async function doctor(world: TieredWorld): Promise<string> {
     .join();
 }
 
+async function kq(
+  world: TieredWorld,
+  line: string,
+  exitCode = 0,
+): Promise<FakeProcess> {
+  const process = new FakeProcess();
+  const words = [...line.split(" "), "-b", world.bootstrap];
+  assert.equal(
+    await run(words, { host: world.zk.host, process, table: commands }),
+    exitCode,
+    process.stdout + process.stderr,
+  );
+  return process;
+}
+
 async function reassign(world: TieredWorld, replicas: number[]): Promise<void> {
   const admin = createAdmin(world.zk.host, {
     "bootstrap.servers": world.bootstrap,
@@ -567,12 +582,7 @@ test("kq cluster claim-store accepts an empty store", async (world) => {
   world.bucket.objects.clear();
   const values = fill(world, 12);
   const claim = async (flag: string) => {
-    const process = new FakeProcess();
-    const words = ["cluster", "claim-store", flag, "-b", world.bootstrap];
-    assert.equal(
-      await run(words, { host: world.zk.host, process, table: commands }),
-      0,
-    );
+    const process = await kq(world, `cluster claim-store ${flag}`);
     await world.sleep(5000);
     return process.stderr;
   };
@@ -600,4 +610,77 @@ test("a partition that lost its disk continues after its tiered records", async 
   assert.deepEqual(await valuesOf(world), [...values, "new"]);
   const [stored] = (await openBucket(world))!.topics[0].partitions;
   assert.deepEqual([stored.startOffset, stored.endOffset], [0, 26]);
+});
+
+async function restartAsCopy(
+  world: TieredWorld,
+  ids: readonly number[],
+): Promise<void> {
+  await Promise.all(ids.map((id) => world.broker(id).stop()));
+  for (const id of ids) world.copyDisk(id);
+  await Promise.all(ids.map((id) => world.start(id)));
+}
+
+test(
+  "a clone of a stopped cluster changes nothing until it is claimed",
+  async (world) => {
+    await world.createTiered([1, 2]);
+    const values = fill(world, 12);
+    await world.untilRemote(1, 2);
+    await restartAsCopy(world, [1, 2]);
+    const keys = world.keys("");
+    await world.sleep(10_000);
+    assert.deepEqual(
+      await valuesOf(world, world.partition(1).leadership.leaderId),
+      values,
+    );
+    await configure(world, { "retention.ms": "2000" });
+    await world.sleep(60_000);
+    assert.deepEqual(world.keys(""), keys);
+    assert.match(
+      (await kq(world, "cluster health", 1)).stdout,
+      /is a clone or has been moved.* claim-store/,
+    );
+    await kq(world, "cluster claim-store --yes");
+    await world.until(() => world.keys("/data/").length === 0);
+    await kq(world, "cluster health");
+  },
+  { brokers: 2 },
+);
+
+test("brokers that are moved one by one need no claim", async (world) => {
+  await world.createTiered([1]);
+  const values = fill(world, 12);
+  await world.untilRemote(1);
+  for (const id of [1, 2, 1]) {
+    await restartAsCopy(world, [id]);
+    await world.sleep(10_000);
+    values.push(...fill(world, 6, `after${values.length}-`));
+    await world.untilRemote(1);
+  }
+  assert.deepEqual(await valuesOf(world), values);
+}, { brokers: 2 });
+
+test("health fails for as long as tiered records are unreadable", async (world) => {
+  await world.createTiered([1]);
+  fill(world, 12);
+  await world.untilRemote(1);
+  const health = async (exitCode: number) => {
+    await world.sleep(2000);
+    return (await kq(world, "cluster health", exitCode)).stdout;
+  };
+  await health(0);
+  const real = world.bucket.swap(new Map());
+  assert.match(await health(1), /fails for 1 of its partitions: .* is empty/);
+  world.bucket.swap(real);
+  await health(0);
+  world.bucket.objects.delete(world.keys("/data/")[0]);
+  await assert.rejects(world.readAll(1), { errorName: "CORRUPT_MESSAGE" });
+  await world.sleep(400_000);
+  assert.match(await health(1), /Cannot read offset \d+ of t-0/);
+  const [key] = [...real.keys()].filter((key) =>
+    key.includes("/data/") && !world.bucket.objects.has(key)
+  );
+  world.bucket.objects.set(key, real.get(key)!);
+  await health(0);
 });

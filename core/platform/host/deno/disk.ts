@@ -204,6 +204,7 @@ export class DenoDisk implements Disk {
         isDirectory: info.isDirectory,
         modifiedMs: info.mtime?.getTime() ?? 0,
         isReadByAll: ((info.mode ?? 0) & 0o004) !== 0,
+        creationId: info.isDirectory ? creationIdOf(info) : undefined,
       };
     });
   }
@@ -355,4 +356,12 @@ function attempt<T>(action: string, path: string, run: () => T): T {
   } finally {
     diskCallEnded(beganMs, action, path);
   }
+}
+
+/** Some network file systems renumber inodes, and a copy on macOS may keep its birth time. */
+function creationIdOf({ birthtime, ino }: Deno.FileInfo): string {
+  const birthMs = birthtime?.getTime() ?? 0;
+  return birthMs > 0 && Deno.build.os === "linux"
+    ? `${birthMs}`
+    : `${birthMs} ${ino}`;
 }

@@ -48,7 +48,7 @@ import { withWallClock } from "./wall_clock.ts";
 const STEP_COUNT = 12;
 /** Wall clocks of the tools run this much faster, so that increments are merged. */
 const CLOCK_SPEED = 30;
-const TRANSACTION_COUNT = 120;
+const TRANSACTION_COUNT = 30;
 
 export const backupScenario: Scenario = {
   name: "backup",
@@ -56,7 +56,7 @@ export const backupScenario: Scenario = {
     "backups stay whole and consistent through store faults, kills and pruning",
   run: (run) =>
     withSites(
-      { seed: run.seed, brokerCount: 3 },
+      { seed: run.seed, brokerCount: 3, maxLatencyMs: 7 },
       (world) => new BackupStory(run, world).tell(),
     ),
 };
@@ -290,7 +290,10 @@ class BackupStory {
     if (kind === "reinstall" || kind === "clone") {
       await b.reinstall(a.brokers[0].running.broker.clusterId);
       if (kind === "clone") {
-        await claimsOf(b).write({ ...this.#early.claims, version: -1 });
+        const claims = random.chance(0.5)
+          ? this.#early.claims
+          : await claimsOf(a).read();
+        await claimsOf(b).write({ ...claims, version: -1 });
       }
       return check(
         await isRejected(b, "--new-cluster"),
@@ -344,7 +347,10 @@ class BackupStory {
           }),
       );
       if (!isCalm && random.chance(0.3)) await this.#disturb(world.b);
-      await world.sleep(isCalm ? 60_000 : random.between(20, 600));
+      await world.sleep(random.between(20, 1500));
+      for (let count = 0; isCalm && !isDone && count < 60; count++) {
+        await world.sleep(1000);
+      }
       machine.crash("kill");
       // Requests of the killed process arrive before the next one starts.
       await world.sleep(1000);

@@ -71,7 +71,7 @@ export class Workload {
             this.uncommitted.delete(id);
             await producer.commitTransaction();
           }
-          if (random.chance(0.05)) {
+          if (random.chance(0.15)) {
             await sleep(host.clock, random.between(0, 3000));
           }
         }

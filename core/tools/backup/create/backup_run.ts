@@ -374,7 +374,10 @@ export class BackupRun {
     manifest: Manifest,
     doubts: readonly string[],
   ): Promise<CreatedBackup | null> {
-    if (!publisher.isChanged(manifest)) return null;
+    if (!publisher.isChanged(manifest)) {
+      await this.#guard.whileIdle();
+      return null;
+    }
     await this.#guard.beforeWrite();
     if (publisher.writesParts && !publisher.hasCheckpoint) {
       await this.#writeCheckpoint(publisher);

@@ -8,6 +8,7 @@ import { MINUTE_MS } from "../../../platform/base/units.ts";
 import {
   type ClaimRegistry,
   type ClaimState,
+  COPIED,
   describeMismatch,
   isMismatch,
   StoreClaim,
@@ -22,7 +23,7 @@ import {
 import { lineageOf } from "../../../replication/metadata/tombstones.ts";
 import { ExitCode } from "../../cli/exit_code.ts";
 import { ExitError } from "../../cli/usage_error.ts";
-import { RetryError } from "../errors.ts";
+import { UrgentRetryError } from "../errors.ts";
 import type { BackupState } from "../format/manifest.ts";
 import { CLAIMS, type Repository } from "../format/repository.ts";
 import { hasName } from "./cluster_settings.ts";
@@ -37,6 +38,8 @@ const ALTER_CLAIMS = exchange(
 );
 
 const RENEW_EVERY_MS = MINUTE_MS;
+/** A broker that hangs must not hold up the backup. */
+const FINGERPRINT_TIMEOUT_MS = 5000;
 
 /** Which mismatches the user has accepted. They apply only until the first write. */
 export interface Takeovers {
@@ -53,6 +56,7 @@ export class LocationGuard {
   /** `null` before the first write. */
   #renewedMs: number | null = null;
   #isProven = false;
+  #inspectedMs = -Infinity;
 
   constructor(admin: Admin, repository: Repository, takeovers: Takeovers) {
     this.#admin = admin;
@@ -91,6 +95,13 @@ export class LocationGuard {
     if (this.#renewedMs === null || isUnrelated && !this.#isProven) {
       this.#judge(await this.#claim.inspect());
     }
+    if (this.#renewedMs === null && this.#isProven) {
+      const { fingerprints, failure } = await readFingerprints(this.#admin);
+      if (!this.#claim.recognizes(fingerprints)) {
+        if (failure !== null) throw failure;
+        this.#otherCluster(COPIED);
+      }
+    }
     // Apache Kafka keeps no token, so only its topics can show a reinstall.
     if (isUnrelated && !this.#isProven) {
       this.#otherCluster(
@@ -105,9 +116,20 @@ export class LocationGuard {
     if (nowMs - (this.#renewedMs ?? -Infinity) < RENEW_EVERY_MS) {
       return this.#judge(await this.#claim.inspect());
     }
-    if (!this.#needsTakeover) this.#judge(await this.#claim.renew());
-    if (this.#needsTakeover) await this.#claim.takeOver();
+    const { fingerprints } = await readFingerprints(this.#admin);
+    if (!this.#needsTakeover) {
+      this.#judge(await this.#claim.renew(fingerprints));
+    }
+    if (this.#needsTakeover) await this.#claim.takeOver(fingerprints);
     [this.#needsTakeover, this.#renewedMs] = [false, nowMs];
+  }
+
+  /** Notices a location that disappears while there is nothing to write. @throws As `beforeWrite`. */
+  async whileIdle(): Promise<void> {
+    const nowMs = this.#admin.cluster.host.clock.monotonicMs();
+    if (nowMs - this.#inspectedMs < RENEW_EVERY_MS) return;
+    this.#judge(await this.#claim.inspect());
+    this.#inspectedMs = nowMs;
   }
 
   #judge(state: ClaimState): void {
@@ -116,7 +138,7 @@ export class LocationGuard {
     if (state === "foreign") return this.#otherCluster(describeMismatch(state));
     const found = `${this.#url} ${describeMismatch(state)}`;
     // A mount that was there a moment ago may come back.
-    if (this.#renewedMs !== null) throw new RetryError(found);
+    if (this.#renewedMs !== null) throw new UrgentRetryError(found);
     this.#needsTakeover = this.#takeovers.allowsNewLocation === true;
     if (this.#needsTakeover) return;
     throw new ExitError(
@@ -137,9 +159,34 @@ export class LocationGuard {
   }
 }
 
+function isDenied(error: unknown): boolean {
+  return hasName(error, "CLUSTER_AUTHORIZATION_FAILED");
+}
+
+/** Those of the brokers that respond, and why one does not. */
+async function readFingerprints({ cluster }: Admin) {
+  const results = await Promise.allSettled(
+    [...cluster.metadata.nodes.keys()].map(async (id) => {
+      const response = await cluster.callNode(id, DESCRIBE_CLAIMS, {}, {
+        deadlineMs: Math.min(
+          cluster.deadline(),
+          cluster.host.clock.monotonicMs() + FINGERPRINT_TIMEOUT_MS,
+        ),
+      });
+      const error = errorOfCode(response.errorCode, response.errorMessage);
+      if (error !== null) throw error;
+      return response.fingerprints;
+    }),
+  );
+  return {
+    fingerprints: results.flatMap((each) =>
+      each.status === "fulfilled" ? each.value : []
+    ),
+    failure: results.find((each) => each.status === "rejected")?.reason ?? null,
+  };
+}
+
 function clusterRegistry({ cluster }: Admin): ClaimRegistry {
-  const isDenied = (error: unknown) =>
-    hasName(error, "CLUSTER_AUTHORIZATION_FAILED");
   return {
     async read() {
       try {

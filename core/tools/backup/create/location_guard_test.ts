@@ -13,7 +13,7 @@ Deno.test("without a token, a reinstall, a takeover and a lost mount are still r
   const sim = simHost(1), { host } = sim, bucket = new SimObjectStore(1);
   const cluster = {
     host,
-    metadata: { clusterId: "same" },
+    metadata: { clusterId: "same", nodes: new Map() },
     deadline: () => 0,
     callAny: () => Promise.reject(new KafkaError("UNSUPPORTED_VERSION")),
   };

@@ -56,11 +56,27 @@ import {
   parseJson,
   unpackJson,
 } from "./limits.ts";
-import { type MoveTable, PackMoves, PACKS } from "./pack_moves.ts";
+import {
+  MOVE_TABLES,
+  MOVED_PACKS,
+  type MoveTable,
+  PackMoves,
+  PACKS,
+} from "./pack_moves.ts";
 
 export const MANIFESTS = "backups/";
 export const CHECKPOINTS = "running/";
 export const CLAIMS = "claims/";
+export const LEASES = "reading/";
+export const FOLDERS: readonly string[] = [
+  MANIFESTS,
+  CHECKPOINTS,
+  CLAIMS,
+  LEASES,
+  PACKS,
+  MOVED_PACKS,
+  MOVE_TABLES,
+];
 
 /** Bytes can also be altered in transit. */
 const READ_ATTEMPTS = 3;

@@ -17,6 +17,7 @@ const RECORDS = {
       url: "string",
       sequence: "int64",
       tokens: { array: "string" },
+      fingerprints: { array: "string" },
     },
   },
 } as const;
@@ -34,7 +35,8 @@ export const describeBackupClaimsResponse = message({
   name: "DescribeBackupClaimsResponse",
   versions: [0, 0],
   flexibleSince: 0,
-  fields: { ...STATUS, ...RECORDS },
+  /** `fingerprints` are those of the broker that responds. */
+  fields: { ...STATUS, ...RECORDS, fingerprints: { array: "string" } },
 });
 
 export const alterBackupClaimsRequest = message({
