@@ -76,6 +76,28 @@ function mock(handle: Handler, tls?: { cert: string; key: string }) {
   };
 }
 
+/** A proxy that tunnels every connection to one mock. */
+async function tunnelTo(endpoint: string) {
+  const port = freePorts(), heads: string[] = [];
+  const proxy = createServer((client) => {
+    client.once("data", (head) => {
+      heads.push(`${head}`);
+      const target = connect(Number(new URL(endpoint).port), "127.0.0.1");
+      client.write("HTTP/1.1 200 OK\r\n\r\n");
+      for (const [from, to] of [[client, target], [target, client]]) {
+        from.on("error", () => {}).on("close", () => to.destroy()).pipe(to);
+      }
+    });
+  });
+  await new Promise<void>((done) => proxy.listen(port, "127.0.0.1", done));
+  return {
+    url: `http://u:p@127.0.0.1:${port}`,
+    heads,
+    [Symbol.asyncDispose]: () =>
+      new Promise<void>((done) => proxy.close(() => done())),
+  };
+}
+
 function s3Error(status: number, code: string, more = ""): Response {
   return new Response(`<Error><Code>${code}</Code>${more}</Error>`, { status });
 }
@@ -417,25 +439,11 @@ Deno.test("https goes through a proxy's tunnel, and is verified end to end", asy
     cert: chain,
     key: privateKey,
   });
-  const port = freePorts(), heads: string[] = [];
-  const proxy = createServer((client) => {
-    client.once("data", (head) => {
-      heads.push(`${head}`);
-      const target = connect(
-        Number(new URL(server.endpoint).port),
-        "127.0.0.1",
-      );
-      client.write("HTTP/1.1 200 OK\r\n\r\n");
-      for (const [from, to] of [[client, target], [target, client]]) {
-        from.on("error", () => {}).on("close", () => to.destroy()).pipe(to);
-      }
-    });
-  });
-  await new Promise<void>((done) => proxy.listen(port, "127.0.0.1", done));
+  await using proxy = await tunnelTo(server.endpoint);
   const env = {
     ...KEYS,
     AWS_CA_BUNDLE: "/ca",
-    HTTPS_PROXY: `http://u:p@127.0.0.1:${port}`,
+    HTTPS_PROXY: proxy.url,
   };
   const get = (name: string) => {
     const store = new S3Store(
@@ -444,16 +452,12 @@ Deno.test("https goes through a proxy's tunnel, and is verified end to end", asy
     );
     return store.get("k").finally(() => store.close());
   };
-  try {
-    assert.equal(decodeUtf8(await get("s3.test")), "value");
-    assert.match(
-      heads[0],
-      /^CONNECT s3.test:443 .*proxy-authorization: Basic dTpw/s,
-    );
-    await assert.rejects(get("other.test"), { kind: "misconfigured" });
-  } finally {
-    await new Promise((done) => proxy.close(done));
-  }
+  assert.equal(decodeUtf8(await get("s3.test")), "value");
+  assert.match(
+    proxy.heads[0],
+    /^CONNECT s3.test:443 .*proxy-authorization: Basic dTpw/s,
+  );
+  await assert.rejects(get("other.test"), { kind: "misconfigured" });
   const variables: Texts = {
     https_proxy: "proxy:3128",
     NO_PROXY: "example.com, .internal",
@@ -469,4 +473,73 @@ Deno.test("https goes through a proxy's tunnel, and is verified end to end", asy
     (key) => key === "https_proxy" ? "http://a%40b:100%@proxy.test" : undefined,
   )!;
   assert.equal(authorization, `Basic ${btoa("a@b:100%")}`);
+});
+
+Deno.test("every upload to Amazon has a signed CRC-32C, which Object Lock needs", async () => {
+  const authority = testAuthority();
+  const { chain, privateKey } = identity(authority, "s3", {
+    hosts: ["bucket.s3.eu-west-1.amazonaws.com"],
+  });
+  await using server = mock(() => new Response(), {
+    cert: chain,
+    key: privateKey,
+  });
+  await using proxy = await tunnelTo(server.endpoint);
+  const store = new S3Store(
+    "s3://bucket?region=eu-west-1",
+    contextOf({ ...KEYS, AWS_CA_BUNDLE: "/ca", HTTPS_PROXY: proxy.url }, {
+      "/ca": authority.certificate,
+    }),
+  );
+  try {
+    for (const body of ["123456789", ""]) {
+      await store.put("k", encodeUtf8(body));
+    }
+  } finally {
+    store.close();
+  }
+  // 0xE3069283 is the check value of CRC-32C.
+  assert.deepEqual(
+    server.requests.map(({ headers }) => headers.get("x-amz-checksum-crc32c")),
+    ["4waSgw==", "AAAAAA=="],
+  );
+  assert.match(
+    server.requests[0].headers.get("authorization")!,
+    /SignedHeaders=[^,]*x-amz-checksum-crc32c/,
+  );
+});
+
+Deno.test("plain HTTP goes to a proxy with the whole URL and the proxy's credentials", async () => {
+  const bodies: string[] = [];
+  await using proxy = mock(async (request) => {
+    bodies.push(await request.text());
+    return request.headers.get("proxy-authorization") === "Basic dTpw"
+      ? new Response("value")
+      : new Response("", { status: 407 });
+  });
+  const use = async (user: string) => {
+    const store = new S3Store(
+      "s3://bucket?endpoint=http://s3.test:9000",
+      contextOf({
+        ...KEYS,
+        http_proxy: proxy.endpoint.replace("//", `//${user}@`),
+      }),
+    );
+    try {
+      await store.put("k", encodeUtf8("abc"));
+      return decodeUtf8(await store.get("k"));
+    } finally {
+      store.close();
+    }
+  };
+  assert.equal(await use("u:p"), "value");
+  assert.deepEqual(bodies, ["abc", ""]);
+  assert.deepEqual(
+    proxy.requests.map(({ url, headers }) => [url, headers.get("host")]),
+    Array(2).fill(["http://s3.test:9000/bucket/k", "s3.test:9000"]),
+  );
+  await assert.rejects(use("u:wrong"), {
+    kind: "misconfigured",
+    message: /407/,
+  });
 });

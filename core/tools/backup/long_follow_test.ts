@@ -1,5 +1,5 @@
 import { ok } from "node:assert/strict";
-import { HOUR_MS } from "../../platform/base/units.ts";
+import { HOUR_MS, MINUTE_MS } from "../../platform/base/units.ts";
 import { withSites } from "../../testing/fixtures/mirror_world.ts";
 import { longFollow } from "../../testing/scenarios/backup/long_follow.ts";
 
@@ -13,8 +13,8 @@ Deno.test("days of --follow keep the location small and the restore cheap", () =
         retentionDays: 5,
         keptDays: 3,
         intervalMs: 4 * HOUR_MS,
-        recordBytes: 4000,
-        finalCount: 30,
+        bytesPerDay: 24_000,
+        fineMs: 2 * MINUTE_MS,
       },
     );
     ok(worstRatio <= 1.5, `ratio ${worstRatio}`);

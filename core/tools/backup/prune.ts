@@ -194,6 +194,7 @@ function sortObjects(
     );
     return {
       key,
+      sizeBytes,
       packs,
       freedBytes: sizeBytes - usedBytes,
       isDense: usedBytes >= USED_SHARE_MIN * sizeBytes,

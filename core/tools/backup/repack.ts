@@ -10,6 +10,7 @@ import { sum } from "../../platform/base/sum.ts";
 import { HOUR_MS } from "../../platform/base/units.ts";
 import type { ClientHost } from "../../platform/host/host.ts";
 import { isNotFound } from "../../platform/objects/object_store.ts";
+import { FrameMemory } from "../../platform/rpc/frame_memory.ts";
 import { type Job, RetryError, retrying } from "./errors.ts";
 import {
   backupId,
@@ -32,6 +33,7 @@ const TABLE_WITHIN_MS = 12 * HOUR_MS;
 /** An object of which little is used. */
 export interface SparseObject {
   readonly key: string;
+  readonly sizeBytes: number;
   /** The packs whose data it holds. */
   readonly packs: readonly string[];
 }
@@ -44,6 +46,8 @@ export class Repacker {
   #objectCount = 0;
   #buffer = new Uint8Array(PACK_BYTES);
   #filledBytes = 0;
+  /** Reused buffers keep the garbage of a long rewrite small. */
+  readonly #memory = new FrameMemory();
   /** Of the next table. */
   #batch = {
     moves: [] as PackMove[],
@@ -74,7 +78,9 @@ export class Repacker {
       if (this.#batch.sources.length === 0) {
         this.#batch.startMs = this.#job.clock.wallMs();
       }
-      await this.#copy(object);
+      const buffer = this.#memory.take(object.sizeBytes);
+      await this.#copy(object, buffer);
+      this.#memory.give(buffer);
       const count = this.#objectCount - this.#batch.firstObject;
       if (count >= OBJECTS_PER_TABLE) await this.#commit();
     }
@@ -85,9 +91,10 @@ export class Repacker {
     return numberedName(this.#prefix, this.#objectCount);
   }
 
-  async #copy({ key, packs }: SparseObject): Promise<void> {
+  async #copy(object: SparseObject, buffer: Uint8Array): Promise<void> {
+    const { key, packs } = object;
     const { moves } = this.#repository;
-    const bytes = await this.#readTwice(key);
+    const bytes = await this.#readTwice(object, buffer);
     // Another prune has moved it.
     if (bytes === null) return;
     const parts = packs.map((pack) =>
@@ -130,11 +137,14 @@ export class Repacker {
   }
 
   /** Bytes that were altered in transit must not replace good ones. */
-  #readTwice(key: string): Promise<Uint8Array | null> {
+  #readTwice(
+    { key, sizeBytes }: SparseObject,
+    buffer: Uint8Array,
+  ): Promise<Uint8Array | null> {
     const { store } = this.#repository;
     return retrying(this.#job, async () => {
-      const checksum = crc32c(await store.get(key)),
-        bytes = await store.get(key);
+      const read = () => store.get(key, { position: 0, sizeBytes }, buffer);
+      const checksum = crc32c(await read()), bytes = await read();
       if (crc32c(bytes) === checksum) return bytes;
       throw new RetryError(`${store.url} returns different bytes for ${key}`);
     }).catch((error) => isNotFound(error) ? null : Promise.reject(error));
@@ -144,7 +154,12 @@ export class Repacker {
     if (this.#filledBytes === 0) return;
     const bytes = this.#buffer.subarray(0, this.#filledBytes),
       key = MOVED_PACKS + this.#name;
-    await retrying(this.#job, () => this.#repository.putVerified(key, bytes));
+    const buffer = this.#memory.take(bytes.length + 1);
+    await retrying(
+      this.#job,
+      () => this.#repository.putVerified(key, bytes, buffer),
+    );
+    this.#memory.give(buffer);
     this.#objectCount++;
     this.#filledBytes = 0;
   }

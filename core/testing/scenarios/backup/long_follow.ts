@@ -3,10 +3,16 @@
 
 import { createAdmin } from "../../../client/admin.ts";
 import { sum } from "../../../platform/base/sum.ts";
-import { DAY_MS, HOUR_MS, MIB } from "../../../platform/base/units.ts";
+import {
+  DAY_MS,
+  HOUR_MS,
+  MIB,
+  MINUTE_MS,
+} from "../../../platform/base/units.ts";
 import { encodeBatch } from "../../../platform/record/record_batch.ts";
 import { BackupRun } from "../../../tools/backup/create/backup_run.ts";
 import { partitionsOf } from "../../../tools/backup/format/manifest.ts";
+import { countUpTo } from "../../../tools/backup/format/pack_ranges.ts";
 import { Repository } from "../../../tools/backup/format/repository.ts";
 import { openSnapshot } from "../../../tools/backup/open_snapshot.ts";
 import { expiredBackups, prune } from "../../../tools/backup/prune.ts";
@@ -17,22 +23,26 @@ import { SimObjectStore } from "../../sim/object_store.ts";
 import { check } from "../scenario.ts";
 import { withWallClock } from "./wall_clock.ts";
 
+const FOLLOW_INTERVAL_MS = 5000;
+const QUARTER_MS = 15 * MINUTE_MS;
+
 export interface FollowPlan {
   readonly days: number;
   /** A twentieth of them belong to a permanent topic. */
   readonly partitionCount: number;
   readonly retentionDays: number;
   readonly keptDays: number;
+  /** Whole hours. Prune leaves the same of a past day at any interval, so this may be long. */
   readonly intervalMs: number;
-  /** Of each partition in each interval. */
-  readonly recordBytes: number;
-  /** Backups at the default interval of 5 seconds, at the end. */
-  readonly finalCount: number;
+  /** The last whole minutes, which have a backup every 5 seconds. */
+  readonly fineMs: number;
+  /** Of each partition. */
+  readonly bytesPerDay: number;
+  readonly beforeLastPrune?: (bucket: SimObjectStore) => void;
   readonly log?: (line: string) => void;
 }
 
 export interface FollowResult {
-  readonly bucket: SimObjectStore;
   /** The largest ratio, after a prune, of the location to the distinct records of its backups. */
   readonly worstRatio: number;
   readonly restoreRequests: number;
@@ -61,7 +71,7 @@ export async function longFollow(
   await a.kq(
     `topic create clicks -p ${
       plan.partitionCount - permanentCount
-    } -c retention.ms=-1`,
+    } -c retention.ms=-1 -c segment.bytes=${MIB}`,
   );
   await world.sleep(5000);
   const partitions = [...a.brokers[0].running.broker.partitions].filter((
@@ -79,41 +89,42 @@ export async function longFollow(
     },
   );
   /** By offset, which is the same in all partitions. */
-  const batchBytes: number[] = [];
-  const perDay = DAY_MS / plan.intervalMs;
-  const step = async (elapsedMs: number) => {
-    skewMs += elapsedMs;
+  const writtenMs: number[] = [], bytesBefore = [0];
+  const startMs = clock.wallMs();
+  let elapsedMs = 0;
+  const step = async () => {
+    const intervalMs = intervalBefore(plan, plan.days * DAY_MS - elapsedMs);
+    elapsedMs += intervalMs;
+    skewMs = startMs + elapsedMs - user.host.clock.wallMs();
     const nowMs = user.host.clock.wallMs();
     const value = new Uint8Array(
-      Math.ceil(plan.recordBytes * elapsedMs / plan.intervalMs),
+      Math.ceil(plan.bytesPerDay * intervalMs / DAY_MS),
     );
     const batch = encodeBatch({
       records: [{ key: null, value, timestampMs: nowMs }],
     });
-    batchBytes.push(batch.length);
-    const expiredCount = Math.min(batchBytes.length, plan.days * perDay) -
-      plan.retentionDays * perDay;
+    writtenMs.push(elapsedMs);
+    bytesBefore.push(bytesBefore.at(-1)! + batch.length);
+    const expiredCount = elapsedMs % HOUR_MS !== 0
+      ? 0
+      : countUpTo(writtenMs, elapsedMs - plan.retentionDays * DAY_MS);
     for (const partition of partitions) {
       partition.append(batch.slice(), { nowMs, needsAll: false });
       if (partition.topic === "clicks" && expiredCount > 0) {
         partition.deleteRecordsBefore(expiredCount);
       }
     }
-    await world.sleep(50);
+    await world.sleep(10);
     await run.backUp();
   };
   const neededBytes = async (repository: Repository) => {
     const ends = partitions.map(() => 0);
     let total = 0;
     for (const id of await repository.listBackups()) {
-      for (
-        const [at, { startOffset, endOffset }] of partitionsOf(
-          await repository.readManifest(id),
-        ).entries()
-      ) {
-        total += sum(
-          batchBytes.slice(Math.max(startOffset, ends[at]), endOffset),
-        );
+      const states = partitionsOf(await repository.readManifest(id));
+      for (const [at, { startOffset, endOffset }] of states.entries()) {
+        total += bytesBefore[endOffset] -
+          bytesBefore[Math.max(startOffset, ends[at])];
         ends[at] = endOffset;
       }
     }
@@ -121,20 +132,20 @@ export async function longFollow(
   };
   let worstRatio = 0;
   for (let day = 1; day <= plan.days; day++) {
-    for (let count = 0; count < perDay; count++) await step(plan.intervalMs);
-    const repository = open(),
-      policy = {
-        lastCount: 1,
-        withinMs: 24 * HOUR_MS,
-        dailyCount: plan.keptDays,
-      };
-    await prune(
-      job,
-      host,
-      repository,
-      expiredBackups(await repository.listBackups(), policy, clock.wallMs()),
-      false,
+    while (elapsedMs < day * DAY_MS) await step();
+    if (day === plan.days) plan.beforeLastPrune?.(bucket);
+    const repository = open();
+    const policy = {
+      lastCount: 1,
+      withinMs: DAY_MS,
+      dailyCount: plan.keptDays,
+    };
+    const expired = expiredBackups(
+      await repository.listBackups(),
+      policy,
+      clock.wallMs(),
     );
+    await prune(job, host, repository, expired, false);
     const storedBytes = sum(
       [...bucket.objects.values()].map(({ bytes }) => bytes.length),
     );
@@ -147,7 +158,6 @@ export async function longFollow(
       }`,
     );
   }
-  for (let count = 0; count < plan.finalCount; count++) await step(5000);
   const repository = open(), verifier = new Verifier(job, repository);
   for (const id of await repository.listBackups()) {
     const problems = await verifier.verify(await repository.readManifest(id));
@@ -187,9 +197,22 @@ export async function longFollow(
     ),
   );
   return {
-    bucket,
     worstRatio,
     restoreRequests: requests() - before,
     allowedRequests: Math.floor(restoredBytes / MIB) + 10 * partitions.length,
   };
+}
+
+/** The intervals shrink towards the end, so that every level of merges takes place. */
+function intervalBefore(
+  { intervalMs, fineMs }: FollowPlan,
+  remainingMs: number,
+): number {
+  if (remainingMs <= fineMs) return FOLLOW_INTERVAL_MS;
+  if (remainingMs <= Math.ceil(fineMs / QUARTER_MS + 1) * QUARTER_MS) {
+    return MINUTE_MS;
+  }
+  return remainingMs <= Math.ceil(fineMs / intervalMs + 1) * intervalMs
+    ? QUARTER_MS
+    : intervalMs;
 }

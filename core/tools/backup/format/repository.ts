@@ -83,13 +83,18 @@ const READ_ATTEMPTS = 3;
 const DELETES_AT_ONCE = 8;
 /** Consecutive manifests share all parts but the last, so recent results are kept. */
 const CACHED_STATES = 12;
+/** Manifests with different first parts share no memory. */
+const CACHED_CHAINS = 2;
 const HEADER = /^kq-backup (\d+) ([0-9a-f]{16}|plain) ([0-9a-f]{8})$/;
 
 export class Repository {
   readonly moves: PackMoves;
   readonly #memory = new FrameMemory();
   /** By the place of the last part, oldest first. */
-  readonly #states = new Map<string, Promise<unknown>>();
+  readonly #states = new Map<
+    string,
+    { chain: string; state: Promise<unknown> }
+  >();
 
   /** @param absoluteUrl Names the location from any working directory. */
   constructor(
@@ -162,7 +167,7 @@ export class Repository {
   #assemble(parts: readonly Blob[]): Promise<unknown> {
     const last = parts.at(-1)!, place = placeOf(last);
     const known = this.#states.get(place);
-    if (known !== undefined) return known;
+    if (known !== undefined) return known.state;
     const state = Promise.all([
       parts.length === 1 ? null : this.#assemble(parts.slice(0, -1)),
       this.readBlob(last),
@@ -176,8 +181,10 @@ export class Repository {
       )
     );
     state.catch(() => this.#states.delete(place));
-    this.#states.set(place, state);
-    if (this.#states.size > CACHED_STATES) {
+    this.#states.set(place, { chain: placeOf(parts[0]), state });
+    const chainCount = () =>
+      new Set(this.#states.values().map(({ chain }) => chain)).size;
+    while (this.#states.size > CACHED_STATES || chainCount() > CACHED_CHAINS) {
       this.#states.delete(this.#states.keys().next().value!);
     }
     return state;
@@ -210,11 +217,19 @@ export class Repository {
     await this.putVerified(key, concatBytes([encodeUtf8(header), body]));
   }
 
-  /** @throws {RetryError} If the store does not return the same bytes. */
-  async putVerified(key: string, bytes: Uint8Array): Promise<void> {
+  /**
+   * @param buffer For reading it back; longer than `bytes`.
+   * @throws {RetryError} If the store does not return the same bytes.
+   */
+  async putVerified(
+    key: string,
+    bytes: Uint8Array,
+    buffer?: Uint8Array,
+  ): Promise<void> {
+    const range = buffer && { position: 0, sizeBytes: bytes.length + 1 };
     for (let attempt = 1; attempt <= READ_ATTEMPTS; attempt++) {
       await this.store.put(key, bytes);
-      const stored = await this.store.get(key).catch((error) => {
+      const stored = await this.store.get(key, range, buffer).catch((error) => {
         if (!isNotFound(error)) throw error;
         return null;
       });
