@@ -43,6 +43,7 @@ export const tieredScenario: Scenario = {
 const IDS = [1, 2, 3];
 const DIRECTORIES = ["/data/a", "/data/b"];
 const STEPS = 30;
+const HANG_MS = 8000;
 const RETENTION_BYTES = 20_000;
 /** A lower bound for the size of a written batch. */
 const BATCH_BYTES = 390;
@@ -65,6 +66,7 @@ class TieredRun {
   #lastAcknowledged: Written | null = null;
   /** The log start offset may not be higher. */
   #maxStartOffset = 0;
+  #mayHang = false;
   #nextProducerId = 1000;
 
   constructor(run: ScenarioRun) {
@@ -206,13 +208,14 @@ class TieredRun {
     else if (action === "store") {
       Object.assign(world.bucket.faults, {
         state: random.pick(["up", "up", "down", "hanging", "denied", "full"]),
-        hangMs: 8000,
+        hangMs: HANG_MS,
         maxLatencyMs: random.pick([20, 400]),
         errorChance: random.pick([0, 0.1]),
         lostResponseChance: random.pick([0, 0.2]),
         corruptWriteChance: random.pick([0, 0.2]),
         corruptReadChance: random.pick([0, 0.2]),
       });
+      this.#mayHang ||= world.bucket.faults.state === "hanging";
     } else if (leaderId === undefined) return;
     else if (action === "delete") {
       const partition = world.partition(leaderId);
@@ -380,26 +383,49 @@ class TieredRun {
     const world = this.#world;
     world.bucket.heal();
     await this.#start([...this.#down]);
-    await world.sleep(10_000);
-    await world.until(() => this.#leaderId !== undefined);
-    const id = this.#leaderId!;
-    for (const { producerId } of this.#openTransactions(id)) {
-      this.#endTransaction(id, producerId);
+    // Requests that hang take effect when they end.
+    await world.sleep(this.#mayHang ? HANG_MS : 1000);
+    this.#mayHang = false;
+    for (let count = 0, calmCount = 0; calmCount < 3; count++) {
+      const id = this.#leaderId;
+      const problem = id === undefined
+        ? "There is no leader"
+        : this.#unsettled(id);
+      check(problem === null || count < 40, `${problem}`);
+      calmCount = problem === null ? calmCount + 1 : 0;
+      await world.sleep(500);
     }
-    await world.sleep(8000);
-    const { leadership: { replicas, isr }, log } = world.partition(id);
-    check(isr.length === replicas.length, `The ISR is ${isr} of ${replicas}`);
-    for (const each of replicas) {
-      const partition = world.partition(each);
-      const status = world.broker(each).broker.features.get(RemoteLogManager)
-        .status(partition)!;
-      check(
+    return world.partition(this.#leaderId!).leadership.replicas;
+  }
+
+  /** Ends the open transactions. Returns what is still in progress, or `null`. */
+  #unsettled(leaderId: number): string | null {
+    const world = this.#world;
+    const { leadership: { replicas, isr }, log } = world.partition(leaderId);
+    if (isr.length !== replicas.length) {
+      return `The ISR is ${isr} of ${replicas}`;
+    }
+    try {
+      for (const { producerId } of this.#openTransactions(leaderId)) {
+        this.#endTransaction(leaderId, producerId);
+      }
+    } catch (error) {
+      if (!(error instanceof KafkaError)) throw error;
+      return error.message;
+    }
+    for (const id of replicas) {
+      const partition = world.partition(id);
+      const status = world.broker(id).broker.features.get(RemoteLogManager)
+        .status(partition);
+      const isCaughtUp = status !== null &&
         partition.log!.highWatermark === log!.logEndOffset &&
-          status.lagBytes + status.heldBytes + status.missingOffsets === 0,
-        `Broker ${each} is behind: ${JSON.stringify(status)}`,
-      );
+        status.lagBytes + status.heldBytes + status.missingOffsets === 0 &&
+        status.outage === "";
+      if (!isCaughtUp) {
+        return `Broker ${id} is behind: ${JSON.stringify(status)}`;
+      }
     }
-    return replicas;
+    return null;
   }
 
   async #verify(): Promise<void> {
@@ -441,6 +467,8 @@ class TieredRun {
 
   async #verifyBucket(): Promise<void> {
     const world = this.#world;
+    // A new leader deletes only after it has watched the token.
+    await world.sleep(4000);
     const { earliestOffset } = world.partition(this.#leaderId!).log!;
     for (const key of world.keys("/index/0")) {
       const endOffset = Number(/_(\d{20})_/.exec(key)![1]);
