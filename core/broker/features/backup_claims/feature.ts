@@ -11,7 +11,7 @@ import {
 import { serve } from "../../api/context.ts";
 import type { BrokerFeature } from "../../api/feature.ts";
 import { ZnodeClaimRegistry } from "../../common/claim_registry.ts";
-import { diskFingerprints } from "../../common/fingerprints.ts";
+import { diskFingerprints } from "../../auth/broker_fingerprints.ts";
 
 const RECORDS_MAX_BYTES = 256 * KIB;
 

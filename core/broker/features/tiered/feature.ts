@@ -15,7 +15,7 @@ import {
   diskFingerprints,
   hasNewDisks,
   placeFingerprint,
-} from "../../common/fingerprints.ts";
+} from "../../auth/broker_fingerprints.ts";
 import { claimTieredStore } from "./claim_tiered_store.ts";
 
 export interface TieredOptions {

@@ -15,7 +15,7 @@ import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts
 import { brokerListeners } from "../../platform/config/broker/listeners.ts";
 import { type Host, HostError } from "../../platform/host/host.ts";
 import { META_PROPERTIES } from "../../log/directories/meta_properties.ts";
-import { listenerBetweenBrokers } from "../auth/inter_broker_security.ts";
+import { listenerBetweenBrokers } from "./inter_broker_security.ts";
 
 /** Matches `10.0.0.1` and `ip-10-0-0-1.ec2.internal`. */
 const HAS_ADDRESS = /\d+([.-]\d+){3}/;

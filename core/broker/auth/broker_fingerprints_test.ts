@@ -2,7 +2,7 @@ import { deepEqual, notDeepEqual } from "node:assert/strict";
 import { encodeUtf8 } from "../../platform/base/bytes.ts";
 import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
 import { simHost } from "../../testing/sim/host.ts";
-import { diskFingerprints } from "./fingerprints.ts";
+import { diskFingerprints } from "./broker_fingerprints.ts";
 
 Deno.test("a fingerprint survives a new container, but not a disk snapshot elsewhere", () => {
   const { host } = simHost(1);
