@@ -7,15 +7,11 @@
 
 import { denoHost } from "../../core/platform/host/deno_host.ts";
 import { sleep } from "../../core/platform/host/host.ts";
-import { TestClient } from "../../core/testing/fixtures/broker_fixture.ts";
 import { freePorts } from "../../core/testing/free_ports.ts";
-import {
-  apiVersionsRequest,
-  apiVersionsResponse,
-} from "../../core/platform/wire/kafka/messages/api_versions.ts";
 import { startKq, stopCleanly } from "../harness/brokers/single_broker.ts";
-import { cpuSeconds, mainThreadCpuMs } from "../harness/probe.ts";
+import { cpuSeconds } from "../harness/probe.ts";
 import { AdminLoad } from "./loads/admin_load.ts";
+import { connectTo, longestWait } from "./loads/stall_probe.ts";
 
 const PARTITIONS = 1000;
 const GROUPS = 2000;
@@ -40,7 +36,7 @@ const SETTINGS = {
   "transaction.remove.expired.transaction.cleanup.interval.ms": "1000",
 };
 
-const { clock, net } = denoHost();
+const { clock } = denoHost();
 const port = freePorts();
 const directory = await Deno.makeTempDir({ prefix: "kq-bench-" });
 const start = (settings = {}) =>
@@ -50,32 +46,19 @@ const start = (settings = {}) =>
     work: directory,
     settings: { ...SETTINGS, ...settings },
   });
-const connect = async () =>
-  new TestClient(await net.connect({ host: "127.0.0.1", port }));
+const connect = () => connectTo(port);
 
 async function measure(
   title: string,
   job: () => Promise<void>,
 ): Promise<void> {
   const { pid } = broker.process;
-  const client = await connect();
   const beganCpuSeconds = cpuSeconds(pid);
-  let [isDone, longestMs, longestCpuMs] = [false, 0, 0];
-  const probe = async () => {
-    while (!isDone) {
-      const [sentMs, cpuMs] = [clock.monotonicMs(), mainThreadCpuMs(pid)];
-      await client.call([apiVersionsRequest, apiVersionsResponse], 0, {});
-      longestMs = Math.max(longestMs, clock.monotonicMs() - sentMs);
-      longestCpuMs = Math.max(longestCpuMs, mainThreadCpuMs(pid) - cpuMs);
-      await sleep(clock, 1);
-    }
-  };
-  await Promise.all([
-    probe(),
-    job().then(() => sleep(clock, AFTERMATH_MS)).finally(() => isDone = true),
-  ]);
-  client.io.close();
-  const cells = [longestMs, longestCpuMs].map((ms) => ms.toFixed(0));
+  const { elapsedMs, cpuMs } = await longestWait(
+    { port, pid },
+    () => job().then(() => sleep(clock, AFTERMATH_MS)),
+  );
+  const cells = [elapsedMs, cpuMs].map((ms) => ms.toFixed(0));
   const totalSeconds = (cpuSeconds(pid) - beganCpuSeconds).toFixed(2);
   console.log(`| ${[title, ...cells, totalSeconds].join(" | ")} |`);
 }

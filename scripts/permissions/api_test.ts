@@ -1,7 +1,6 @@
 import { deepEqual, equal } from "node:assert/strict";
 import { AUDIT_ROWS } from "../../core/broker/features/audit/audited_api.ts";
 import { servedApis } from "../../core/broker/features/mod.ts";
-import { NO_BYTES } from "../../core/platform/base/bytes.ts";
 import { apiByKey } from "../../core/platform/wire/kafka/api_keys.ts";
 import { ErrorCode } from "../../core/platform/wire/kafka/errors.ts";
 import { withBrokers } from "../../core/testing/fixtures/broker_world.ts";
@@ -13,6 +12,7 @@ import {
 import { loadLazyModules } from "../../core/testing/lazy_modules.ts";
 import { API_ROWS } from "./api_rows.ts";
 import { checkRow, unmatchedRows } from "./needs.ts";
+import { sampleRequest } from "./sample_request.ts";
 import type { ServedApi } from "../../core/broker/api/context.ts";
 
 await loadLazyModules();
@@ -25,56 +25,6 @@ const DENIALS: readonly unknown[] = [
   ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
   ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
 ];
-
-/** Values by the name of their field. */
-const VALUES: readonly [RegExp, unknown][] = [
-  [/^(groupIds?|groups|groupsNames|coordinatorKeys)$/, "@g"],
-  [/transactionalIds?$/i, "@x"],
-  [
-    /^(names?|newName|topic|topicNames?|subscribedTopicNames|resourceName)$/,
-    "@t",
-  ],
-  [/^memberId$/, "m"],
-  [/^resourceType$/, 2],
-];
-
-// deno-lint-ignore no-explicit-any
-type Field = any;
-
-/** A value in which each array has one element, and each name is one of the tenant's. */
-function sample(
-  name: string,
-  field: Field,
-  at: { version: number; topicId: string; prefix: string },
-): unknown {
-  if (name === "acknowledgementBatches") return [];
-  if (field.array) return [sample(name, field.array, at)];
-  const type = field.type ?? field;
-  if (typeof type !== "string") {
-    return Object.fromEntries(
-      Object.entries<Field>(field.struct ?? field)
-        .filter(([, { since = 0, until = Infinity }]) =>
-          at.version >= since && at.version <= until
-        )
-        .map(([key, inner]) => [key, sample(key, inner, at)]),
-    );
-  }
-  if (type === "uuid") return at.topicId;
-  const named = VALUES.find(([pattern]) => pattern.test(name));
-  if (named !== undefined) {
-    return typeof named[1] === "string"
-      ? named[1].replace("@", at.prefix)
-      : named[1];
-  }
-  if (field.default !== undefined) return field.default;
-  return type === "string"
-    ? ""
-    : type === "bool"
-    ? false
-    : /bytes|records/.test(type)
-    ? NO_BYTES
-    : 0;
-}
 
 function isDenied(value: unknown): boolean {
   if (
@@ -130,11 +80,7 @@ Deno.test("every API needs exactly its documented permissions", () =>
           await node.createTopic(`${prefix}t`);
       await world.setGrants("ANONYMOUS", grants);
       const request = {
-        ...sample("", api.request.fields, {
-          version,
-          topicId,
-          prefix,
-        }) as object,
+        ...sampleRequest(api.request, { version, topicId, prefix }),
         ...fields,
       };
       const client = await node.connect();

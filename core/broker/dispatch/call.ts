@@ -83,7 +83,7 @@ export class Call implements Completion {
     const api = byKey.get(apiKey);
     if (api === undefined) throw this.#malformed(`unknown api key ${apiKey}`);
     this.#api = api;
-    this.#reader = requestReader(apiKey, frame);
+    this.#reader = requestReader(apiKey, frame, connection.authorizer, broker.cluster.image);
     const apiVersion = readInt16(frame, 2);
     const isKnown = apiVersion >= 0 && apiVersion <= api.request.versions[1];
     const clientId = isKnown ? this.#readHeader() : null;

@@ -30,6 +30,9 @@ export class DecodeError extends Error {
 /** How many array elements that live on the heap one message may hold. */
 const ELEMENT_COUNT_MAX = 1 << 20;
 
+/** The same for the elements of arrays of numbers. The default is no limit in practice. */
+const NUMBER_COUNT_MAX = 2 ** 30 - 1;
+
 const strictUtf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /**
@@ -47,20 +50,23 @@ export class Reader {
   /** One past the last byte that may be read. */
   readonly end: number;
   #elementsLeft: number;
+  #numbersLeft: number;
 
-  /** @param options `elementCountMax`: what `countElements` allows in all. */
+  /** @param options What `countElements` and `countNumbers` allow in all. */
   constructor(
     bytes: Uint8Array,
     options: {
       position?: number;
       end?: number;
       elementCountMax?: number;
+      numberCountMax?: number;
     } = {},
   ) {
     this.bytes = bytes;
     this.position = options.position ?? 0;
     this.end = options.end ?? bytes.length;
     this.#elementsLeft = options.elementCountMax ?? ELEMENT_COUNT_MAX;
+    this.#numbersLeft = options.numberCountMax ?? NUMBER_COUNT_MAX;
   }
 
   get remaining(): number {
@@ -166,6 +172,15 @@ export class Reader {
     }
     this.#elementsLeft -= count;
     if (this.#elementsLeft < 0) {
+      throw new DecodeError("too many array elements in all", this.position);
+    }
+  }
+
+  /** Accounts for the elements of an array of numbers, of `size` bytes each. */
+  countNumbers(count: number, size: number): void {
+    this.expectRoom(count * size);
+    this.#numbersLeft -= count;
+    if (this.#numbersLeft < 0) {
       throw new DecodeError("too many array elements in all", this.position);
     }
   }

@@ -176,7 +176,7 @@ function arrayPart(element: Element, place: Place): Part {
     `const count = ${count.text};`,
     "if (count <= 0) return count < 0 ? null : [];",
     typeof element === "string" && element in NUMBER_BYTES
-      ? `reader.expectRoom(count * ${sizeMin});`
+      ? `reader.countNumbers(count, ${sizeMin});`
       : `reader.countElements(count, ${sizeMin});`,
     `const values = [${part.text}];`,
     `for (let i = 1; i < count; i++) values.push(${part.text});`,

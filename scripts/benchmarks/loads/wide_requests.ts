@@ -1,0 +1,56 @@
+// The widest Kafka requests that a tenant may send: each list of each API, filled to the limit.
+
+import {
+  BYTES_PER_ELEMENT,
+  TENANT_ELEMENTS,
+} from "../../../core/broker/dispatch/request_limits.ts";
+import { servedApis } from "../../../core/broker/features/mod.ts";
+import { apiByKey } from "../../../core/platform/wire/kafka/api_keys.ts";
+import { encodeRequestFrame } from "../../../core/platform/wire/kafka/frames.ts";
+import { API_ROWS } from "../../permissions/api_rows.ts";
+import { sampleRequest } from "../../permissions/sample_request.ts";
+
+/** Leaves room for the other lists of a request. */
+const WIDTH = TENANT_ELEMENTS - 20;
+
+export interface WideRequest {
+  readonly title: string;
+  readonly frame: Uint8Array;
+}
+
+/** The tenant owns the prefix `a-`, and `topicId` is that of its topic `a-t`. */
+export function* wideRequests(topicId: string): Iterable<WideRequest> {
+  const prefixes = {
+    "own names": "a-",
+    "long, denied names": "b".repeat(BYTES_PER_ELEMENT - 100),
+  };
+  for (const api of servedApis) {
+    const { name } = apiByKey(api.key)!;
+    const { version = api.maxVersion, fields } = API_ROWS[name] ?? {};
+    const paths = new Set<string>();
+    const onArray = (path: string) => paths.add(path);
+    sampleRequest(api.request, { version, topicId, prefix: "", onArray });
+    for (const path of paths) {
+      for (const [names, prefix] of Object.entries(prefixes)) {
+        // Only the outer lists have names.
+        if (prefix !== "a-" && path.lastIndexOf(".") > 0) continue;
+        const wide = { path, count: WIDTH };
+        const body = sampleRequest(api.request, {
+          version,
+          topicId,
+          prefix,
+          wide,
+        });
+        yield {
+          title: `${name}${path}, ${names}`,
+          frame: encodeRequestFrame({ ...api.request, key: api.key }, {
+            version,
+            correlationId: 1,
+            clientId: "tenant",
+            body: { ...body, ...fields } as never,
+          }),
+        };
+      }
+    }
+  }
+}
