@@ -1,5 +1,8 @@
 // kq backup create
 
+import { printable } from "../../core/tools/cli/formats/rows.ts";
+import { INFO, WARN } from "../../core/platform/base/logger.ts";
+import { withLog } from "../shared/server_monitoring.ts";
 import {
   BackupRun,
   type CreatedBackup,
@@ -44,6 +47,7 @@ import {
   warnIfHidden,
 } from "../../core/tools/admin/visibility.ts";
 
+const WROTE = "wrote backup";
 const INTERVAL_MS = 5000;
 
 export default command({
@@ -191,6 +195,7 @@ export default command({
           if (isService) {
             job = {
               ...job,
+              note: serviceLog(context),
               retryTimeoutMs: flags["retry-timeout"] ?? Infinity,
             };
           }
@@ -247,6 +252,15 @@ function noteClearPasswords(
   );
 }
 
+/** Adds times and levels. Apart from new backups, a service reports only problems. */
+function serviceLog(context: CommandContext): (line: string) => void {
+  const { note } = withLog(context, "text", {
+    logger: "backup",
+    identity: () => ({}),
+  });
+  return (line) => note(printable(line), line.startsWith(WROTE) ? INFO : WARN);
+}
+
 async function follow(
   job: Job,
   next: () => Promise<CreatedBackup | null>,
@@ -268,6 +282,6 @@ async function follow(
       if (!known.has(text)) job.note(`warning: ${text}`);
     }
     known = new Set(warnings);
-    job.note(`wrote backup ${id}, ${formatBytes(uploadedBytes)} new`);
+    job.note(`${WROTE} ${id}, ${formatBytes(uploadedBytes)} new`);
   }
 }

@@ -1,7 +1,8 @@
 // kq console: the web console as a process of its own, for any Kafka cluster.
 
+import { withLog } from "../shared/server_monitoring.ts";
 import { withAdmin } from "../../core/tools/admin/connect.ts";
-import { stackOf } from "../../core/platform/base/logger.ts";
+import { ERROR, stackOf } from "../../core/platform/base/logger.ts";
 import { connectionFlags } from "../../core/tools/cli/args/flags.ts";
 import { registryFlags } from "../../core/tools/cli/args/registry_flags.ts";
 import { isClientKey } from "../../core/platform/config/client/client_keys.ts";
@@ -47,7 +48,11 @@ export default command({
   ],
   finishesItself: true,
   run: async (context, { flags }) => {
-    const { host, process, note, interrupted } = context;
+    const { host, process, interrupted } = context;
+    const { note } = withLog(context, "text", {
+      logger: "console",
+      identity: () => ({}),
+    });
     const config = await clientConfig(context, flags);
     // Reports a wrong address or password here rather than in the browser.
     await withAdmin(context, flags, (admin) => admin.describeCluster());
@@ -86,7 +91,7 @@ export default command({
       address,
       (request) => routes.respond(request, false),
       {
-        onFault: (error) => note(stackOf(error)),
+        onFault: (error) => note(stackOf(error), ERROR),
       },
     );
     await serve(context, null, {

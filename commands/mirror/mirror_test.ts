@@ -52,9 +52,9 @@ testBothWays("records, partitions, settings and groups arrive", {
   equal((await world.mirror("check -t t -s 2 -e 10")).rows[0].records, 4);
   await world.mirror("status -t nothing", 4);
   await mirror.stop();
-  equal(
+  match(
     mirror.process.stderr,
-    "a->b: this process has 8 of 8 shares of the topics\n",
+    /^\S+Z INFO a->b: this process has 8 of 8 shares of the topics\n$/,
   );
 });
 

@@ -1,5 +1,6 @@
 // kq mirror start
 
+import { withLog } from "../shared/server_monitoring.ts";
 import { speedUpCrc32c } from "../../core/platform/base/crc32c.ts";
 import { command } from "../../core/tools/cli/command.ts";
 import { printable } from "../../core/tools/cli/formats/rows.ts";
@@ -34,12 +35,16 @@ export default command({
   finishesItself: true,
   run: async (context, { flags, args }) => {
     const pace = paceOf(context, flags.rate);
+    const { note } = withLog(context, "text", {
+      logger: "mirror",
+      identity: () => ({}),
+    });
     const running = flowsOf(context, flags, args[0])
       .map((flow) =>
         new RunningFlow(
           new Link(context.host, flow, flags.timeout),
           pace,
-          (line) => context.note(printable(line)),
+          (line, facts) => note(printable(line), facts),
         )
       );
     speedUpCrc32c(processorCrc32c());

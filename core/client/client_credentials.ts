@@ -18,25 +18,31 @@ import {
   hasOption,
   LOGIN_PREFIX,
 } from "../platform/security/sasl/unsecured_jwt.ts";
+import {
+  type AssertionConfig,
+  assertionFields,
+} from "../platform/security/sasl/assertion.ts";
 import { Secret } from "../platform/config/secret.ts";
 
 /** The keys that say so. */
-export type LoginConfig = Pick<
-  AdminConfig,
-  | "https.ca.location"
-  | "sasl.jaas.config"
-  | "sasl.mechanism"
-  | "sasl.mechanisms"
-  | "sasl.oauthbearer.client.credentials.client.id"
-  | "sasl.oauthbearer.client.credentials.client.secret"
-  | "sasl.oauthbearer.header.urlencode"
-  | "sasl.oauthbearer.client.id"
-  | "sasl.oauthbearer.client.secret"
-  | "sasl.oauthbearer.scope"
-  | "sasl.oauthbearer.token.endpoint.url"
-  | "sasl.password"
-  | "sasl.username"
->;
+export type LoginConfig =
+  & AssertionConfig
+  & Pick<
+    AdminConfig,
+    | "https.ca.location"
+    | "sasl.jaas.config"
+    | "sasl.mechanism"
+    | "sasl.mechanisms"
+    | "sasl.oauthbearer.client.credentials.client.id"
+    | "sasl.oauthbearer.client.credentials.client.secret"
+    | "sasl.oauthbearer.header.urlencode"
+    | "sasl.oauthbearer.client.id"
+    | "sasl.oauthbearer.client.secret"
+    | "sasl.oauthbearer.scope"
+    | "sasl.oauthbearer.token.endpoint.url"
+    | "sasl.password"
+    | "sasl.username"
+  >;
 
 /** @throws {ConfigError} If the mechanism is not known, or no user is given. */
 export function clientLogin(config: LoginConfig): OwnLogin {
@@ -90,8 +96,9 @@ function tokenLogin(
   config: LoginConfig,
   options: ReadonlyMap<string, string>,
 ): OwnLogin {
+  const assertion = assertionFields(config);
   const encoded = (text: string | undefined | null) =>
-    text && config["sasl.oauthbearer.header.urlencode"]
+    text && !assertion && config["sasl.oauthbearer.header.urlencode"]
       ? new URLSearchParams([["", text]]).toString().slice(1)
       : text ?? null;
   const secret = encoded(
@@ -102,6 +109,7 @@ function tokenLogin(
   return bearerLogin({
     address: config["sasl.oauthbearer.token.endpoint.url"],
     options,
+    assertion,
     clientId: encoded(
       config["sasl.oauthbearer.client.credentials.client.id"] ??
         options.get("clientId") ?? config["sasl.oauthbearer.client.id"],

@@ -54,12 +54,8 @@ Deno.test("every API that needs Alter, Create or Delete is audited", () => {
     /Alter|Create|Delete/.test(API_ROWS[nameOf(api)]?.needs ?? "") &&
     !AUDIT_ROWS.has(api.key)
   );
-  // Routine steps of backups and of the log cleaner; docs/audit.md names them.
-  deepEqual(unaudited.map(nameOf).sort(), [
-    "AlterBackupClaims",
-    "CompactPartitions",
-    "PauseCommits",
-  ]);
+  // A pause of at most 2 s changes nothing that lasts.
+  deepEqual(unaudited.map(nameOf), ["PauseCommits"]);
 });
 
 Deno.test("every API needs exactly its documented permissions", () =>

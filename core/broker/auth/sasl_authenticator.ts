@@ -62,6 +62,9 @@ export const ANONYMOUS = "User:ANONYMOUS";
 /** A client may start over no sooner than so long after the last time. */
 const AGAIN_MIN_MS = 1000;
 
+/** Clients re-authenticate between fetches, so an ordinary one may outlast its session. */
+const EXPIRY_GRACE_MS = 30_000;
+
 /** The SASL authentication state of one connection. */
 export class SaslAuthenticator {
   readonly #rules: LoginRules;
@@ -88,6 +91,12 @@ export class SaslAuthenticator {
   /** When the session expires, on the monotonic clock; `null` for never. */
   get expiresMs(): number | null {
     return this.#endsMs;
+  }
+
+  /** Whether even a fetch that began within the session may no longer return records. */
+  get isLongExpired(): boolean {
+    return this.#endsMs !== null &&
+      this.#clock.monotonicMs() > this.#endsMs + EXPIRY_GRACE_MS;
   }
 
   /** The user, if it has authenticated with its own SCRAM password. */

@@ -31,6 +31,7 @@ import { type TopicIdMapping, topicIdMapping } from "./topic_ids.ts";
 import { produceOrder } from "../api/request_order.ts";
 import { RequestWatch } from "../monitor/request_watch.ts";
 import {
+  FETCHES,
   isLimited,
   isThrottled,
   waitAfter,
@@ -83,7 +84,12 @@ export class Call implements Completion {
     const api = byKey.get(apiKey);
     if (api === undefined) throw this.#malformed(`unknown api key ${apiKey}`);
     this.#api = api;
-    this.#reader = requestReader(apiKey, frame, connection.authorizer, broker.cluster.image);
+    this.#reader = requestReader(
+      apiKey,
+      frame,
+      connection.authorizer,
+      broker.cluster.image,
+    );
     const apiVersion = readInt16(frame, 2);
     const isKnown = apiVersion >= 0 && apiVersion <= api.request.versions[1];
     const clientId = isKnown ? this.#readHeader() : null;
@@ -198,6 +204,9 @@ export class Call implements Completion {
 
   complete(response: unknown): Reply | null {
     this.#watch.endWaiting();
+    if (FETCHES.has(this.#api.key) && this.#connection.login?.isLongExpired) {
+      this.#connection.close("its SASL session expired while a fetch waited");
+    }
     if (!this.#connection.isOpen) return null;
     try {
       return this.#respond(response, this.#body);

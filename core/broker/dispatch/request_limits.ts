@@ -11,12 +11,12 @@ import type { ClusterImage } from "../../replication/metadata/cluster_image.ts";
 import type { Authorizer } from "../auth/authorizer.ts";
 
 /** The list elements that a tenant's request may have beyond the cluster's topics and partitions. */
-export const TENANT_ELEMENTS = 10_000;
+export const TENANT_ELEMENTS = 4000;
 /** The size of a tenant's request without records, for each element that it may have. */
-export const BYTES_PER_ELEMENT = 800;
+export const BYTES_PER_ELEMENT = 500;
 
 /** Share requests are small in every legitimate use, but costly per element. */
-const SHARE_LIMITS = { sizeBytes: MIB, elementCountMax: 10_000 };
+const SHARE_LIMITS = { sizeBytes: MIB, elementCountMax: 6000 };
 
 interface Limits {
   readonly sizeBytes: number;

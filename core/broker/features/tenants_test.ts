@@ -9,6 +9,7 @@ import {
   rejects,
 } from "node:assert/strict";
 import { createAdmin } from "../../client/admin.ts";
+import { createShareConsumer } from "../../client/share/share_consumer.ts";
 import { HOUR_MS } from "../../platform/base/units.ts";
 import { batchOf } from "../../testing/fixtures/broker_fixture.ts";
 import {
@@ -17,6 +18,7 @@ import {
   type TenantWorld,
   withTenants,
 } from "../../testing/fixtures/tenant_world.ts";
+import { caseCount } from "../../testing/thoroughness.ts";
 import { loadLazyModules } from "../../testing/lazy_modules.ts";
 import { Authorizer } from "../auth/authorizer.ts";
 import { deadLetterCheck } from "../handlers/configs/dead_letter_access.ts";
@@ -171,6 +173,81 @@ Deno.test("dead-letter settings need Read on the group and its topics, on every 
     await rejects(alter(3 - leader, topicKey, "dlq.a"), {
       errorName: "COORDINATOR_NOT_AVAILABLE",
     });
+  }));
+
+Deno.test("a topic that a group reads later reaches its dead-letter topic only if the settings' owner may read it", () =>
+  withTenants(1, {}, async (world) => {
+    const grants: Grant[] = [["All", "Group", "g"], ["All", "Topic", "dlq.a"]];
+    await world.setGrants("alice", grants);
+    await world.must(
+      "alice",
+      "topic create dlq.a -c errors.deadletterqueue.group.enable=true",
+    );
+    const name = "config set group g errors.deadletterqueue.topic.name=dlq.a";
+    await world.must("alice", `${name} share.auto.offset.reset=earliest`);
+    // Neither of these makes her settings another's.
+    await world.must(
+      "admin",
+      "config set group g share.delivery.count.limit=3",
+    );
+    await world.kq(
+      "alice",
+      "config unset group g errors.deadletterqueue.owner",
+    );
+    await world.must("admin", "topic create b-t");
+    const lettersAfterRejection = async (then: () => Promise<unknown>) => {
+      const count = () =>
+        world.cluster.broker(1).broker.partitions.get("dlq.a", 0).log!
+          .logEndOffset;
+      await world.must("admin", "produce b-t", "x\n");
+      const consumer = createShareConsumer(world.cluster.host(1), {
+        ...world.settings("admin"),
+        "group.id": "g",
+      });
+      consumer.subscribe(["b-t"]);
+      for await (const record of consumer) {
+        consumer.acknowledge(record, "reject");
+        break;
+      }
+      await consumer.close();
+      await world.settle(60_000);
+      const before = count();
+      await then();
+      await world.settle(60_000);
+      return [before, count()];
+    };
+    deepEqual(
+      await lettersAfterRejection(() =>
+        world.setGrants("alice", [...grants, ["Read", "Topic", "b-t"]])
+      ),
+      [0, 1],
+    );
+    match(
+      world.cluster.broker(1).warnings.join("\n"),
+      /User:alice chose the dead-letter topic, but lacks Read on topic b-t/,
+    );
+    await world.setGrants("alice", grants);
+    deepEqual(await lettersAfterRejection(() => world.must("admin", name)), [
+      1,
+      2,
+    ]);
+  }));
+
+Deno.test("a fetch that outlasts its session returns no records", () =>
+  withTenants(1, { "connections.max.reauth.ms": 10_000 }, async (world) => {
+    await world.must("admin", "topic create t");
+    const consuming = world.kq(
+      "admin",
+      "consume t -n 1 -X fetch.max.wait.ms=300000 -X request.timeout.ms=400000",
+    );
+    await world.settle(60_000);
+    await world.must("admin", "produce t", "x\n");
+    // The client authenticates again, and only then gets the record.
+    equal((await consuming).stdout, "x\n");
+    match(
+      world.cluster.broker(1).lines.join("\n"),
+      /session expired while a fetch waited/,
+    );
   }));
 
 Deno.test("the brokers' client id needs Write on a topic that brokers do not write", () =>
@@ -339,6 +416,7 @@ Deno.test("the connections of a deleted user end, and those of a user with a new
     await client.close();
   }));
 
+// With scripts/thorough, it lasts an hour.
 Deno.test("retention, compaction, groups, transactions and idle connections log no warning", () =>
   withTenants(2, {
     "audit.topic.enable": "true",
@@ -369,7 +447,7 @@ Deno.test("retention, compaction, groups, transactions and idle connections log 
         "alice",
         "consume a-c --group a-g -n 1 -X auto.offset.reset=earliest",
       );
-      await world.settle(HOUR_MS / 20);
+      await world.settle(HOUR_MS / caseCount(20, 4));
     }
     await idle.close();
     ok(
@@ -389,4 +467,17 @@ Deno.test("a user or client id can be named ..", () =>
   withTenants(1, {}, async (world) => {
     await world.must("admin", "quota set --user .. --client . produce=1000");
     match(await world.must("admin", "quota list"), /\.\. +\. /);
+  }));
+
+Deno.test("kq doctor counts the checks that lack a permission as skipped, and fails", () =>
+  withTenants(1, {}, async (world) => {
+    await world.setGrants("alice", tenantGrants("a-"));
+    await world.must("alice", "topic create a-t");
+    const { exitCode, stdout, stderr } = await world.kq("alice", "doctor");
+    equal(exitCode, 1);
+    match(
+      stderr,
+      / \d failed, \d\d skipped \(\d\d for lack of permission\)/,
+      stdout,
+    );
   }));

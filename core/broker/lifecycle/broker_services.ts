@@ -45,6 +45,7 @@ import { describeLogs } from "../../replication/replicas/describe_logs.ts";
 import { LogReconciler } from "../transactions/log_reconciler.ts";
 import { newRecordWorkers } from "../workers/record_workers.ts";
 import { Admission } from "../append/admission.ts";
+import type { Access } from "../auth/authorizer.ts";
 import { BrokerProducer } from "../append/broker_producer.ts";
 import type { RemoteLogs } from "../common/remote_logs.ts";
 import { countAppended } from "../monitor/traffic.ts";
@@ -57,6 +58,7 @@ interface ServingOptions extends
   readonly znodes: ZnodeClient;
   readonly keeper: MetadataKeeper;
   readonly links: LinkSecurity;
+  readonly access: Access | null;
   /** Available once the features have started. */
   readonly remoteLogs: () => RemoteLogs;
   readonly loggerOf: (part: keyof typeof BrokerLogger) => Logger;
@@ -142,6 +144,7 @@ export class BrokerServices {
     const shares = new ShareService({
       ...asCoordinator,
       tiered: options.remoteLogs,
+      access: options.access,
       partitions,
       purgatory,
       peers,

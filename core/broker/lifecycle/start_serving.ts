@@ -38,6 +38,7 @@ export function startServing(
     znodes,
     keeper,
     links,
+    access,
     remoteLogs: () => features.remoteLogs,
     listenerTls: instance.listenerTls,
     loggerOf,

@@ -21,7 +21,7 @@ const APPENDS: ReadonlySet<number> = new Set([
   apiKeys.MirrorPartitions,
 ]);
 
-const FETCHES: ReadonlySet<number> = new Set([
+export const FETCHES: ReadonlySet<number> = new Set([
   apiKeys.Fetch,
   apiKeys.ShareFetch,
 ]);

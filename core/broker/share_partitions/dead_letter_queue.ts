@@ -1,7 +1,7 @@
 // Writes a share group's rejected and exhausted records to its dead-letter topic.
 //
 // The broker writes as itself. A topic therefore has to opt in and to have the configured
-// prefix, and `dead_letter_access.ts` authorizes the group's settings.
+// prefix, and the owner of the group's settings must be allowed to copy the records itself.
 //
 // Source: KIP-1191.
 
@@ -26,6 +26,8 @@ import {
   acceptsDeadLetters,
   DEAD_LETTER_OPT_IN,
 } from "../auth/broker_traffic.ts";
+import { type Access, Authorizer } from "../auth/authorizer.ts";
+import { ownerOf } from "./dead_letter_owner.ts";
 import { createImplicitly } from "../common/internal_topic.ts";
 
 const BATCH_BYTES = 512 * 1024;
@@ -36,6 +38,7 @@ interface DeadLetterQueueOptions {
   readonly config: () => BrokerConfig;
   readonly groupConfig: (groupId: string) => GroupConfig;
   readonly tiered: () => RemoteLogs;
+  readonly access: Access | null;
   readonly producer: BrokerProducer;
   readonly metrics: ShareMetrics;
   readonly logger: Logger;
@@ -70,6 +73,7 @@ export class DeadLetterQueue {
     const config = groupConfig(groupId);
     const name = config["errors.deadletterqueue.topic.name"];
     if (!name) return ranges;
+    this.#authorize(groupId, source.topic, name);
     const topic = await this.#topic(name);
     const letters = deadLettersOf(ranges, {
       groupId,
@@ -87,6 +91,23 @@ export class DeadLetterQueue {
       index: source.partition % topic.partitions.length,
     }, letters.records);
     return letters.ranges;
+  }
+
+  #authorize(groupId: string, source: string, target: string): void {
+    const { cluster, access, logger } = this.#options;
+    const owner = ownerOf(cluster.image.groupConfigs.get(groupId));
+    if (owner === null) return;
+    const authorizer = new Authorizer({ access, logger }, owner);
+    for (
+      const [operation, topic] of [["Read", source], ["Write", target]] as const
+    ) {
+      // The caller retries, and logs the failure once.
+      if (authorizer.sees(operation, "Topic", topic)) continue;
+      throw new KafkaError(
+        "TOPIC_AUTHORIZATION_FAILED",
+        `${owner.principal} chose the dead-letter topic, but lacks ${operation} on topic ${topic}; grant it, or set errors.deadletterqueue.topic.name again as a super user.`,
+      );
+    }
   }
 
   async #topic(name: string): Promise<TopicImage> {

@@ -36,6 +36,7 @@ import {
   SharePartitionLeader,
 } from "./share_partition_leader.ts";
 import { StatePersister } from "./state_persister.ts";
+import type { Access } from "../auth/authorizer.ts";
 import type { BrokerProducer } from "../append/broker_producer.ts";
 
 interface ShareServiceOptions {
@@ -46,6 +47,7 @@ interface ShareServiceOptions {
   readonly tiered: () => RemoteLogs;
   readonly purgatory: Purgatory;
   readonly peers: PeerBrokers;
+  readonly access: Access | null;
   readonly producer: BrokerProducer;
   readonly metrics: ShareMetrics;
   readonly logger: Logger;

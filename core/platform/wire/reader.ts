@@ -33,6 +33,8 @@ const ELEMENT_COUNT_MAX = 1 << 20;
 /** The same for the elements of arrays of numbers. The default is no limit in practice. */
 const NUMBER_COUNT_MAX = 2 ** 30 - 1;
 
+const TOO_MANY = "too many array elements in all; split the request";
+
 const strictUtf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /**
@@ -172,7 +174,7 @@ export class Reader {
     }
     this.#elementsLeft -= count;
     if (this.#elementsLeft < 0) {
-      throw new DecodeError("too many array elements in all", this.position);
+      throw new DecodeError(TOO_MANY, this.position);
     }
   }
 
@@ -181,7 +183,7 @@ export class Reader {
     this.expectRoom(count * size);
     this.#numbersLeft -= count;
     if (this.#numbersLeft < 0) {
-      throw new DecodeError("too many array elements in all", this.position);
+      throw new DecodeError(TOO_MANY, this.position);
     }
   }
 

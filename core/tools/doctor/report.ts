@@ -41,11 +41,27 @@ export async function printReport(
   for (const line of lines) await out.line(printable(line));
   await out.finish();
   for (const line of reasonLines("skipped", skipped)) note(printable(line));
-  const passed = new Set(having("ok").map(({ check }) => check)).size;
-  const others = new Set(skipped.map(({ check }) => check)).difference(unwell);
-  note(
-    `checks: ${passed} passed, ${unwell.size} failed, ${others.size} skipped`,
-  );
+  note(summaryOf(outcomes));
+}
+
+/** Counts each check once. One that lacks a permission has not run, but still fails the command. */
+function summaryOf(outcomes: readonly Outcome[]): string {
+  const counts = { passed: 0, failed: 0, skipped: 0, denied: 0 };
+  for (const rows of Map.groupBy(outcomes, ({ check }) => check).values()) {
+    if (rows.some((row) => isUnwell(row) && !isDenied(row))) counts.failed++;
+    else if (rows.every(({ status }) => status === "ok")) counts.passed++;
+    else {
+      counts.skipped++;
+      if (rows.some(isDenied)) counts.denied++;
+    }
+  }
+  const { passed, failed, skipped, denied } = counts;
+  return `checks: ${passed} passed, ${failed} failed, ${skipped} skipped` +
+    (denied > 0 ? ` (${denied} for lack of permission)` : "");
+}
+
+function isDenied(row: Outcome): boolean {
+  return isUnwell(row) && /not authorized|^No permission/.test(row.what!);
 }
 
 function findingLines(found: readonly Outcome[], most: number): string[] {

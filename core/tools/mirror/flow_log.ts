@@ -2,6 +2,7 @@
 // resolved.
 
 import { asError, ClusterUnreachableError } from "../../client/client_error.ts";
+import { type Logger, WARN } from "../../platform/base/logger.ts";
 import type { Clock } from "../../platform/host/host.ts";
 import { isPassing } from "./topic_errors.ts";
 
@@ -16,12 +17,12 @@ export class FlowLog {
   >();
   readonly #said = new Set<string>();
 
-  constructor(clock: Clock, readonly say: (line: string) => void) {
+  constructor(clock: Clock, readonly say: Logger) {
     this.#clock = clock;
   }
 
   sayOnce(line: string): void {
-    if (!this.#said.has(line)) this.say(line);
+    if (!this.#said.has(line)) this.say(line, WARN);
     this.#said.add(line);
   }
 
@@ -42,7 +43,10 @@ export class FlowLog {
       : trouble.said === error.message;
     if (isQuiet) return;
     trouble.said = error.message;
-    this.say(`${subject}: ${error.message.replace(/\.$/, "")}; trying again`);
+    this.say(
+      `${subject}: ${error.message.replace(/\.$/, "")}; trying again`,
+      WARN,
+    );
   }
 
   worked(subject: string): void {

@@ -4,6 +4,7 @@
 // both claim a share are fenced on the target, by the mirror's log end offset or by the
 // transactional id.
 
+import type { Logger } from "../../platform/base/logger.ts";
 import type { Admin } from "../../client/admin.ts";
 import { isUnsupported } from "../../client/client_error.ts";
 import {
@@ -46,13 +47,13 @@ export class RunningFlow {
   #heardMs = 0;
   #isStopped = false;
 
-  constructor(link: Link, pace: RateLimit, say: (line: string) => void) {
+  constructor(link: Link, pace: RateLimit, say: Logger) {
     const { host, flow } = this.#link = link;
     this.#pace = pace;
     this.#syncs = new OffsetSyncs(link);
     this.#voice = new FlowLog(
       host.clock,
-      (line) => say(`${flow.name}: ${line}`),
+      (line, facts) => say(`${flow.name}: ${line}`, facts),
     );
     this.#alarm = new Alarm(host.clock);
     const takeoverMs = flow.config["takeover.ms"];

@@ -1,6 +1,7 @@
 // One share of a flow's topics while this process owns it: which topics are being
 // mirrored, by which copier, and which are waiting for a retry.
 
+import { ERROR, INFO, WARN } from "../../platform/base/logger.ts";
 import { Alarm } from "./alarm.ts";
 import { Copier } from "./copier.ts";
 import { ExactSink } from "./sink/exact_sink.ts";
@@ -197,7 +198,7 @@ export class Share {
       },
       onMissed: async (topic, missed) => {
         if (ledger.note(topic).missed !== missed) {
-          voice.say(`${topic}: ${missed}`);
+          voice.say(`${topic}: ${missed}`, WARN);
         }
         await ledger.changeNote(topic, { missed });
       },
@@ -227,7 +228,10 @@ export class Share {
     }
     const why = error.message, isPromoted = error instanceof Promoted;
     if (this.#resting.get(topic)?.why !== why) {
-      voice.say(`${topic} ${isPromoted ? "rests" : "is stopped"}: ${why}`);
+      voice.say(
+        `${topic} ${isPromoted ? "rests" : "is stopped"}: ${why}`,
+        isPromoted ? INFO : ERROR,
+      );
     }
     const restMs = Math.min(
       Math.max(REST_MS, this.#tryingMs / TRYING_PART),

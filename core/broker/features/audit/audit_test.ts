@@ -310,3 +310,57 @@ Deno.test("a deletion that times out is audited, even after a flood of rejection
       /records.delete "t" from {"0":"0"} to {"0":"2"}.*REQUEST_TIMED_OUT/,
     );
   }));
+
+Deno.test("aborts, compactions, backup claims and denied undeletes are audited, and ordinary transactions are not", () =>
+  withTenants(2, ENABLED, async (world) => {
+    await world.setGrants("alice", tenantGrants("a-"));
+    await world.must(
+      "alice",
+      "topic create a-t --partitions 2 -c cleanup.policy=compact",
+    );
+    for (const partition of [0, 1]) {
+      await world.must(
+        "alice",
+        `produce a-t -p ${partition} --key k --transactional-id a-x`,
+        "x\n",
+      );
+    }
+    await world.must("alice", "compact a-t");
+    for (let count = 0; count < 2; count++) {
+      await world.must("admin", "backup create --to /backups -t a-t");
+    }
+    const admin = createAdmin(world.cluster.host(1), world.settings("admin"));
+    await admin.abortTransaction({
+      topic: "a-t",
+      partition: 0,
+      producerId: 77,
+      producerEpoch: 0,
+      coordinatorEpoch: 0,
+    });
+    await admin.close();
+    await world.must("alice", "topic delete a-t --yes");
+    notEqual(
+      (await world.kq("alice", "topic undelete a-t --as b-t")).exitCode,
+      0,
+    );
+    const lines = (await eventsOf(world))
+      .filter(({ action }) =>
+        /^(transaction|records|backup|trash)\./.test(action)
+      )
+      .map(({ principal, action, resource, before, result }) =>
+        [
+          principal,
+          action,
+          before?.name ?? [],
+          resource.replace("file://", ""),
+          result,
+        ].flat().join(" ")
+      );
+    deepEqual(lines.sort(), [
+      "User:admin backup.claim /backups ok",
+      "User:admin transaction.abort a-t ok",
+      "User:alice records.compact a-t ok",
+      "User:alice records.compact a-t ok",
+      "User:alice trash.undelete a-t b-t TOPIC_AUTHORIZATION_FAILED",
+    ]);
+  }));

@@ -8,6 +8,7 @@ import type { RequestContext, ServedApi } from "../../api/context.ts";
 import { actorOf, type ClientIdentity } from "../../auth/authorizer.ts";
 import { type AuditRow, type Change, type ChangesOf } from "./change.ts";
 import { CLUSTER_ROWS, QUORUM_ROWS } from "./cluster_changes.ts";
+import { MAINTENANCE_ROWS } from "./maintenance_changes.ts";
 import { OFFSET_ROWS } from "./offset_changes.ts";
 import { SECURITY_ROWS } from "./security_changes.ts";
 import { TOPIC_ROWS } from "./topic_changes.ts";
@@ -16,7 +17,13 @@ import type { AuditActor } from "../../../platform/base/audit_event.ts";
 
 /** By API key. */
 export const AUDIT_ROWS: ReadonlyMap<number, AuditRow> = new Map(
-  [...TOPIC_ROWS, ...SECURITY_ROWS, ...OFFSET_ROWS, ...CLUSTER_ROWS].map((
+  [
+    ...TOPIC_ROWS,
+    ...SECURITY_ROWS,
+    ...OFFSET_ROWS,
+    ...CLUSTER_ROWS,
+    ...MAINTENANCE_ROWS,
+  ].map((
     row,
   ) => [row.key, row]),
 );
@@ -32,23 +39,25 @@ export function audited(api: ServedApi): ServedApi {
         : api.handle(request, context),
     failure: (failure, request, context) => {
       if (request !== null && row.applies(request, context)) {
-        const { name, groupId } = request as {
-          name?: string;
-          groupId?: string;
-        };
-        log(
-          context.broker.logger,
-          actorOf(context.connection, context.clientId),
-          {
+        const actor = actorOf(context.connection, context.clientId);
+        for (const change of (row.attempted ?? namedIn)(request as never)) {
+          const { errorCode } = failure;
+          log(context.broker.logger, actor, {
             action: row.action,
-            resource: name ?? groupId ?? "",
-            errorCode: failure.errorCode,
-          },
-        );
+            ...change,
+            errorCode,
+          });
+        }
       }
       return api.failure(failure, request, context);
     },
   };
+}
+
+function namedIn(
+  { name, groupId }: { name?: string; groupId?: string },
+): Change[] {
+  return [{ resource: name ?? groupId ?? "" }];
 }
 
 async function handleAudited(

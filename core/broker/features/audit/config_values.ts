@@ -10,6 +10,7 @@ import {
   resourceKey,
   ResourceType,
 } from "../../handlers/configs/config_changes.ts";
+import { withOwner } from "../../share_partitions/dead_letter_owner.ts";
 import { type Change, valuesOf } from "./change.ts";
 
 type Kind = "topic" | "group" | "broker" | "logger";
@@ -59,7 +60,7 @@ function overridesOf(
   const overrides = kind === "topic"
     ? image.topics.get(name)?.config
     : kind === "group"
-    ? image.groupConfigs.get(name)
+    ? withOwner(image.groupConfigs.get(name) ?? new Map(), null)
     : kind === "logger"
     ? log.levels
     : name === ""

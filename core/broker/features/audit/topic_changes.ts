@@ -162,22 +162,31 @@ export const TOPIC_ROWS: readonly AuditRow[] = [
         });
       }
     }, ({ action }) => action === MirrorAction.cut),
-  auditRow(
-    "trash.undelete",
-    [undeleteTopicRequest, undeleteTopicResponse],
-    ({ name, newName }) => ({ errorCode, topicId }) => [
-      {
-        resource: newName,
-        before: { name },
-        after: { name: newName, id: topicId },
-        errorCode,
-      },
-    ],
-  ),
-  auditRow("trash.purge", [
-    purgeDeletedTopicsRequest,
-    purgeDeletedTopicsResponse,
-  ], () => ({ purged }) => purged.map((resource) => ({ resource }))),
+  {
+    ...auditRow(
+      "trash.undelete",
+      [undeleteTopicRequest, undeleteTopicResponse],
+      ({ name, newName }) => ({ errorCode, topicId }) => [
+        {
+          resource: newName,
+          before: { name },
+          after: { name: newName, id: topicId },
+          errorCode,
+        },
+      ],
+    ),
+    attempted: (
+      { name, newName }: { name: string; newName: string },
+    ) => [{ resource: newName, before: { name }, after: { name: newName } }],
+  },
+  {
+    ...auditRow("trash.purge", [
+      purgeDeletedTopicsRequest,
+      purgeDeletedTopicsResponse,
+    ], () => ({ purged }) => purged.map((resource) => ({ resource }))),
+    attempted: ({ names }: { names: string[] }) =>
+      names.map((resource) => ({ resource })),
+  },
   auditRow(
     "config.alter",
     [alterConfigsRequest, alterConfigsResponse],

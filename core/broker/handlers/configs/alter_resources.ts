@@ -17,7 +17,7 @@ import {
 import type { RequestContext } from "../../api/context.ts";
 import type { Failure } from "../../common/error_response.ts";
 import { rejectionOf } from "../../common/error_response.ts";
-import { deadLetterCheck } from "./dead_letter_access.ts";
+import { deadLetterCheck, withDeadLetterOwner } from "./dead_letter_access.ts";
 
 /** A resource, and keys to change of it. */
 interface ResourceChange extends ConfigResource {
@@ -74,8 +74,9 @@ interface Call<R extends ResourceChange> {
 
 async function alterOne<R extends ResourceChange>(
   resource: R,
-  { request, context: { broker, authorizer }, decide, isRepeated }: Call<R>,
+  { request, context, decide, isRepeated }: Call<R>,
 ) {
+  const { broker, authorizer } = context;
   const { resourceType, resourceName, configs } = resource;
   const named = { resourceType, resourceName };
   try {
@@ -95,7 +96,9 @@ async function alterOne<R extends ResourceChange>(
       decide: (current) => {
         const wanted = decide(resource, current);
         checkDeadLetters?.(current, wanted);
-        return wanted;
+        return resourceType === ResourceType.GROUP
+          ? withDeadLetterOwner(context, keys, current, wanted)
+          : wanted;
       },
       keys,
       validateOnly: request.validateOnly,

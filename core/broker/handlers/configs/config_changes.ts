@@ -23,6 +23,7 @@ import { topicConfigFromBroker } from "../../../platform/config/topic/topic_defa
 import type { ConfigOverrides } from "../../../replication/metadata/cluster_image.ts";
 import { topicNameProblem } from "../../../replication/metadata/topic_name.ts";
 import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
+import { withOwner } from "../../share_partitions/dead_letter_owner.ts";
 import type { Broker } from "../../api/broker.ts";
 import { isOfListenerStore } from "../../../platform/config/broker/listener_keys.ts";
 import {
@@ -284,7 +285,7 @@ function checkOverrides(
   }
   if (target.kind === "group") {
     try {
-      return checkGroupOverrides(broker.config, wanted);
+      return checkGroupOverrides(broker.config, withOwner(wanted, null));
     } catch (error) {
       throw rejection(error, "INVALID_CONFIG");
     }

@@ -1,6 +1,7 @@
 // Authorizes a share group's dead-letter settings. Brokers write dead letters on behalf of
 // the principal that chose these settings, so it needs the permissions to do that itself:
-// Write on the dead-letter topic, and Read on the group and on the group's topics.
+// Write on the dead-letter topic, and Read on the group and on the group's topics. It becomes
+// the settings' owner, whose permissions are checked again for each write.
 
 import { OFFSETS_TOPIC } from "../../../coordinators/groups/group_coordinator.ts";
 import { ShareGroup } from "../../../coordinators/groups/share/share_group.ts";
@@ -16,7 +17,11 @@ import {
   partitionOf,
 } from "../../../replication/metadata/cluster_image.ts";
 import type { Broker } from "../../api/broker.ts";
-import type { Authorizer } from "../../auth/authorizer.ts";
+import type { Authorizer, ClientIdentity } from "../../auth/authorizer.ts";
+import {
+  ownerOf,
+  withOwner,
+} from "../../share_partitions/dead_letter_owner.ts";
 
 const TOPIC_KEY = "errors.deadletterqueue.topic.name";
 const COPY_KEYS = [
@@ -50,13 +55,10 @@ export async function deadLetterCheck(
     throw error;
   });
   return (current, wanted) => {
-    const topic = wanted.get(TOPIC_KEY)?.trim();
-    const isNewTopic = !!topic && topic !== current.get(TOPIC_KEY)?.trim();
-    const key = isNewTopic
-      ? TOPIC_KEY
-      : COPY_KEYS.find((each) => isOn(wanted, each) && !isOn(current, each));
+    const key = enabledKey(current, wanted);
     if (key === undefined) return;
-    if (isNewTopic && !authorizer.may("Write", "Topic", topic)) {
+    const topic = wanted.get(TOPIC_KEY)?.trim();
+    if (topic && !authorizer.may("Write", "Topic", topic)) {
       throw new KafkaError(
         "TOPIC_AUTHORIZATION_FAILED",
         `Setting ${key} needs the permission Write on topic ${topic}.`,
@@ -82,6 +84,40 @@ export async function deadLetterCheck(
       );
     }
   };
+}
+
+/** The setting by which a change sends records somewhere new, if any. */
+function enabledKey(
+  current: ConfigOverrides,
+  wanted: ConfigOverrides,
+): string | undefined {
+  const topic = wanted.get(TOPIC_KEY)?.trim();
+  return topic && topic !== current.get(TOPIC_KEY)?.trim()
+    ? TOPIC_KEY
+    : COPY_KEYS.find((each) => isOn(wanted, each) && !isOn(current, each));
+}
+
+/**
+ * The settings to store for a group. A super user takes the settings over by
+ * naming the topic again.
+ *
+ * @param keys The settings that the request names.
+ */
+export function withDeadLetterOwner(
+  { authorizer, connection }: {
+    authorizer: Authorizer;
+    connection: ClientIdentity;
+  },
+  keys: readonly string[],
+  current: ConfigOverrides,
+  wanted: ConfigOverrides,
+): ConfigOverrides {
+  const topic = wanted.get(TOPIC_KEY)?.trim();
+  if (!topic) return withOwner(wanted, null);
+  const isChosen = enabledKey(current, wanted) !== undefined ||
+    (keys.includes(TOPIC_KEY) && authorizer.isUnrestricted);
+  if (!isChosen) return withOwner(wanted, ownerOf(current));
+  return withOwner(wanted, authorizer.isUnrestricted ? null : connection);
 }
 
 function isOn(config: ConfigOverrides, key: string): boolean {

@@ -4,6 +4,7 @@
 // Source: Kafka documentation, "Configuration: Producer Configs", "Consumer
 // Configs" and "Admin Configs".
 
+import { ASSERTION_ROWS } from "./assertion_rows.ts";
 import { KIB, MINUTE_MS } from "../../base/units.ts";
 import { clientRowsPem } from "./client_config_pem.ts";
 import type { ConfigRows } from "../row.ts";
@@ -107,6 +108,7 @@ export const commonClientRows = {
     importance: "medium",
     doc: "Same as `sasl.mechanism` (librdkafka's name).",
   },
+  ...ASSERTION_ROWS,
   "sasl.oauthbearer.client.credentials.client.id": {
     type: "string",
     default: null,

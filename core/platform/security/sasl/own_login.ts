@@ -10,7 +10,12 @@ import {
 import { ConfigError } from "../../config/config_error.ts";
 import { Secret } from "../../config/secret.ts";
 import type { ClientHost } from "../../host/host.ts";
-import { documentAt, HttpStatusError } from "./documents.ts";
+import type { AssertionFields } from "./assertion.ts";
+import {
+  documentAt,
+  type DocumentRequest,
+  HttpStatusError,
+} from "./documents.ts";
 import type { SaslClient } from "./mechanism.ts";
 import { BearerClient } from "./oauthbearer.ts";
 import { plainClient } from "./plain.ts";
@@ -70,6 +75,8 @@ export interface TokenSource {
   readonly clientId: string | null;
   readonly clientSecret: Secret | null;
   readonly scope: string | null;
+  /** Replaces the secret. */
+  readonly assertion?: AssertionFields | null;
   /** With the `ssl.*` of the way there. */
   readonly options: ReadonlyMap<string, string>;
 }
@@ -80,7 +87,7 @@ export interface TokenSource {
  * @throws {ConfigError} If the configuration does not say where from.
  */
 export function bearerLogin(source: TokenSource): OwnLogin {
-  const { address, clientId, clientSecret, scope, options } = source;
+  const { address, clientId } = source;
   const key = "sasl.oauthbearer.token.endpoint.url";
   if (address === null) {
     throw new ConfigError(
@@ -89,21 +96,19 @@ export function bearerLogin(source: TokenSource): OwnLogin {
       { key },
     );
   }
-  const extensions = extensionsOf(options, "extension_");
+  const extensions = extensionsOf(source.options, "extension_");
   const cache = new TokenCache();
   return {
     mechanism: "OAUTHBEARER",
     user: clientId ?? "the token's owner",
     begin: async (host) => {
-      const form = new URLSearchParams({ grant_type: "client_credentials" });
-      if (scope !== null) form.set("scope", scope);
-      const pair = `${clientId ?? ""}:${clientSecret?.reveal() ?? ""}`;
-      const read = documentAt(host, key, address, {
-        options,
-        form,
-        headers: { Authorization: `Basic ${encodeBase64(encodeUtf8(pair))}` },
-      });
       const load = async (): Promise<Token> => {
+        const read = documentAt(
+          host,
+          key,
+          address,
+          await tokenRequest(source, host),
+        );
         const text = decodeUtf8Lossy(
           await read().catch((error) => {
             // Retrying does not help against these.
@@ -112,7 +117,9 @@ export function bearerLogin(source: TokenSource): OwnLogin {
               ![400, 401, 403].includes(error.status)
             ) throw error;
             throw new ConfigError(
-              `${key}: ${error.message}: check the client id, secret and scope`,
+              `${key}: ${error.message}: check the client id, ${
+                source.assertion ? "assertion" : "secret"
+              } and scope`,
               { key },
             );
           }),
@@ -126,6 +133,22 @@ export function bearerLogin(source: TokenSource): OwnLogin {
       return new BearerClient(await cache.get(host.clock, load), extensions);
     },
   };
+}
+
+async function tokenRequest(
+  { clientId, clientSecret, scope, options, assertion }: TokenSource,
+  host: ClientHost,
+): Promise<DocumentRequest> {
+  const form = new URLSearchParams({
+    grant_type: "client_credentials",
+    ...await assertion?.(host),
+  });
+  if (scope !== null) form.set("scope", scope);
+  if (form.has("client_assertion") && clientId) form.set("client_id", clientId);
+  if (assertion) return { options, form };
+  const pair = `${clientId ?? ""}:${clientSecret?.reveal() ?? ""}`;
+  const headers = { Authorization: `Basic ${encodeBase64(encodeUtf8(pair))}` };
+  return { options, form, headers };
 }
 
 /**
