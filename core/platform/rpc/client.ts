@@ -86,7 +86,8 @@ interface Pending {
   readonly correlationId: number;
   readonly resolve: (response: unknown) => void;
   readonly reject: (error: Error) => void;
-  cancelTimer: () => void;
+  readonly timeoutMs: number;
+  readonly deadlineMs: number;
 }
 
 /** The share of a login's time after which it is repeated. */
@@ -121,6 +122,9 @@ export class KafkaConnection {
   #features: ReadonlyMap<string, number> = new Map();
   #correlationId = 0;
   #lastUsedMs: number;
+  /** When the deadlines of the requests in flight are checked next. */
+  #checkMs = Infinity;
+  #cancelCheck: () => void = () => {};
   #cancelIdleTimer: () => void = () => {};
   #cancelLoginTimer: () => void = () => {};
   /** While it is in progress, requests wait; `null` if none is. */
@@ -285,19 +289,32 @@ export class KafkaConnection {
         correlationId,
         resolve: done as (response: unknown) => void,
         reject,
-        cancelTimer: () => {},
-      }, timeoutMs);
+        timeoutMs,
+        deadlineMs: this.#host.clock.monotonicMs() + timeoutMs,
+      });
     });
   }
 
   /** Sends a frame whose response comes after those of all before it. */
-  #await(frame: Uint8Array, pending: Pending, timeoutMs: number): void {
-    pending.cancelTimer = this.#host.clock.after(
-      timeoutMs,
-      () => this.#timedOut(pending, timeoutMs),
-    );
+  #await(frame: Uint8Array, pending: Pending): void {
     this.#inFlight.push(pending);
+    this.#checkAt(pending.deadlineMs);
     this.#write(frame);
+  }
+
+  /** One timer serves all requests, and a response leaves it running: a timer costs more than a small request. */
+  #checkAt(deadlineMs: number): void {
+    if (deadlineMs >= this.#checkMs) return;
+    const { clock } = this.#host;
+    this.#cancelCheck();
+    this.#checkMs = deadlineMs;
+    const delayMs = Math.max(0, deadlineMs - clock.monotonicMs());
+    this.#cancelCheck = clock.after(delayMs, () => {
+      this.#checkMs = Infinity;
+      const late = this.#inFlight.find((each) => each.deadlineMs <= deadlineMs);
+      if (late !== undefined) return this.#timedOut(late);
+      for (const each of this.#inFlight) this.#checkAt(each.deadlineMs);
+    });
   }
 
   /** Logs in, and again before that ends; whatever fails ends the connection. */
@@ -334,14 +351,16 @@ export class KafkaConnection {
       writer.int32(token.length);
       writer.raw(token);
       this.#frames.allowsEmpty = true;
+      const timeoutMs = this.#options.requestTimeoutMs;
       this.#await(writer.written(), {
         api: null,
         version: 0,
         correlationId: -1,
         resolve: resolve as (response: unknown) => void,
         reject,
-        cancelTimer: () => {},
-      }, this.#options.requestTimeoutMs);
+        timeoutMs,
+        deadlineMs: this.#host.clock.monotonicMs() + timeoutMs,
+      });
     });
   }
 
@@ -485,7 +504,6 @@ export class KafkaConnection {
   #settle(pending: Pending, response: unknown): void {
     this.#responseCount++;
     this.#inFlight.shift();
-    pending.cancelTimer();
     this.#lastUsedMs = this.#host.clock.monotonicMs();
     pending.resolve(response);
     this.#startHeld();
@@ -495,13 +513,13 @@ export class KafkaConnection {
     while (this.#held.length > 0 && this.#mayStart()) this.#held.shift()!();
   }
 
-  #timedOut(pending: Pending, timeoutMs: number): void {
+  #timedOut(pending: Pending): void {
     this.#connection.abort?.();
     this.#fail(
       new KafkaError(
         "REQUEST_TIMED_OUT",
         `${this.address} did not answer ${nameOf(pending)} within ${
-          Math.round(timeoutMs)
+          Math.round(pending.timeoutMs)
         } ms`,
       ),
     );
@@ -513,11 +531,11 @@ export class KafkaConnection {
     this.#closedBecause = error instanceof Error
       ? error
       : new Error(String(error));
+    this.#cancelCheck();
     this.#cancelIdleTimer();
     this.#cancelLoginTimer();
     this.#connection.close();
     for (const pending of this.#inFlight.splice(0)) {
-      pending.cancelTimer();
       pending.reject(this.#lost({ name: nameOf(pending) }));
     }
     for (const start of this.#held.splice(0)) start();

@@ -130,6 +130,19 @@ Deno.test("KafkaConnection ends when an answer does not come in time", async () 
   });
 });
 
+Deno.test("KafkaConnection gives each request its own time, whatever those before it had", async () => {
+  for (const earlierMs of [300, 5000]) {
+    await withBroker(async (fake, open, { host: { clock } }) => {
+      const connection = await open();
+      await connection.send(METADATA, NOTHING, { timeoutMs: earlierMs });
+      fake.broker(1).script(apiKeys.Metadata, "silence");
+      const startMs = clock.monotonicMs();
+      await rejects(connection.send(METADATA, NOTHING, { timeoutMs: 500 }));
+      strictEqual(Math.round(clock.monotonicMs() - startMs), 500);
+    });
+  }
+});
+
 Deno.test("KafkaConnection gives up what is on its way when time is up, and only then", async () => {
   await withBroker(async (fake, open, { host: { net } }) => {
     const { connect } = net;

@@ -9,7 +9,8 @@
 // written again. What a peer announces is allocated at once only up to a bound, and
 // beyond that in step with the bytes that have actually arrived.
 //
-// A caller that knows when it is done with a frame passes a `FrameMemory`.
+// A caller that knows when it is done with a frame passes a `FrameMemory`. Frames that fit
+// are then read into one reused buffer and copied out, so that each takes a single read.
 //
 // Source: Kafka documentation, "Protocol: Network".
 
@@ -23,6 +24,7 @@ export const FRAME_PREFIX_BYTES = 4;
 /** The first read of a connection: enough for a handshake, and cheap where thousands idle. */
 const READ_AHEAD_MIN_BYTES = 1024;
 const READ_AHEAD_MAX_BYTES = 128 * 1024;
+const REUSED_MAX_BYTES = 64 * 1024;
 
 /** What an announced size may cost before its bytes are there. */
 const ALLOCATE_AHEAD_BYTES = 1024 * 1024;
@@ -46,6 +48,8 @@ export class FrameStream {
   allowsEmpty = false;
   /** `#buffer[#start…#end)` are bytes read and not yet given out. */
   #buffer: Uint8Array = new Uint8Array(0);
+  /** With `memory`: the buffer of which no view is given out. */
+  #reused: Uint8Array | null = null;
   #start = 0;
   #end = 0;
   #readAheadBytes = READ_AHEAD_MIN_BYTES;
@@ -81,7 +85,13 @@ export class FrameStream {
     const start = this.#start + FRAME_PREFIX_BYTES;
     if (this.#end - start < sizeBytes) return null;
     this.#start = start + sizeBytes;
-    return this.#buffer.subarray(start, start + sizeBytes);
+    const frame = this.#buffer.subarray(start, start + sizeBytes);
+    if (this.#buffer !== this.#reused) return frame;
+    const copy = sizeBytes < READ_AHEAD_MIN_BYTES
+      ? new Uint8Array(sizeBytes)
+      : this.#memory!.take(sizeBytes);
+    copy.set(frame);
+    return copy;
   }
 
   /**
@@ -108,10 +118,10 @@ export class FrameStream {
       }
       this.#end += count;
       this.#receivedBytes += count;
-      if (count === target.length && this.#memory === null) {
+      if (count === target.length) {
         this.#readAheadBytes = Math.min(
           this.#readAheadBytes * 4,
-          READ_AHEAD_MAX_BYTES,
+          this.#memory === null ? READ_AHEAD_MAX_BYTES : REUSED_MAX_BYTES,
         );
       }
     }
@@ -162,6 +172,9 @@ export class FrameStream {
     const wholeBytes = announced < 0
       ? FRAME_PREFIX_BYTES
       : FRAME_PREFIX_BYTES + announced;
+    if (this.#memory !== null && wholeBytes <= this.#readAheadBytes) {
+      return this.#reuse();
+    }
     const fits = this.#start + wholeBytes <= this.#buffer.length;
     if (fits && this.#end < this.#buffer.length) return;
     if (!fits && this.#end < this.#buffer.length && announced >= 0) {
@@ -180,6 +193,19 @@ export class FrameStream {
     this.#buffer = buffer;
     this.#start = 0;
     this.#end = pendingBytes;
+  }
+
+  /** Moves the unfinished frame to the start of the reused buffer. */
+  #reuse(): void {
+    if (this.#reused?.length !== this.#readAheadBytes) {
+      this.#reused = new Uint8Array(this.#readAheadBytes);
+    }
+    if (this.isInsideFrame) {
+      this.#reused.set(this.#buffer.subarray(this.#start, this.#end));
+    }
+    this.#buffer = this.#reused;
+    this.#end -= this.#start;
+    this.#start = 0;
   }
 }
 
