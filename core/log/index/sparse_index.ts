@@ -187,7 +187,7 @@ export class SparseIndex {
       0,
       count * this.#entryBytes,
     );
-    this.file.writeAt(bytes, this.#writtenCount * this.#entryBytes);
+    this.file.writeBehind(bytes, this.#writtenCount * this.#entryBytes);
     this.#writtenCount = this.#count;
     this.#isSizeInDoubt = wasInDoubt;
   }

@@ -172,6 +172,13 @@ export class PooledFile {
     this.#opened().writeAt(source, position);
   }
 
+  /** The same, but a writer thread may do it later. Reads see the bytes at once. */
+  writeBehind(source: Uint8Array, position: number): void {
+    const file = this.#opened();
+    if (file instanceof QueuedFile) file.writeBehind(source, position);
+    else file.writeAt(source, position);
+  }
+
   /** The current version. From the first call on, other threads are notified of changes. */
   version(): FileVersion {
     return this.#version ??= { truncation: null };

@@ -27,3 +27,22 @@ Deno.test("small appends are direct only at a high rate, and not after a slow wr
   nowMs += 10_000;
   deepStrictEqual(run(4000), true);
 });
+
+Deno.test("a write during which the thread had lost its core is not slow", () => {
+  let [nowMs, preemptedMs] = [0, 0];
+  const clock = { ...systemHost.clock, monotonicMs: () => nowMs };
+  const direct = new DirectWrites(clock, () => preemptedMs);
+  for (; nowMs < 110; nowMs += 0.25) direct.begin(100);
+  const write = (inDiskMs: number, withoutCoreMs: number) => {
+    const isDirect = direct.begin(100);
+    nowMs += inDiskMs + withoutCoreMs;
+    preemptedMs += withoutCoreMs;
+    direct.end();
+    return isDirect;
+  };
+  deepStrictEqual([write(1, 30), write(20, 0), write(0, 0)], [
+    true,
+    true,
+    false,
+  ]);
+});

@@ -1,6 +1,7 @@
 // The queue of one log directory's disk calls, which a thread runs in order.
 //
 //   append       queued; the caller waits for `written` before it acknowledges
+//   index write  queued, and nothing waits for them
 //   other calls  queued, and the main thread waits a few milliseconds for the result.
 //                If the disk is slower than that, the call stays queued and counts as done.
 //
@@ -124,6 +125,10 @@ export class DirectoryWriter {
     return this.#queuedBytes >= FULL_BYTES;
   }
 
+  get isNearlyFull(): boolean {
+    return this.#owner?.isNearlyFull() === true;
+  }
+
   /** Whether a call that the main thread waited for in vain is still running. */
   get isBehind(): boolean {
     return this.#overdue?.isDone === false;
@@ -191,7 +196,7 @@ export class DirectoryWriter {
     this.#awaited = queued;
     if (this.#queuedBytes >= BLOCKING_BYTES) this.drain(Infinity);
     else if (!this.isBehind && this.#clock.monotonicMs() >= this.#waitsFromMs) {
-      const waitMs = this.#owner?.isNearlyFull() ? CAUTIOUS_WAIT_MS : WAIT_MS;
+      const waitMs = this.isNearlyFull ? CAUTIOUS_WAIT_MS : WAIT_MS;
       if (!this.drain(waitMs)) {
         this.#overdue = this.#calls[0];
         this.#waitsFromMs = this.#clock.monotonicMs() + WAIT_BACKOFF * WAIT_MS;

@@ -86,6 +86,16 @@ export class QueuedFile implements File {
 
   /** Writes without waiting for the disk; `lastQueued` has the result. */
   append(source: Uint8Array, position: number): void {
+    this.#queue("append", source, position);
+  }
+
+  /** As `writeAt`, but it waits for the result only if the disk may be full. */
+  writeBehind(source: Uint8Array, position: number): void {
+    if (this.#context.writer.isNearlyFull) this.writeAt(source, position);
+    else this.#queue("write", source, position);
+  }
+
+  #queue(kind: "write" | "append", source: Uint8Array, position: number): void {
     if (this.#isDirect()) return this.#opened()!.writeAt(source, position);
     const { writer } = this.#context;
     if (writer.directWrites?.begin(source.length) && writer.isIdle) {
@@ -93,7 +103,7 @@ export class QueuedFile implements File {
       return writer.directWrites.end();
     }
     for (let at = 0; at < source.length; at += WRITE_MAX_BYTES) {
-      writer.queue(this.#write("append", source, position, at));
+      writer.queue(this.#write(kind, source, position, at));
     }
   }
 

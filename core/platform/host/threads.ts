@@ -35,6 +35,8 @@ export interface Threads {
   readonly handOverUs: number;
   /** The idle time of all cores so far; `null` if it is unknown. */
   idleMs(): number | null;
+  /** How long the calling thread has waited for a core so far; 0 if it is unknown. */
+  readonly preemptedMs?: () => number;
   /** A view of shared memory that is faster to copy to than an ordinary one. */
   bytesOf?(memory: SharedArrayBuffer): Uint8Array;
   /** @throws {HostError} If the thread cannot be started. */

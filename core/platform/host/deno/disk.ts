@@ -3,7 +3,8 @@
 // Measured in Deno 2.9.6: `Deno.FsFile` needs a seek before a read or a write at a
 // given position (0.4 µs), where node:fs has positional calls; but to load node:fs
 // costs 25 ms and 11 MB at start. So each file remembers its cursor position, and
-// appending, which is nearly all that a broker does, needs no seek. Only `space` loads
+// appending, which is nearly all that a broker does, needs no seek. On Linux, reads of a
+// file that is also written use pread (`positional_read.ts`). Only `space` loads
 // node:fs, on first use, and not on Linux.
 
 import { hostError } from "./error.ts";
@@ -12,6 +13,7 @@ import { monotonicMs } from "../linux/clock.ts";
 import { fileSystemFacts, isKnownMissing } from "../linux/libc.ts";
 import { uncache } from "../linux/page_cache.ts";
 import { isReadingCold, noteSlowRead, prefetch } from "../linux/prefetch.ts";
+import { isDescriptorOf, nextDescriptor, readAtPosition } from "../linux/positional_read.ts";
 import { hasRecordLock, tryRecordLock } from "../linux/record_lock.ts";
 import {
   type Disk,
@@ -38,7 +40,12 @@ class DenoFile implements File {
   #cursor = 0;
   #isOpen = true;
 
-  constructor(path: string, file: Deno.FsFile) {
+  /** -1 if it is unknown. It is a guess until the first read. */
+  #descriptor: number;
+  #isDescriptorTested = false;
+
+  constructor(path: string, file: Deno.FsFile, descriptor: number) {
+    this.#descriptor = descriptor;
     this.path = path;
     this.#file = file;
   }
@@ -56,9 +63,10 @@ class DenoFile implements File {
     this.#mustBeOpen();
     const beganMs = monotonicMs();
     try {
-      this.#seek(position);
-      let count = 0;
+      // Deno's read finishes a short one, and reports an error.
+      let count = this.#readWithoutSeek(target, position);
       while (count < target.length) {
+        this.#seek(position + count);
         const read = this.#file.readSync(
           count === 0 ? target : target.subarray(count),
         );
@@ -129,6 +137,17 @@ class DenoFile implements File {
     diskCallEnded(beganMs, "close", this.path);
   }
 
+  #readWithoutSeek(target: Uint8Array, position: number): number {
+    if (this.#descriptor < 0 || position === this.#cursor) return 0;
+    if (!this.#isDescriptorTested) {
+      this.#cursor = UNKNOWN_POSITION;
+      if (!isDescriptorOf(this.#descriptor, this.#file)) this.#descriptor = -1;
+      this.#isDescriptorTested = true;
+      if (this.#descriptor < 0) return 0;
+    }
+    return Math.max(0, readAtPosition(this.#descriptor, target, position));
+  }
+
   #seek(position: number): void {
     if (position === this.#cursor) return;
     this.#cursor = UNKNOWN_POSITION;
@@ -169,6 +188,7 @@ export class DenoDisk implements Disk {
   }
 
   open(path: string, mode: OpenMode): File {
+    const descriptor = mode === "read" ? -1 : nextDescriptor();
     return new DenoFile(
       path,
       attempt("open", path, () => {
@@ -186,6 +206,7 @@ export class DenoDisk implements Disk {
         }
         return file;
       }),
+      descriptor,
     );
   }
 

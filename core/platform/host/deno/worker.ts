@@ -3,7 +3,7 @@
 // into `globalThis.KQ_THREADS`, so a thread loads only the code that it imports.
 
 import { HostError } from "../host.ts";
-import { idleCoreMs } from "../linux/cores.ts";
+import { idleCoreMs, preemptedMs } from "../linux/cores.ts";
 import type {
   Post,
   ThreadEntry,
@@ -32,6 +32,7 @@ export function denoThreads(): Threads | undefined {
     coreCount: coreCount(),
     handOverUs: 20,
     idleMs: idleCoreMs,
+    preemptedMs,
     bytesOf: (memory) => sharedBytes(memory, 0),
     start: ({ entry }, handlers) => startWorker(entry, handlers),
   };

@@ -1,6 +1,6 @@
 // What Linux tells and allows about sharing the cores among threads.
 //
-// Source: proc_stat(5), nice(2).
+// Source: proc_stat(5), Linux "Scheduler Statistics", nice(2).
 
 import { linux } from "./libc.ts";
 
@@ -17,6 +17,17 @@ export function idleCoreMs(): number | null {
     return (Number(idle) + Number(iowait)) * MS_PER_TICK;
   } catch {
     return null;
+  }
+}
+
+/** Implements `Threads.preemptedMs`. */
+export function preemptedMs(): number {
+  try {
+    // The columns: nanoseconds on a core, nanoseconds on a run queue.
+    const text = Deno.readTextFileSync("/proc/thread-self/schedstat");
+    return Number(text.split(" ")[1]) / 1e6 || 0;
+  } catch {
+    return 0;
   }
 }
 

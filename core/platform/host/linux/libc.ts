@@ -8,6 +8,11 @@ const CALLS = {
   access: { parameters: ["buffer", "i32"], result: "i32" },
   close: { parameters: ["i32"], result: "i32" },
   fcntl: { parameters: ["i32", "i32"], result: "i32" },
+  fcntlNumber: {
+    name: "fcntl",
+    parameters: ["i32", "i32", "i32"],
+    result: "i32",
+  },
   fcntlLock: {
     name: "fcntl",
     parameters: ["i32", "i32", "buffer"],
