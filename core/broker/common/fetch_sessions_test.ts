@@ -16,7 +16,6 @@ import {
   EVICTION_MS,
   type FetchPlan,
   FetchSessions,
-  type WantedPartition,
 } from "./fetch_sessions.ts";
 
 type Names = Record<string, Record<number, number>>;
@@ -58,8 +57,16 @@ function sessions(slotCount = 2): FetchSessions {
   });
 }
 
+function toRead({ session, wanted }: FetchPlan) {
+  return session?.toRead(0) ?? wanted;
+}
+
+function idOf({ session }: FetchPlan): number {
+  return session?.id ?? 0;
+}
+
 function wanted(plan: FetchPlan): string[] {
-  return [...plan.wanted].map((w) =>
+  return toRead(plan).map((w) =>
     `${w.topicKey}-${w.partition}@${w.fetchOffset}`
   );
 }
@@ -74,8 +81,8 @@ const QUIET = {
 
 /** Answers all partitions alike; gives those that go into the response. */
 function respond(plan: FetchPlan, responded = QUIET): string[] {
-  return [...plan.wanted]
-    .filter((w: WantedPartition) => plan.includes(w, responded))
+  return toRead(plan)
+    .filter((w) => plan.session?.send(w, responded, false) ?? true)
     .map((w) => `${w.topicKey}-${w.partition}`);
 }
 
@@ -83,22 +90,22 @@ Deno.test("FetchSessions names only what changed after the first answer", () => 
   const fetches = sessions();
   const full = fetches.plan(request(0, 0, { a: { 0: 5, 1: 6 } }), false, 0);
   strictEqual(full.errorCode, 0);
-  notStrictEqual(full.sessionId, 0);
+  notStrictEqual(idOf(full), 0);
   deepStrictEqual(wanted(full), ["a-0@5", "a-1@6"]);
   deepStrictEqual(respond(full), ["a-0", "a-1"], "a full answer names all");
 
-  const quiet = fetches.plan(request(full.sessionId, 1), false, 1);
+  const quiet = fetches.plan(request(idOf(full), 1), false, 1);
   deepStrictEqual(wanted(quiet), ["a-0@5", "a-1@6"], "all are read");
   deepStrictEqual(respond(quiet), [], "nothing changed");
 
   const moved = fetches.plan(
-    request(full.sessionId, 2, { a: { 1: 8 }, b: { 0: 0 } }, { a: [0] }),
+    request(idOf(full), 2, { a: { 1: 8 }, b: { 0: 0 } }, { a: [0] }),
     false,
     2,
   );
   deepStrictEqual(wanted(moved), ["a-1@8", "b-0@0"]);
   deepStrictEqual(respond(moved), ["b-0"], "a new partition is news");
-  const risen = fetches.plan(request(full.sessionId, 3), false, 3);
+  const risen = fetches.plan(request(idOf(full), 3), false, 3);
   deepStrictEqual(respond(risen, { ...QUIET, highWatermark: 9 }), [
     "a-1",
     "b-0",
@@ -111,8 +118,7 @@ Deno.test("FetchSessions tells an error until it is over, and then the recovery"
   respond(full);
   const failed = { ...QUIET, errorCode: 6, highWatermark: -1 };
   let epoch = 1;
-  const next = () =>
-    fetches.plan(request(full.sessionId, epoch++), false, epoch);
+  const next = () => fetches.plan(request(idOf(full), epoch++), false, epoch);
   deepStrictEqual(respond(next(), failed), ["a-0"]);
   deepStrictEqual(respond(next(), failed), ["a-0"]);
   deepStrictEqual(respond(next(), QUIET), ["a-0"]);
@@ -126,13 +132,13 @@ Deno.test("FetchSessions lets those with records go to the end of the line", () 
     false,
     0,
   );
-  const [first] = full.wanted;
-  full.includes(first, { ...QUIET, recordBytes: 100 });
-  const next = fetches.plan(request(full.sessionId, 1), false, 1);
+  const [first] = toRead(full);
+  full.session!.send(first, { ...QUIET, recordBytes: 100 }, true);
+  const next = fetches.plan(request(idOf(full), 1), false, 1);
   deepStrictEqual(wanted(next), ["a-0@0", "a-1@0", "a-2@0"], "the first: no");
-  const [again] = next.wanted;
-  next.includes(again, { ...QUIET, recordBytes: 100 });
-  const last = fetches.plan(request(full.sessionId, 2), false, 2);
+  const [again] = toRead(next);
+  next.session!.send(again, { ...QUIET, recordBytes: 100 }, false);
+  const last = fetches.plan(request(idOf(full), 2), false, 2);
   deepStrictEqual(wanted(last), ["a-1@0", "a-2@0", "a-0@0"]);
 });
 
@@ -153,7 +159,9 @@ Deno.test("FetchSessions reads a partition that is named twice once, as named la
 
 Deno.test("FetchSessions refuses what does not fit the session", () => {
   const fetches = sessions();
-  const { sessionId } = fetches.plan(request(0, 0, { a: { 0: 0 } }), false, 0);
+  const sessionId = idOf(
+    fetches.plan(request(0, 0, { a: { 0: 0 } }), false, 0),
+  );
   const cases: [id: number, epoch: number, usesIds: boolean, code: number][] = [
     [0, 1, false, ErrorCode.FETCH_SESSION_ID_NOT_FOUND],
     [999, 1, false, ErrorCode.FETCH_SESSION_ID_NOT_FOUND],
@@ -173,9 +181,11 @@ Deno.test("FetchSessions refuses what does not fit the session", () => {
 
 Deno.test("FetchSessions has no session for epoch -1, and ends the one named", () => {
   const fetches = sessions();
-  const { sessionId } = fetches.plan(request(0, 0, { a: { 0: 0 } }), false, 0);
+  const sessionId = idOf(
+    fetches.plan(request(0, 0, { a: { 0: 0 } }), false, 0),
+  );
   const last = fetches.plan(request(sessionId, -1, { a: { 0: 3 } }), false, 1);
-  strictEqual(last.sessionId, 0);
+  strictEqual(idOf(last), 0);
   deepStrictEqual(wanted(last), ["a-0@3"]);
   deepStrictEqual(respond(last), ["a-0"]);
   strictEqual(fetches.size, 0);
@@ -186,30 +196,32 @@ Deno.test("FetchSessions keeps no more sessions than slots, and gives up idle on
   const first = fetches.plan(request(0, 0, { a: { 0: 0 } }), false, 0);
   const second = fetches.plan(request(0, 0, { a: { 0: 0 } }), false, 10);
   const third = fetches.plan(request(0, 0, { a: { 0: 0 } }), false, 20);
-  strictEqual(third.sessionId, 0, "no slot, no session");
-  fetches.plan(request(first.sessionId, 1), false, 30);
+  strictEqual(idOf(third), 0, "no slot, no session");
+  fetches.plan(request(idOf(first), 1), false, 30);
   const later = fetches.plan(
     request(0, 0, { a: { 0: 0 } }),
     false,
     10 + EVICTION_MS,
   );
-  ok(later.sessionId > 0);
+  ok(idOf(later) > 0);
   strictEqual(
-    fetches.plan(request(second.sessionId, 1), false, EVICTION_MS).errorCode,
+    fetches.plan(request(idOf(second), 1), false, EVICTION_MS).errorCode,
     ErrorCode.FETCH_SESSION_ID_NOT_FOUND,
     "the least recently used has gone",
   );
   strictEqual(
-    fetches.plan(request(first.sessionId, 2), false, EVICTION_MS).errorCode,
+    fetches.plan(request(idOf(first), 2), false, EVICTION_MS).errorCode,
     ErrorCode.NONE,
   );
 });
 
 Deno.test("FetchSessions closes a session that has no partition left", () => {
   const fetches = sessions();
-  const { sessionId } = fetches.plan(request(0, 0, { a: { 0: 0 } }), false, 0);
+  const sessionId = idOf(
+    fetches.plan(request(0, 0, { a: { 0: 0 } }), false, 0),
+  );
   const empty = fetches.plan(request(sessionId, 1, {}, { a: [0] }), false, 1);
   strictEqual(empty.errorCode, ErrorCode.NONE);
-  strictEqual(empty.sessionId, 0);
+  strictEqual(idOf(empty), 0);
   strictEqual(fetches.size, 0);
 });

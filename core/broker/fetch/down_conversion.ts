@@ -14,7 +14,7 @@ import type { Partition } from "../../replication/replicas/partition.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { RecordSource } from "../../platform/wire/writer.ts";
 import type { RequestContext } from "../api/context.ts";
-import type { WantedPartition } from "../common/fetch_sessions.ts";
+import type { WantedPartition } from "../common/consumer_session.ts";
 import {
   type Conversion,
   type Found,

@@ -4,6 +4,8 @@
 //           ─► marked partitions are read ─► records, errors, a log that has parted: answered
 //                                          ─► nothing: waits for a mark, or `maxWaitMs`
 //
+// A partition of which the follower has everything is not read.
+//
 // A follower may learn of a new leader epoch before this broker does. Such a partition
 // is omitted until the metadata update arrives here too, because an error would make
 // the follower back off for a second.
@@ -11,6 +13,7 @@
 // Source: Kafka protocol guide (Fetch); KIP-227, KIP-595, KIP-903.
 
 import { LogSlice } from "../../log/log_slice.ts";
+import type { PartitionLog } from "../../log/partition_log.ts";
 import type { Followed } from "../../replication/replicas/leader/follower_session.ts";
 import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import type {
@@ -81,6 +84,8 @@ class FollowerFetch {
   readonly #maxBytes: number;
   readonly #isFull: boolean;
   #found: Found[] = [];
+  /** The marked partitions that needed no read. */
+  #caughtUp: Followed<Partition>[] = [];
   /** True if it is answered before its time. */
   #isHurried = false;
   /** What the current look has started to load into the page cache. */
@@ -118,9 +123,8 @@ class FollowerFetch {
       purgatory.add(
         {
           wake: () => {
-            if (connection.isOpen && !this.#look() && !this.#hurry()) {
-              return false;
-            }
+            if (!connection.isOpen) this.#caughtUp = [];
+            else if (!this.#look() && !this.#hurry()) return false;
             finish();
             return true;
           },
@@ -149,7 +153,12 @@ class FollowerFetch {
     let byteCount = 0;
     let hasNews = false;
     this.#coldBytes = 0;
+    this.#caughtUp = [];
     for (const followed of session.marked()) {
+      if (this.#isCaughtUp(followed)) {
+        this.#caughtUp.push(followed);
+        continue;
+      }
       const one = this.#readOne(followed, {
         bytesLeft: Math.max(0, this.#maxBytes - byteCount - this.#coldBytes),
         isFirst: byteCount + this.#coldBytes === 0,
@@ -160,6 +169,36 @@ class FollowerFetch {
     }
     this.#found = found;
     return hasNews || byteCount >= Math.max(1, this.#request.minBytes);
+  }
+
+  /** Whether only a high watermark can be new to the follower. If so, its position is reported. */
+  #isCaughtUp(followed: Followed<Partition>): boolean {
+    const { partition, lastFetchedEpoch } = followed;
+    const log = partition?.log;
+    const isAtEnd = log && partition.isLeader && log.isOpen &&
+      followed.fetchOffset === log.writtenEndOffset &&
+      followed.sentStartOffset === log.earliestOffset &&
+      followed.currentLeaderEpoch === partition.leadership.leaderEpoch &&
+      lastFetchedEpoch >= 0 &&
+      lastFetchedEpoch === log.leaderEpochs.latestEpoch;
+    if (!isAtEnd) return false;
+    try {
+      if (!followed.isReported) this.#report(partition, followed);
+      return true;
+    } catch {
+      return false; // The read fails in the same way, and reports it.
+    }
+  }
+
+  /** @throws {KafkaError} As `Partition.followerFetched`. */
+  #report(partition: Partition, followed: Followed<Partition>): void {
+    partition.followerFetched({
+      brokerId: this.#follower.brokerId,
+      brokerEpoch: this.#follower.brokerEpoch,
+      endOffset: followed.fetchOffset,
+      startOffset: followed.startOffset,
+    }, followed.currentLeaderEpoch);
+    followed.isReported = true;
   }
 
   #readOne(
@@ -206,14 +245,7 @@ class FollowerFetch {
             void loaded.then(() => this.#open.waiting.wake());
           },
       });
-      if (!read.hasDivergingEpoch) {
-        partition.followerFetched({
-          brokerId: this.#follower.brokerId,
-          brokerEpoch: this.#follower.brokerEpoch,
-          endOffset: followed.fetchOffset,
-          startOffset: followed.startOffset,
-        }, followed.currentLeaderEpoch);
-      }
+      if (!read.hasDivergingEpoch) this.#report(partition, followed);
       return foundOf(followed, partition, read);
     } catch (error) {
       const { errorCode } = rejectionOf(
@@ -231,6 +263,14 @@ class FollowerFetch {
     broker.followerReads.onResponse(this.#open);
     const leaders = new CurrentLeaders(this.#context, LEADERS_SINCE);
     const topics = new Map<string, PartitionResponse[]>();
+    const add = (
+      { topicKey }: Followed<Partition>,
+      fields: PartitionResponse,
+    ) => {
+      const partitions = topics.get(topicKey);
+      if (partitions === undefined) topics.set(topicKey, [fields]);
+      else partitions.push(fields);
+    };
     for (const each of this.#found) {
       const { followed, highWatermark, startOffset, fields } = each;
       if (each.isHeld && !this.#isFull && this.#isYoung(followed)) continue;
@@ -242,10 +282,6 @@ class FollowerFetch {
         session.sent(followed, { highWatermark, startOffset });
       }
       if (!isNews) continue;
-      let partitions = topics.get(followed.topicKey);
-      if (partitions === undefined) {
-        topics.set(followed.topicKey, partitions = []);
-      }
       const { partition } = followed;
       if (partition !== null) {
         broker.followerReads.throttle.copied(partition, each.bytes);
@@ -257,7 +293,13 @@ class FollowerFetch {
           fields.records.isReadOnce = true;
         }
       }
-      partitions.push(leaders.namedIn(fields, partition ?? undefined));
+      add(followed, leaders.namedIn(fields, partition ?? undefined));
+    }
+    for (const followed of this.#caughtUp) {
+      const fields = offsetsOf(followed.index, followed.partition!.log!);
+      const { highWatermark, logStartOffset: startOffset } = fields;
+      if (highWatermark !== followed.sentHighWatermark) add(followed, fields);
+      session.sent(followed, { highWatermark, startOffset });
     }
     return {
       errorCode: ErrorCode.NONE,
@@ -286,6 +328,20 @@ class FollowerFetch {
 const HELD = -2;
 const NO_RECORDS = new Uint8Array(0);
 
+/** A response without records. */
+function offsetsOf(partitionIndex: number, log: PartitionLog) {
+  return {
+    partitionIndex,
+    errorCode: ErrorCode.NONE,
+    highWatermark: log.highWatermark,
+    lastStableOffset: log.lastStableOffset,
+    logStartOffset: log.earliestOffset,
+    divergingEpoch: undefined,
+    abortedTransactions: null,
+    records: NO_RECORDS,
+  };
+}
+
 function foundOf(
   followed: Followed<Partition>,
   partition: Partition,
@@ -295,7 +351,9 @@ function foundOf(
   const highWatermark = partition.log?.highWatermark ?? read.highWatermark;
   return {
     followed,
-    fields: { ...read.fields, highWatermark },
+    fields: highWatermark === read.highWatermark
+      ? read.fields
+      : { ...read.fields, highWatermark },
     // A follower that must truncate ignores both, so they are sent again.
     highWatermark: read.hasDivergingEpoch ? -1 : highWatermark,
     startOffset: read.hasDivergingEpoch ? -1 : read.logStartOffset,

@@ -17,7 +17,7 @@ import type { RemoteLogs } from "../common/remote_logs.ts";
 import type {
   ResponsePartition,
   WantedPartition,
-} from "../common/fetch_sessions.ts";
+} from "../common/consumer_session.ts";
 import type { Partition } from "../../replication/replicas/partition.ts";
 
 type PartitionResponse = InferInput<

@@ -34,7 +34,8 @@ import { countRead } from "../monitor/traffic.ts";
 import { quotaUserOf, waitBeforeFetch } from "../quotas/client_throttle.ts";
 import { CurrentLeaders } from "../fetch/current_leaders.ts";
 import { rejectionOf } from "../common/error_response.ts";
-import type { FetchPlan, WantedPartition } from "../common/fetch_sessions.ts";
+import type { WantedPartition } from "../common/consumer_session.ts";
+import type { FetchPlan } from "../common/fetch_sessions.ts";
 import { ANY_REPLICA_SINCE, placeOfReader } from "../fetch/replica_selector.ts";
 import { respondToFollower } from "../fetch/follower_fetch.ts";
 import type { FollowerId } from "../../replication/replicas/leader/follower_reads.ts";
@@ -157,31 +158,35 @@ class Fetch {
    * @param loads Collects the loads of partitions that were skipped because they are cold.
    */
   isReady(loads?: Promise<void>[]): boolean {
-    const { apiVersion } = this.#context;
+    const { apiVersion, broker } = this.#context;
+    const { session } = this.#plan;
     const found: Found[] = [];
     let bytesLeft = this.#maxBytes;
     let byteCount = 0;
     let hasNews = false;
-    let knownCount = 0;
     let coldBytes = 0;
     const onCold: ReadOptions["onCold"] = loads && (({ loaded, sizeBytes }) => {
       loads.push(loaded);
       coldBytes += sizeBytes;
     });
-    const { wanted: partitions } = this.#conversion ?? this.#plan;
-    for (let index = 0; index < partitions.length; index++) {
-      const wanted = partitions[index];
+    const partitions = session?.toRead(broker.host.clock.monotonicMs()) ??
+      (this.#conversion ?? this.#plan).wanted;
+    // The partitions that a session leaves out are known.
+    let knownCount = session === null ? 0 : session.size - partitions.length;
+    for (const wanted of partitions) {
       const { partition, read } = this.#read(wanted, {
         maxBytes: Math.max(0, Math.min(wanted.maxBytes, bytesLeft - coldBytes)),
         minOneBatch: byteCount + coldBytes === 0 &&
           apiVersion >= WHOLE_BATCH_SINCE,
       }, onCold);
       found.push({ wanted, partition, read });
+      session?.wasRead(wanted, read, partition?.sessions ?? null);
       byteCount += read.logBytes;
       bytesLeft -= read.logBytes;
       const isUnknown = UNKNOWN.has(read.errorCode);
       if (!isUnknown) knownCount++;
-      const isGone = isUnknown && this.#found[index]?.partition !== undefined;
+      const isGone = isUnknown && wanted.wasFound === true;
+      wanted.wasFound = partition !== undefined;
       hasNews ||= isGone || read.hasDivergingEpoch || read.isInOlderSegment ||
         read.isRedirected === true ||
         (!isUnknown && read.errorCode !== ErrorCode.NONE);
@@ -195,9 +200,11 @@ class Fetch {
   /** Answers when there is enough, or the time is up. */
   wait(): Promise<Response> {
     const { broker, connection } = this.#context;
-    const lists = this.#found.flatMap(({ partition }) =>
-      partition === undefined ? [] : [partition.readers]
-    );
+    const { session } = this.#plan;
+    const lists = session === null ? [] : [session.waiting];
+    for (const { partition } of session === null ? this.#found : []) {
+      if (partition !== undefined) lists.push(partition.readers);
+    }
     return new Promise((done, reject) => {
       const finish = () => {
         try {
@@ -246,7 +253,7 @@ class Fetch {
 
   /** For a reader over its quota: a session goes on, and none begins. */
   #emptyResponse(throttleTimeMs: number): Response {
-    let { sessionId } = this.#plan;
+    let sessionId = this.#plan.session?.id ?? 0;
     if (this.#request.sessionEpoch <= 0) {
       this.#context.broker.fetchSessions.close(sessionId);
       sessionId = 0;
@@ -263,8 +270,10 @@ class Fetch {
     const leaders = new CurrentLeaders(this.#context, LEADERS_SINCE);
     const topics = new Map<string, TopicBuilder>();
     const usesTopicIds = this.#context.apiVersion >= TOPIC_IDS_SINCE;
+    const { session } = this.#plan;
+    const isFull = this.#request.sessionEpoch <= 0;
     for (const { wanted, partition, read } of this.#found) {
-      if (!this.#plan.includes(wanted, read)) continue;
+      if (session?.send(wanted, read, isFull) === false) continue;
       if (partition !== undefined) {
         countRead(this.#context.broker.metrics, partition.topic, read);
       }
@@ -285,7 +294,7 @@ class Fetch {
     }
     return {
       errorCode: ErrorCode.NONE,
-      sessionId: this.#plan.sessionId,
+      sessionId: session?.id ?? 0,
       responses: [...topics.values()],
       nodeEndpoints: leaders.endpoints(),
     };

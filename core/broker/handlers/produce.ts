@@ -36,7 +36,10 @@ import {
   type ProducedTransaction,
   verifyProduced,
 } from "./transactions/produce_transactions.ts";
-import { reachAllReplicas } from "../../replication/replicas/leader/await_replication.ts";
+import {
+  isOnAllReplicas,
+  ReplicationWait,
+} from "../../replication/replicas/leader/await_replication.ts";
 import { produceOrder } from "../api/request_order.ts";
 import { type Inspections, inspectRequest } from "./inspect_request.ts";
 import type { AppendSource, Reviews } from "../append/admission.ts";
@@ -162,40 +165,59 @@ function appendAndRespond(
 ): Response | null | Promise<Response | null> {
   const results = appendAll(request, context, checks);
   if (request.acks === ACKS_NONE) return endWithoutResponse(results);
-  if (results.length === 1) {
-    // The usual request of a small producer needs only one promise.
-    const stored = whenStored(request, context, results[0]);
-    return stored === null
-      ? respond(context, results)
-      : respondAfter(stored, context, results);
-  }
-  return respondWhenAllStored(request, context, results);
+  return request.acks === ACKS_ALL
+    ? respondWhenReplicated(request, context, results)
+    : respondWhenDurable(context, results);
 }
 
-function respondAfter(
-  stored: Promise<void>,
-  context: RequestContext,
-  results: readonly PartitionResult[],
-): Promise<Response> {
-  return stored.then(() => respond(context, results), (error) => {
-    results[0].outcome = { kind: "refused", error };
-    return respond(context, results);
-  });
+function markRejected(result: PartitionResult, error: unknown): void {
+  result.outcome = { kind: "refused", error };
 }
 
-function respondWhenAllStored(
-  request: ProduceRequest,
+/** Waits for the writes, the fsyncs and the replicas, no longer than the request says. */
+function respondWhenReplicated(
+  { timeoutMs }: ProduceRequest,
   context: RequestContext,
   results: readonly PartitionResult[],
 ): Response | Promise<Response> {
-  const waiting: Promise<void>[] = [];
+  let wait: ReplicationWait<PartitionResult> | null = null;
   for (const result of results) {
-    const settled = whenStored(request, context, result)?.catch((error) => {
-      result.outcome = { kind: "refused", error };
-    });
-    if (settled !== undefined) waiting.push(settled);
+    if (result.outcome.kind === "refused") continue;
+    const { partition, appended } = result.outcome;
+    if (isOnAllReplicas(partition, appended)) continue;
+    wait ??= new ReplicationWait({
+      purgatory: context.broker.purgatory,
+      timeoutMs: Math.max(0, timeoutMs),
+    }, markRejected);
+    wait.add(partition, appended, result);
   }
-  if (waiting.length === 0) return respond(context, results);
+  if (wait === null) return respond(context, results);
+  return new Promise<void>((done) => wait.start(done))
+    .then(() => respond(context, results));
+}
+
+/** Waits for the writes and the fsyncs of this broker. */
+function respondWhenDurable(
+  context: RequestContext,
+  results: readonly PartitionResult[],
+): Response | Promise<Response> {
+  let waiting: Promise<void>[] | null = null;
+  for (const result of results) {
+    if (result.outcome.kind === "refused") continue;
+    const { durable } = result.outcome.appended;
+    if (durable === null) continue;
+    if (results.length === 1) {
+      // The usual request of a small producer needs only one promise.
+      return durable.then(() => respond(context, results), (error) => {
+        markRejected(result, error);
+        return respond(context, results);
+      });
+    }
+    (waiting ??= []).push(
+      durable.catch((error) => markRejected(result, error)),
+    );
+  }
+  if (waiting === null) return respond(context, results);
   return Promise.all(waiting).then(() => respond(context, results));
 }
 
@@ -321,28 +343,6 @@ function endWithoutResponse(results: readonly PartitionResult[]): null {
     );
   }
   return null;
-}
-
-/**
- * Waits for the write, the fsync and the replicas of one partition, no longer than the request says.
- *
- * @returns `null` if there is nothing to wait for.
- */
-function whenStored(
-  { acks, timeoutMs }: ProduceRequest,
-  { broker: { purgatory } }: RequestContext,
-  { outcome }: PartitionResult,
-): Promise<void> | null {
-  if (outcome.kind === "refused") return null;
-  const { partition, appended } = outcome;
-  if (acks !== ACKS_ALL) return appended.durable;
-  if (appended.durable === null && partition.isVisible(appended.endOffset)) {
-    return null;
-  }
-  return reachAllReplicas(partition, appended, {
-    purgatory,
-    timeoutMs: Math.max(0, timeoutMs),
-  });
 }
 
 /** Topics come once each, however often they were named. */

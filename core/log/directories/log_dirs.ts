@@ -160,7 +160,10 @@ export class LogDirs {
       // Otherwise a checkpoint on an idle disk that hangs would block the others.
       if (dirs.#directories.length > 1) writer?.start();
       else if (writer) {
-        writer.directWrites = new DirectWrites(options.host.clock, options.host.threads?.preemptedMs);
+        writer.directWrites = new DirectWrites(
+          options.host.clock,
+          options.host.threads?.preemptedMs,
+        );
       }
     }
     dirs.#startTimers();

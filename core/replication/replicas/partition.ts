@@ -19,6 +19,7 @@ import type { FollowerFetch } from "./leader/follower_progress.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { type DiskContext, ReplicaDisk } from "./replica_disk.ts";
 import { WaitList } from "./purgatory.ts";
+import { Watchers } from "./watchers.ts";
 import { assert } from "../../platform/base/assert.ts";
 import type { RecoveryState } from "../metadata/cluster_image.ts";
 
@@ -98,8 +99,10 @@ export class Partition {
   readonly partition: number;
   /** Fetches that wait for records. */
   readonly readers = new WaitList();
-  /** Produces that wait for the high watermark. */
-  readonly writers = new WaitList();
+  /** Fetch sessions that need not read this partition until it changes. */
+  readonly sessions = new Watchers();
+  /** Appends that wait for the high watermark. */
+  readonly writers = new Watchers();
   /** Deletions that wait until followers have moved the start of their logs. */
   readonly deleters = new WaitList();
   readonly disk: ReplicaDisk;
@@ -119,7 +122,6 @@ export class Partition {
   #leaderAckedEnd = -1;
   #isCompared = false;
   #isHandingOver = false;
-  #isWakingReaders = false;
   readonly #leaderWallMs = () =>
     this.#surroundings.wallMsOf(this.#leadership.leaderId);
 
@@ -540,6 +542,7 @@ export class Partition {
    */
   deleteRecordsBefore(offset: number): void {
     this.leaderLog(-1).deleteRecordsBefore(offset);
+    this.sessions.notify();
     if (this.#hasFollowers) this.#surroundings.tellFollowers(this, true);
   }
 
@@ -715,17 +718,17 @@ export class Partition {
     const offset = Math.min(endOffset, this.#log.writtenEndOffset);
     if (offset <= this.#log.highWatermark) return;
     this.#log.highWatermark = offset;
-    this.readers.wake();
+    this.wakeReaders();
+  }
+
+  /** What a consumer would get of this partition may have changed. */
+  wakeReaders(): void {
+    this.sessions.notify();
+    this.readers.wakeSoon();
   }
 
   #wakeAll(): void {
-    this.writers.wake();
-    if (this.readers.size === 0 || this.#isWakingReaders) return;
-    // Readers look once for all appends of this turn of the event loop.
-    this.#isWakingReaders = true;
-    queueMicrotask(() => {
-      this.#isWakingReaders = false;
-      this.readers.wake();
-    });
+    this.writers.notify();
+    this.wakeReaders();
   }
 }

@@ -10,6 +10,8 @@ import type { Clock } from "../../platform/host/host.ts";
 /** Deadlines are met late by less than this. */
 export const TICK_MS = 10;
 
+const RESOLVED = Promise.resolve();
+
 /** Something that waits. */
 interface Waiter {
   /** Something happened; returns true where the wait is over. */
@@ -18,9 +20,10 @@ interface Waiter {
   expire(): void;
 }
 
-/** What can be waited for: each partition has one of these for readers and one for writers. */
+/** What can be waited for, such as the records of a partition. */
 export class WaitList {
   readonly #waiters = new Set<Entry>();
+  #isWakeDue = false;
 
   get size(): number {
     return this.#waiters.size;
@@ -39,6 +42,18 @@ export class WaitList {
     if (this.#waiters.size === 0) return;
     for (const entry of [...this.#waiters]) entry.wake();
   }
+
+  /** The same, once for all that happens in the requests and disk writes at hand. */
+  wakeSoon(): void {
+    if (this.#isWakeDue || this.#waiters.size === 0) return;
+    this.#isWakeDue = true;
+    void RESOLVED.then(this.#wakeNow);
+  }
+
+  readonly #wakeNow = (): void => {
+    this.#isWakeDue = false;
+    this.wake();
+  };
 }
 
 /** One waiter with what it waits for. */
@@ -100,17 +115,19 @@ export class Purgatory {
    * Lets `waiter` wait for a wake of any of `lists`.
    *
    * @param delayMs How long at most; it expires at the latest a tick after that.
+   * @returns A way to wake this waiter alone.
    */
   add(
     waiter: Waiter,
     lists: readonly WaitList[],
     delayMs: number,
-  ): void {
+  ): { wake(): void } {
     const tick = Math.ceil((this.#clock.monotonicMs() + delayMs) / TICK_MS);
     let bucket = this.#buckets.get(tick);
     if (bucket === undefined) this.#buckets.set(tick, bucket = new Set());
-    new Entry(waiter, lists, bucket);
+    const entry = new Entry(waiter, lists, bucket);
     if (tick < this.#timerTick) this.#startTimer(tick);
+    return entry;
   }
 
   /** Ends all waits, as if their time had run out. */

@@ -282,7 +282,7 @@ export class RemoteReader {
       this.#loadCount--;
       const waiting = new Set([...this.#starved, target.partition]);
       this.#starved.clear();
-      for (const partition of waiting) partition.readers.wake();
+      for (const partition of waiting) partition.wakeReaders();
     });
     return true;
   }

@@ -13,7 +13,11 @@ import { monotonicMs } from "../linux/clock.ts";
 import { fileSystemFacts, isKnownMissing } from "../linux/libc.ts";
 import { uncache } from "../linux/page_cache.ts";
 import { isReadingCold, noteSlowRead, prefetch } from "../linux/prefetch.ts";
-import { isDescriptorOf, nextDescriptor, readAtPosition } from "../linux/positional_read.ts";
+import {
+  isDescriptorOf,
+  nextDescriptor,
+  readAtPosition,
+} from "../linux/positional_read.ts";
 import { hasRecordLock, tryRecordLock } from "../linux/record_lock.ts";
 import {
   type Disk,

@@ -54,6 +54,8 @@ import { assert } from "../../../platform/base/assert.ts";
 import { ReplicaTruncator } from "../truncate_replica.ts";
 import { type Divergence, findDivergence } from "../compare/find_divergence.ts";
 import { type BrokerCalls, remoteChecksums } from "../compare/requests.ts";
+import { PartitionMap } from "../../../platform/base/partition_map.ts";
+import { Purgatory } from "../purgatory.ts";
 import { Serial } from "../../../platform/base/serial.ts";
 import { isUnsupported } from "../../../client/client_error.ts";
 import { RETRY_BACKOFF_MS } from "../../../platform/base/backoff.ts";
@@ -67,6 +69,17 @@ const LATEST = -1;
 const EARLIEST = -2;
 
 type PartitionData = FetchResponse["responses"][number]["partitions"][number];
+
+/** Records of the last response that the log has yet to write. */
+interface Unwritten {
+  readonly partition: Partition;
+  readonly log: PartitionLog;
+  readonly asked: FetchPosition;
+  readonly endOffset: number;
+  readonly written: Promise<void>;
+  /** Takes over the leader's offsets. @returns What else to wait for. */
+  readonly follow: () => Promise<void> | null;
+}
 
 export interface ReplicaFetcherOptions {
   readonly host: Host;
@@ -92,11 +105,14 @@ export class ReplicaFetcher {
   readonly #options: ReplicaFetcherOptions;
   readonly #session = new LeaderSession<Partition>();
   /** By topic id and number, as answers name them. */
-  readonly #followed = new Map<string, Partition>();
+  readonly #followed = new PartitionMap<Partition>();
   /** Those that had all that readers may see when they were last copied. */
   readonly #upToDate = new WeakSet<Partition>();
   /** On logs of partitions that are left out meanwhile. */
   readonly #works = new Set<Promise<void>>();
+  #unwritten: Unwritten[] = [];
+  /** Its waits share their timers. */
+  readonly #waits: Purgatory;
   /** Bound the comparisons in flight: at a start, every partition needs one. */
   readonly #lanes = Array.from({ length: COMPARISONS_MAX }, () => new Serial());
   #comparisonCount = 0;
@@ -113,6 +129,7 @@ export class ReplicaFetcher {
       options.metrics.losses,
       options.logger,
     );
+    this.#waits = new Purgatory(options.host.clock);
     this.#behind = new WriteBehind(options.host.disk);
   }
 
@@ -121,12 +138,13 @@ export class ReplicaFetcher {
   }
 
   has(partition: Partition): boolean {
-    return this.#followed.get(keyOf(partition)) === partition;
+    return this.#followed.get(partition.topicId, partition.partition) ===
+      partition;
   }
 
   /** Starts replicating a partition, or continues in a new leader epoch. */
   follow(partition: Partition): void {
-    this.#followed.set(keyOf(partition), partition);
+    this.#followed.set(partition.topicId, partition.partition, partition);
     const { holds } = this.#options;
     holds.endPause(partition);
     if (holds.isBusy(partition)) return;
@@ -136,7 +154,7 @@ export class ReplicaFetcher {
 
   remove(partition: Partition): void {
     if (!this.has(partition)) return;
-    this.#followed.delete(keyOf(partition));
+    this.#followed.delete(partition.topicId, partition.partition);
     this.#options.holds.endPause(partition);
     this.#session.leave(partition);
   }
@@ -257,7 +275,9 @@ export class ReplicaFetcher {
     while (!this.#isClosed && this.#session.size > 0) {
       // A request may wait at the leader: what is free in a moment is to be in it.
       if (this.#works.size > 0) {
-        await this.#awaitWorks();
+        const works = [...this.#works];
+        this.#works.clear();
+        await this.#briefly(works);
         continue;
       }
       try {
@@ -281,22 +301,51 @@ export class ReplicaFetcher {
           Math.min(config()["replica.fetch.backoff.ms"], RETRY_BACKOFF_MS),
         );
       }
+      if (this.#unwritten.length > 0) await this.#awaitWrites();
     }
     // In the same step as the look that ends it: the next caller starts over.
     this.#isRunning = false;
   }
 
-  /** Waits for the work on logs, but not for long: a slow disk must not delay the others. */
-  #awaitWorks(): Promise<void> {
-    const works = [...this.#works];
-    this.#works.clear();
+  /** Waits for work on logs, but not for long: a slow disk must not delay the others. */
+  #briefly(works: readonly Promise<void>[]): Promise<void> {
     return new Promise((resolve) => {
-      const cancel = this.#options.host.clock.after(WORK_WAIT_MS, resolve);
-      void Promise.allSettled(works).then(() => {
-        cancel();
-        resolve();
-      });
+      let leftCount = works.length;
+      const wait = this.#waits.add(
+        { wake: () => (resolve(), true), expire: resolve },
+        [],
+        WORK_WAIT_MS,
+      );
+      const end = () => --leftCount === 0 && wait.wake();
+      for (const work of works) work.then(end, end);
     });
+  }
+
+  /** Only what is written may be reported to the leader. Partitions that take longer are left out. */
+  async #awaitWrites(): Promise<void> {
+    const all = this.#unwritten;
+    this.#unwritten = [];
+    // A log directory writes in order.
+    const last = new Map<unknown, Promise<void>>();
+    for (const { log, written } of all) last.set(log.writer, written);
+    await this.#briefly([...last.values()]);
+    for (const { partition, log, asked, endOffset, written, follow } of all) {
+      const isAsked = this.#session.asked(partition) === asked;
+      const isWritten = log.written === null && log.isOpen &&
+        log.logEndOffset === endOffset;
+      try {
+        const done = isWritten
+          ? follow()
+          : written.then(() => follow() ?? undefined);
+        // After a metadata update, `#resume` has taken care of it.
+        if (!isAsked || this.#isClosed) done?.catch(() => {});
+        else if (done === null) this.#resume(partition);
+        else if (isWritten) this.#work(partition, done);
+        else this.#longWork(partition, done);
+      } catch (error) {
+        if (isAsked) this.#appendFailed(partition, error);
+      }
+    }
   }
 
   async #fetchOnce(): Promise<void> {
@@ -353,9 +402,7 @@ export class ReplicaFetcher {
           if (this.#isClosed) return;
           turnEndMs = clock.monotonicMs() + TURN_MS;
         }
-        const partition = this.#followed.get(
-          `${data.partitionIndex} ${topicId}`,
-        );
+        const partition = this.#followed.get(topicId, data.partitionIndex);
         if (partition !== undefined) this.#handlePartition(partition, data);
         if (data.records?.length) copied = data.records;
       }
@@ -395,20 +442,25 @@ export class ReplicaFetcher {
       return this.#waitForSpace(partition, log);
     }
     try {
-      this.#append(partition, log, data);
+      this.#append(partition, log, asked, data);
     } catch (error) {
-      this.#options.logger(
-        `Cannot replicate ${log.name} from broker ${this.leaderId}: ` +
-          `${error instanceof KafkaError ? error.message : stackOf(error)}`,
-      );
-      this.#pause(partition);
+      this.#appendFailed(partition, error);
     }
+  }
+
+  #appendFailed(partition: Partition, error: unknown): void {
+    this.#options.logger(
+      `Cannot replicate ${partition.topic}-${partition.partition} from broker ${this.leaderId}: ` +
+        `${error instanceof KafkaError ? error.message : stackOf(error)}`,
+    );
+    this.#pause(partition);
   }
 
   /** @throws {KafkaError} As `PartitionLog.append`. */
   #append(
     partition: Partition,
     log: PartitionLog,
+    asked: FetchPosition,
     { records, highWatermark, logStartOffset }: PartitionData,
   ): void {
     const { metrics, brokerId } = this.#options;
@@ -433,12 +485,26 @@ export class ReplicaFetcher {
       ? this.#behind.copied(log, records?.length ?? 0)
       : null;
     const follow = () => {
-      if (partition.log !== log || partition.leaderState !== null) return null;
+      const isSame = partition.log === log && partition.leaderState === null &&
+        partition.leadership.leaderEpoch === asked.leaderEpoch;
+      if (!isSame) return null;
       partition.followHighWatermark(highWatermark);
       log.followStart(logStartOffset);
       return flushed;
     };
-    const done = log.written?.then(() => follow() ?? undefined) ?? follow();
+    const { written, logEndOffset: endOffset } = log;
+    if (written !== null) {
+      this.#unwritten.push({
+        partition,
+        log,
+        asked,
+        endOffset,
+        written,
+        follow,
+      });
+      return;
+    }
+    const done = follow();
     if (done === null) this.#resume(partition);
     else this.#work(partition, done);
   }
@@ -584,14 +650,8 @@ export class ReplicaFetcher {
     const truncation = { offset, reason, isWanted, isEpochReused };
     const isKept = this.#truncator.mustKeep(partition, log, truncation);
     const done = this.#truncator.truncate(partition, log, truncation);
-    if (!isKept) return this.#work(partition, done);
-    // Keeping the records may take long, so the other partitions do not wait for it.
-    this.#session.leave(partition);
-    this.#options.holds.work(
-      partition,
-      done,
-      (error) => this.#rest(partition, error),
-    );
+    if (isKept) this.#longWork(partition, done);
+    else this.#work(partition, done);
   }
 
   #pause(partition: Partition, longestMs = Infinity): void {
@@ -601,10 +661,15 @@ export class ReplicaFetcher {
 
   /** Leaves a partition out until its log is as it has to be. */
   #work(partition: Partition, done: Promise<void>): void {
-    this.#session.leave(partition);
     this.#works.add(done);
     const end = () => void this.#works.delete(done);
     done.then(end, end);
+    this.#longWork(partition, done);
+  }
+
+  /** The same, but the other partitions do not wait for it. */
+  #longWork(partition: Partition, done: Promise<void>): void {
+    this.#session.leave(partition);
     this.#options.holds.work(
       partition,
       done,
@@ -638,10 +703,6 @@ const WORK_WAIT_MS = 100;
 const SPACE_CHECK_MS = 2000;
 
 const COMPARISONS_MAX = 32;
-
-function keyOf({ topicId, partition }: Partition): string {
-  return `${partition} ${topicId}`;
-}
 
 function positionOf(log: PartitionLog, leaderEpoch: number): FetchPosition {
   return {

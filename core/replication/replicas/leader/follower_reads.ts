@@ -31,7 +31,6 @@ export interface OpenSession {
   readonly session: FollowerSession<Partition>;
   /** The fetch that waits, if one does. */
   readonly waiting: WaitList;
-  isWaking: boolean;
   /** When its last request came. */
   askedMs: number;
   /** When its last response was sent. */
@@ -94,7 +93,7 @@ export class FollowerReads {
       return;
     }
     this.#hurriedUntilMs = this.#options.clock.monotonicMs() + NEWS_MS;
-    for (const open of this.#sessions.values()) this.#wake(open);
+    for (const open of this.#sessions.values()) open.waiting.wakeSoon();
   }
 
   /** Whether followers are expected to ask for more than they do. */
@@ -110,7 +109,9 @@ export class FollowerReads {
   /** Marks a partition as changed; `isUrgent` if followers must not wait for the change. */
   tell(partition: Partition, isUrgent: boolean): void {
     for (const open of this.#sessions.values()) {
-      if (open.session.note(partition, isUrgent) && isUrgent) this.#wake(open);
+      if (open.session.note(partition, isUrgent) && isUrgent) {
+        open.waiting.wakeSoon();
+      }
     }
   }
 
@@ -121,7 +122,7 @@ export class FollowerReads {
       const isAny = session.findMissing((wanted) =>
         this.#find(session, wanted)
       );
-      if (isAny) this.#wake(open);
+      if (isAny) open.waiting.wakeSoon();
     }
   }
 
@@ -146,6 +147,7 @@ export class FollowerReads {
     // it proves that the follower followed when it was answered last.
     open.dueMs = open.respondedMs + request.maxWaitMs + LATE_MS;
     const { session } = open;
+    const find = (wanted: Wanted) => this.#find(session, wanted);
     for (const { topic, topicId, partitions } of request.topics) {
       const topicKey = session.usesTopicIds ? topicId : topic;
       for (const each of partitions) {
@@ -157,7 +159,7 @@ export class FollowerReads {
           maxBytes: each.partitionMaxBytes,
           currentLeaderEpoch: each.currentLeaderEpoch,
           lastFetchedEpoch: each.lastFetchedEpoch,
-        }, (wanted) => this.#find(session, wanted));
+        }, find);
       }
     }
     for (const { topic, topicId, partitions } of request.forgottenTopicsData) {
@@ -182,7 +184,6 @@ export class FollowerReads {
       const open: OpenSession = {
         session: new FollowerSession(id, brokerId, { usesTopicIds }),
         waiting: new WaitList(),
-        isWaking: false,
         askedMs: -Infinity,
         respondedMs: -Infinity,
         dueMs: -Infinity,
@@ -231,16 +232,6 @@ export class FollowerReads {
       ? partitions.findById(topicKey, index)
       : partitions.find(topicKey, index);
     return found ?? null;
-  }
-
-  /** Marks of one turn are answered together. */
-  #wake(open: OpenSession): void {
-    if (open.isWaking || open.waiting.size === 0) return;
-    open.isWaking = true;
-    this.#options.clock.afterOthers(() => {
-      open.isWaking = false;
-      open.waiting.wake();
-    }, "begun");
   }
 
   #newId(): number {

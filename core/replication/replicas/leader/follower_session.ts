@@ -10,9 +10,10 @@
 //
 // Source: KIP-227 (fetch sessions).
 
+import { PartitionMap } from "../../../platform/base/partition_map.ts";
+
 /** One partition that a follower wants, as it last said. */
 export interface Followed<P> {
-  readonly key: string;
   /** The topic's name, or its id where requests have ids. */
   readonly topicKey: string;
   readonly index: number;
@@ -23,6 +24,8 @@ export interface Followed<P> {
   maxBytes: number;
   currentLeaderEpoch: number;
   lastFetchedEpoch: number;
+  /** Whether the partition knows the follower's position, and has only moved its high watermark since. */
+  isReported: boolean;
   /** The high watermark last sent to the follower. */
   sentHighWatermark: number;
   sentStartOffset: number;
@@ -49,7 +52,7 @@ export class FollowerSession<P> {
   readonly brokerId: number;
   readonly usesTopicIds: boolean;
   expectedEpoch = 1;
-  readonly #followed = new Map<string, Followed<P>>();
+  readonly #followed = new PartitionMap<Followed<P>>();
   readonly #byPartition = new Map<P, Followed<P>>();
   readonly #missing = new Set<Followed<P>>();
   /** In the order in which they are sent; the one that last had records comes last. */
@@ -87,27 +90,33 @@ export class FollowerSession<P> {
 
   /** Takes over what a request says of a partition. */
   want(wanted: Wanted, find: (wanted: Wanted) => P | null): Followed<P> {
-    const key = keyOf(wanted.topicKey, wanted.index);
-    let followed = this.#followed.get(key);
+    const { topicKey, index } = wanted;
+    let followed = this.#followed.get(topicKey, index);
     if (followed === undefined) {
       followed = {
         ...wanted,
-        key,
         partition: null,
+        isReported: false,
         sentHighWatermark: -1,
         sentStartOffset: -1,
       };
-      this.#followed.set(key, followed);
-    } else Object.assign(followed, wanted);
+      this.#followed.set(topicKey, index, followed);
+    } else {
+      followed.fetchOffset = wanted.fetchOffset;
+      followed.startOffset = wanted.startOffset;
+      followed.maxBytes = wanted.maxBytes;
+      followed.currentLeaderEpoch = wanted.currentLeaderEpoch;
+      followed.lastFetchedEpoch = wanted.lastFetchedEpoch;
+    }
     this.#place(followed, find(wanted));
     this.#mark(followed, true);
     return followed;
   }
 
   forget(topicKey: string, index: number): void {
-    const followed = this.#followed.get(keyOf(topicKey, index));
+    const followed = this.#followed.get(topicKey, index);
     if (followed === undefined) return;
-    this.#followed.delete(followed.key);
+    this.#followed.delete(topicKey, index);
     this.#marked.delete(followed);
     this.#missing.delete(followed);
     if (followed.partition !== null) {
@@ -125,7 +134,10 @@ export class FollowerSession<P> {
 
   /** All that is followed is to be looked at again, though nothing has happened to it. */
   markAll(): void {
-    for (const followed of this.#followed.values()) this.#mark(followed, false);
+    for (const followed of this.#followed.values()) {
+      followed.isReported = false;
+      this.#mark(followed, false);
+    }
   }
 
   /** Looks again for partitions that were not known. @returns Whether one was found. */
@@ -160,7 +172,7 @@ export class FollowerSession<P> {
 
   #place(followed: Followed<P>, partition: P | null): void {
     if (partition === null) this.#missing.add(followed);
-    else this.#missing.delete(followed);
+    else if (followed.partition === null) this.#missing.delete(followed);
     if (followed.partition === partition) return;
     if (followed.partition !== null) {
       this.#byPartition.delete(followed.partition);
@@ -171,10 +183,8 @@ export class FollowerSession<P> {
 
   #mark(followed: Followed<P>, isUrgent: boolean): void {
     this.#marked.add(followed);
-    if (isUrgent) this.#isUrgent = true;
+    if (!isUrgent) return;
+    this.#isUrgent = true;
+    followed.isReported = false;
   }
-}
-
-function keyOf(topicKey: string, index: number): string {
-  return `${index} ${topicKey}`;
 }
