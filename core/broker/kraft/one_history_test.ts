@@ -278,6 +278,25 @@ Deno.test("an old history that wins the election can still change the voters", (
     await until(world.host, () => world.controller(1)!.voters!.length === 1);
   }));
 
+Deno.test("a node without a vote that has promised a later epoch can follow restored voters", () =>
+  withKraftWorld(THREE, async (world) => {
+    world.settingsOf = () => DYNAMIC;
+    await startWithTopic(world);
+    await world.removeVoter(1, 3);
+    await sleep(world.host.clock, 1500);
+    const volumes = [1, 2].map((id) => world.snapshot(id));
+    for (let count = 0; count < 3; count++) {
+      for (const id of world.ids) world.kill(id);
+      await world.start();
+    }
+    for (const id of world.ids) world.kill(id);
+    for (const id of [1, 2]) world.restore(id, volumes[id - 1]);
+    await world.start([1, 2]);
+    world.start([3]).catch(() => {});
+    await until(world.host, () => world.controller(3)?.isReady === true);
+    await sleep(world.host.clock, 10_000);
+  }));
+
 Deno.test("the only voter loses its disk, and the running brokers rebuild the metadata", () =>
   withKraftWorld(THREE, async (world) => {
     world.settingsOf = () => DYNAMIC;
