@@ -427,13 +427,14 @@ export class Consumer {
         let record = await (this.#iterationPoll = this.#pollOne());
         const pollAtMs = clock.monotonicMs() + ITERATION_POLL_MS;
         let left = this.#settings.pollRecordsMax;
+        const assignment = this.#positions;
+        const position = record && assignment.get(partitionKey(record));
         while (record !== null && !this.#isIterationEnded) {
           yield record;
           this.#unfinished = null;
           if (this.#isIterationEnded) return;
           if (--left === 0 || clock.monotonicMs() >= pollAtMs) break;
-          const position = this.#positions.get(partitionKey(record));
-          if (position === undefined) break;
+          if (!position || assignment !== this.#positions) break;
           record = this.#begin(
             takeRecords([position], { first: 0, countMax: 1 }).chunks,
           );

@@ -168,6 +168,6 @@ export class WaitingSends {
 }
 
 function end({ draft, resolve }: Waiting, error: Error): void {
-  if (draft.callback !== undefined) tell(draft.callback, error, null);
+  tell(draft.callback, error, null);
   resolve();
 }

@@ -2,6 +2,8 @@
 // check_api.cjs verifies that none is missing.
 
 import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
+import { Readable, Writable } from "node:stream";
+import { pipeline } from "node:stream/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import * as kq from "kq";
 import { startBroker } from "kq/testing";
@@ -119,6 +121,8 @@ async function groups(): Promise<void> {
     onAssigned: () => void assignedCount++,
   };
   member.subscribe("t", listener);
+  await rejects(Readable.from(member).toArray(), /stream reads ahead/);
+  await rejects(pipeline(member, new Writable()), /stream reads ahead/);
   await until(async () => (await member.poll(100)).length > 0);
   await member.commitAsync();
   await member.commitSync([{ ...place, offset: 1 }]);
