@@ -2,13 +2,12 @@
 # "kq" is checked by TypeScript, and runs in Node and in Deno.
 
 # What a user gets is the last commit. Packing is the developer's work, and uses the developer's cache.
-git clone --quiet "$root" "$work/clone"
-(cd "$work/clone" && quietly npm pack --pack-destination "$work")
+packed
 
 mkdir "$work/program"
 empty_home
 
-for source in "$work"/kq-*.tgz "git+file://$work/clone"; do
+for source in "$package" "git+file://$common/clone"; do
   rm -rf "$work/prefix"
   (cd "$work/home" && quietly npm install --global --prefix "$work/prefix" "$source")
   smoke "$work/prefix/bin/kq"
@@ -17,7 +16,7 @@ expect "the package is all that stays of an installation" kq "$(ls "$work/prefix
 
 cd "$work/program"
 echo '{ "name": "program", "private": true, "type": "module" }' >package.json
-quietly npm install "$work"/kq-*.tgz typescript@5.9.3 @types/node@20.19.25
+quietly npm install "$package" typescript@5.9.3 @types/node@20.19.25
 cp "$root/scripts/packaging/example.ts" "$root/scripts/packaging/streams_example.ts" .
 quietly node_modules/.bin/tsc --strict --module nodenext --target es2022 --types node --outDir compiled ./*.ts
 
