@@ -18,13 +18,16 @@ Deno.test("a registry forgets its schemas and offsets when _schemas is recreated
       interrupted: new AbortController().signal,
       note() {},
     };
-    const topics = new SqlTopics(
-      context,
-      new Map([["bootstrap.servers", "b1:9092"]]),
-      undefined,
+    // The reader's client does not see the deletion, so its cached metadata has the old topic.
+    const [topics, readerTopics] = [0, 1].map(() =>
+      new SqlTopics(
+        context,
+        new Map([["bootstrap.servers", "b1:9092"]]),
+        undefined,
+      )
     );
-    const [writer, reader] = [0, 1].map(() =>
-      new TopicRegistry(topics, host.clock)
+    const [writer, reader] = [topics, readerTopics].map((own) =>
+      new TopicRegistry(own, host.clock)
     );
     await writer.register("old", { schema: '"int"' });
     await writer.register("old", { schema: '"long"' });
@@ -36,4 +39,5 @@ Deno.test("a registry forgets its schemas and offsets when _schemas is recreated
     equal((await reader.byId(1))?.schema, '"string"');
     deepEqual([await reader.ids("old"), await reader.ids("new")], [[], [1]]);
     await topics.close();
+    await readerTopics.close();
   }));

@@ -281,7 +281,17 @@ export class SqlTopics implements UserCluster {
 
   async #describe(topic: string): Promise<TopicDescription> {
     const [described] = await this.admin.describeTopics([topic]);
-    if (described.error === null) return described;
+    if (described.error === null) {
+      // Readings are planned with the cached id, which is old if another client has recreated the topic.
+      const { cluster } = this.admin;
+      const cachedId = cluster.metadata.topics.get(topic)?.topicId;
+      if (cachedId !== undefined && cachedId !== described.topicId) {
+        await cluster.fetchMetadata([topic], {
+          deadlineMs: cluster.deadline(),
+        });
+      }
+      return described;
+    }
     if (described.error.errorName !== "UNKNOWN_TOPIC_OR_PARTITION") {
       throw described.error;
     }
