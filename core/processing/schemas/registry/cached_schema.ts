@@ -8,15 +8,15 @@ import { schemaById } from "./resolve.ts";
 
 /** How long a lookup holds. */
 export const FRESH_MS = 5000;
-/** While the registry is unavailable, a known schema stays in use, and is looked up this often. */
-export const BACKOFF_MS = 60_000;
-/** Records wait this long for a registry that hangs. */
-const WAIT_MS = 1000;
+/** How long records wait for a lookup before they go on with the known schema. */
+const WAIT_MS = { usual: 5000, afterFailure: 500 };
 
 export class CachedSchema {
   /** The last schema that had the id. It is the same object until the schema changes. */
   schema: RegisteredSchema;
   #isRegistered = true;
+  #hasFailed = false;
+  /** `Infinity` while a lookup is in flight. */
   #untilMs: number;
   #lookup: Promise<void> | null = null;
 
@@ -40,11 +40,17 @@ export class CachedSchema {
   refresh(): Promise<void> | null {
     const { clock } = this;
     if (clock.monotonicMs() < this.#untilMs) return this.#lookup;
-    this.#untilMs = clock.monotonicMs() + BACKOFF_MS;
+    this.#untilMs = Infinity;
     const { promise, resolve } = Promise.withResolvers<void>();
-    const cancel = clock.after(WAIT_MS, resolve);
+    const cancel = clock.after(
+      this.#hasFailed ? WAIT_MS.afterFailure : WAIT_MS.usual,
+      resolve,
+    );
     schemaById(this.registry, this.schema.id, this.subject)
-      .then((found) => this.update(found), () => {}).then(resolve);
+      .then((found) => this.update(found), () => {
+        this.#hasFailed = true;
+        this.#untilMs = clock.monotonicMs() + FRESH_MS;
+      }).then(resolve);
     return this.#lookup = promise.then(() => {
       cancel();
       this.#lookup = null;
@@ -54,6 +60,7 @@ export class CachedSchema {
   /** Takes the result of a lookup. */
   update(found: RegisteredSchema | null): void {
     this.#untilMs = this.clock.monotonicMs() + FRESH_MS;
+    this.#hasFailed = false;
     this.#isRegistered = found !== null;
     if (found !== null && !isSameSource(found, this.schema)) {
       this.schema = found;

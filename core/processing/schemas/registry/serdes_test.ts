@@ -113,7 +113,7 @@ Deno.test("a topology reads, repartitions, stores and writes with registry serde
   throws(() => value.encode({ id: 5 }, "other"), /not prepared/);
 });
 
-Deno.test("serdes follow a replaced registry, and outlast one that hangs", () => {
+Deno.test("serdes follow a replaced registry, and outlast one that is offline or hangs", () => {
   const machine = simHost(1);
   const { clock } = machine.host;
   return machine.run(async () => {
@@ -139,6 +139,19 @@ Deno.test("serdes follow a replaced registry, and outlast one that hangs", () =>
     await replace('"string"');
     deepEqual(await ids(), [2, 2]);
     equal(await reader.deserialize(first), "A");
+
+    const { byId } = registry;
+    registry.byId = () => Promise.reject(new Error("offline"));
+    await sleep(clock, FRESH_MS);
+    deepEqual(await ids(), [2, 2]);
+
+    registry.byId = byId;
+    await replace('"int"');
+    deepEqual(await ids(), [1, 1], "a failed lookup is soon repeated");
+
+    registry.byId = (id) => sleep(clock, 2000).then(() => byId(id));
+    await replace('"string"');
+    deepEqual(await ids(), [2, 2], "writers wait for a slow lookup");
 
     registry.byId = () => new Promise(() => {});
     await sleep(clock, FRESH_MS);

@@ -25,10 +25,12 @@ import {
 import { SqlError } from "../sql_error.ts";
 import type { Statement } from "../text/syntax.ts";
 import { type Field, typeText } from "../../values/sql_type.ts";
-import { BACKOFF_MS, FRESH_MS } from "../../schemas/registry/cached_schema.ts";
+import { FRESH_MS } from "../../schemas/registry/cached_schema.ts";
 import type { Registry } from "../../schemas/registry/registry.ts";
 import { latestSchema, schemaById } from "../../schemas/registry/resolve.ts";
 
+/** After a failed lookup, a known schema stays in use for this many times as long as the lookup took. */
+const BACKOFF_FACTOR = 6;
 const LOOKUPS_MAX = 10_000;
 
 /** The latest schema of a subject, or one by its id, as a statement found it. */
@@ -141,8 +143,9 @@ export class Schemas {
         this.#lookups.set(key, { untilMs: nowMs + FRESH_MS, hasFailed: false });
       } catch (error) {
         if (this.store.ofRecord(id, subject) === null) throw error;
+        const tookMs = this.clock.monotonicMs() - nowMs;
         this.#lookups.set(key, {
-          untilMs: nowMs + BACKOFF_MS,
+          untilMs: nowMs + FRESH_MS + BACKOFF_FACTOR * tookMs,
           hasFailed: true,
         });
       }
