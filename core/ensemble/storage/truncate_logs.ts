@@ -8,6 +8,7 @@ import type { Disk } from "../../platform/host/host.ts";
 import { logFiles, snapshotFiles } from "./data_files.ts";
 import type { Folders } from "./recovery.ts";
 import { logEndAfter } from "./txn_log.ts";
+import { assert } from "../../platform/base/assert.ts";
 
 /** Whether there is a snapshot to go on from that has nothing after a transaction. */
 export function reachesBackTo(
@@ -61,6 +62,10 @@ export async function removeAllBut(
   { snapshots, logs }: Folders,
   snapshot: string,
 ): Promise<void> {
+  assert(
+    disk.stat(`${snapshots}/${snapshot}`) !== null,
+    "The snapshot that replaces all other files exists",
+  );
   for (const { name } of logFiles(disk.list(logs)).reverse()) {
     disk.remove(`${logs}/${name}`);
   }
