@@ -214,7 +214,7 @@ export const SAFEGUARDS: Readonly<Record<string, Safeguard>> = {
   },
   "unreachable-leader": {
     file: "replication/controller/controller.ts",
-    expression: "replicas.some((id) => cannotReach(id, leader))",
+    expression: "replicas.some((id) => isLinkCut(id, leader))",
     without: "false",
     caughtBy: simulation(1, { faults: ["blocked port"], nodeCount: 5 }),
   },

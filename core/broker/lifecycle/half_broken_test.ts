@@ -125,6 +125,29 @@ for (const count of [3, 5]) {
     }, { count }));
 }
 
+Deno.test("a leader that cannot reach its followers is replaced", () =>
+  withScene(async ({ world, ids: [leader, ...followers], ...scene }) => {
+    for (const id of followers) {
+      world.zk.net.blockPort(`b${leader}`, `b${id}`, 9092);
+    }
+    await scene.wait(6000);
+    ok(followers.includes(scene.state().leader));
+    equal(await scene.write(), ErrorCode.NONE);
+  }, { count: 5 }));
+
+Deno.test("a leader whose followers are offline stays the leader", () =>
+  withScene(async ({ world, ids: [leader, ...followers], state, wait }) => {
+    for (const id of followers) {
+      for (const other of [1, 2, 3, 4, 5].filter((each) => each !== id)) {
+        world.zk.net.partition(`b${id}`, `b${other}`);
+      }
+    }
+    for (let i = 0; i < 100; i++) {
+      await wait(50);
+      equal(state().leader, leader);
+    }
+  }, { count: 5 }));
+
 Deno.test("one follower that cannot reach its leader leaves the ISR long before replica.lag.time.max.ms", () =>
   withScene(async ({ world, ids, state, wait, write }) => {
     world.zk.net.blockPort(`b${ids[1]}`, `b${ids[0]}`, 9092);

@@ -119,8 +119,9 @@ export async function joinCluster(
       recovered?.isOffline(topic, index) === true ||
       instance.serving?.broker.partitions.find(topic, index)
           ?.disk.isSteppingAside === true,
-    cannotReach: (fromId, toId) =>
-      instance.serving?.broker.heartbeats.cannotReach(fromId, toId) === true,
+    isLinkCut: (followerId, leaderId) =>
+      instance.serving?.broker.heartbeats.isLinkCut(followerId, leaderId) ===
+        true,
     isDiskFull: (id) =>
       id === member?.brokerId
         ? recovered?.isAnyFull === true

@@ -85,8 +85,8 @@ export interface ClusterOptions {
    * if omitted.
    */
   readonly isReplicaLost?: (topic: string, index: number) => boolean;
-  /** Whether one broker has reported that it cannot reach another; never if omitted. */
-  readonly cannotReach?: (fromId: number, toId: number) => boolean;
+  /** Whether connections between two brokers fail, in either direction; never if omitted. */
+  readonly isLinkCut?: (followerId: number, leaderId: number) => boolean;
   /** Whether a broker, which may be this one, has a full disk; never if omitted. */
   readonly isDiskFull?: (brokerId: number) => boolean;
   /** What to report when registering. Without it, this broker's partitions have no ELR. */

@@ -128,7 +128,7 @@ class ClusterMember implements ClusterMembership {
       image: () => this.#follower.stored,
       uncleanElectionDefault: options.uncleanElectionDefault ?? (() => false),
       isReplicaLost: options.isReplicaLost ?? (() => false),
-      cannotReach: options.cannotReach ?? (() => false),
+      isLinkCut: options.isLinkCut ?? (() => false),
       balance: options.balance ?? (() => NO_BALANCE),
       onEnded: (topicIds) => this.#topicsEnded(topicIds),
       links: this.#controlLinks(ids.brokerId),

@@ -92,7 +92,7 @@ interface ControllerOptions {
   /** Whether this broker has lost its replica of a partition with a log directory. */
   readonly isReplicaLost: (topic: string, index: number) => boolean;
   /** See `ClusterOptions`. */
-  readonly cannotReach: (fromId: number, toId: number) => boolean;
+  readonly isLinkCut: (followerId: number, leaderId: number) => boolean;
   readonly isDiskFull: (brokerId: number) => boolean;
   readonly balance: () => BalanceSettings;
   /** Called with topics whose deletion waits for a broker: they are no longer in use. */
@@ -499,17 +499,17 @@ export class Controller {
     return isReplicaLost(topic, index) ? [...others, brokerId] : others;
   }
 
-  /** The partition's leader, if its followers cannot reach it. */
+  /** The partition's leader, if it is cut off from its followers. */
   #unreachableLeader(
     image: ClusterImage,
     name: string,
     index: number,
   ): number[] {
-    const { cannotReach } = this.#options;
+    const { isLinkCut } = this.#options;
     const topic = image.topics.get(name)!;
     const partition = topic.partitions[index];
     const { leader, replicas } = partition;
-    if (!replicas.some((id) => cannotReach(id, leader))) return [];
+    if (!replicas.some((id) => isLinkCut(id, leader))) return [];
     const minIsr = effectiveMinIsr(image, topic, partition) ?? 1;
     const isLive = (id: number) => image.brokers.has(id);
     const mayLead = (id: number) =>
@@ -518,7 +518,7 @@ export class Controller {
         minIsr,
         isLive,
         mayLead,
-        cannotReach,
+        isLinkCut,
       })
       ? [leader]
       : [];

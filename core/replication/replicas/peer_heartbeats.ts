@@ -137,8 +137,18 @@ export class PeerHeartbeats {
       (peer.isSilent || peer.blockedTicks > TICKS_PER_TIMEOUT);
   }
 
-  /** Whether one broker, which may be this one, has reported that it cannot reach another. */
-  cannotReach(fromId: number, toId: number): boolean {
+  /**
+   * Whether either of two brokers has reported that it cannot reach the other. The leader's
+   * report counts only while the follower responds to this broker: it may just have died.
+   */
+  isLinkCut(followerId: number, leaderId: number): boolean {
+    if (this.#cannotReach(followerId, leaderId)) return true;
+    const follower = this.#peers.get(followerId);
+    return this.#cannotReach(leaderId, followerId) &&
+      (follower === undefined || isResponding(follower));
+  }
+
+  #cannotReach(fromId: number, toId: number): boolean {
     if (fromId === this.#options.cluster.brokerId) return this.isSilent(toId);
     const peer = this.#peers.get(fromId);
     return peer !== undefined && !peer.isSilent &&
@@ -216,10 +226,8 @@ export class PeerHeartbeats {
     const isReported = (id: number) =>
       peers.some(({ silentBrokers }) => silentBrokers.includes(id));
     if (!isReported(image.controllerId) || isReported(brokerId)) return;
-    const hearsAll = peers.every(({ missedTicks }) =>
-      missedTicks >= 0 && missedTicks <= TICKS_PER_TIMEOUT / 2
-    );
-    if (hearsAll) whileControllerCut(image.controllerId, controller.epoch);
+    if (!peers.every(isResponding)) return;
+    whileControllerCut(image.controllerId, controller.epoch);
   }
 
   #judge(brokerId: number, peer: Peer, nowMs: number): void {
@@ -272,6 +280,10 @@ export class PeerHeartbeats {
     logger(`Broker ${brokerId} responds again`, INFO);
     onReturned(brokerId);
   }
+}
+
+function isResponding({ missedTicks }: Peer): boolean {
+  return missedTicks >= 0 && missedTicks <= TICKS_PER_TIMEOUT / 2;
 }
 
 function timeoutFactor({ falseAlarmsMs }: Peer): number {
