@@ -981,3 +981,39 @@ test(
     },
   },
 );
+
+test(
+  "users and quotas are replaced only with --overwrite",
+  async ({ a, b }) => {
+    for (const [site, rate] of [[a, 1], [b, 2]] as const) {
+      await site.kq("user create alice --password-file -", `secret${rate}`);
+      await site.kq(`quota set --user alice produce=${rate}MB/s`);
+    }
+    const alice = ({ brokers }: SimSite) =>
+      brokers[0].running.broker.cluster.clientEntity({ user: "alice" });
+    const before = await alice(b);
+    await a.write("t", ["x"]);
+    await a.kq(CREATE);
+    await b.kq(RESTORE);
+    deepEqual(await alice(b), before);
+    await b.kq(`${RESTORE} --overwrite --yes`);
+    deepEqual(await alice(b), await alice(a));
+  },
+  { a: ACLS, b: ACLS },
+);
+
+test("--follow uploads a partition again if an increment is corrupt when it is merged", async (world) => {
+  const { a } = world;
+  await a.write("t", ["x"]);
+  const { process, ended } = follow(world);
+  await world.sleep(2000);
+  write(world, files(world, "data")[0], "altered", 20);
+  for (const value of ["y", "z"]) {
+    await a.write("t", [value]);
+    await world.sleep(65_000);
+  }
+  process.signal("SIGTERM");
+  equal(await ended, 0);
+  match(process.stderr, /t-0 is uploaded again/);
+  deepEqual(await offline(world, "consume t --backup /b"), ["x", "y", "z"]);
+});

@@ -24,7 +24,8 @@ import {
 } from "../../../testing/fixtures/share_fixture.ts";
 import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
 import { readTieredBucket } from "./bucket_reader.ts";
-import { partitionFolder } from "./layout.ts";
+import { indexKey, partitionFolder } from "./layout.ts";
+import { listPartition } from "./segment_objects.ts";
 import { TrashAdmin } from "../trash/trash_admin.ts";
 import { commands } from "../../../../commands/mod.ts";
 import { FakeProcess } from "../../../testing/fakes/fake_process.ts";
@@ -683,4 +684,70 @@ test("health fails for as long as tiered records are unreadable", async (world) 
   );
   world.bucket.objects.set(key, real.get(key)!);
   await health(0);
+});
+
+test("data whose index is lost is never deleted as an orphan", async (world) => {
+  await world.createTiered([1]);
+  const values = fill(world, 12);
+  await world.untilRemote(1);
+  await world.broker(1).stop();
+  const { objects } = world.bucket,
+    [key] = world.keys("/index/0"),
+    index = objects.get(key)!;
+  objects.delete(key);
+  for (const object of objects.values()) object.modifiedMs = 0;
+  await world.start(1);
+  await world.sleep(10_000);
+  assert.match(
+    (await kq(world, "cluster health", 1)).stdout,
+    /offsets 0 to \d+ of t-0 are missing/,
+  );
+  objects.set(key, index);
+  assert.deepEqual(await valuesOf(world), values);
+});
+
+test("the segments of a later leader are not deleted", async (world) => {
+  await world.createTiered([1]);
+  fill(world, 12);
+  await world.untilRemote(1);
+  await world.broker(1).stop();
+  const { objects } = world.bucket;
+  const folder = partitionFolder(world.partition(1).topicId, 0);
+  const store = world.bucket.connect(world.zk.host.clock);
+  const { segments: [first] } = await listPartition(store, folder);
+  const later = indexKey({ ...first, epoch: 99 });
+  objects.set(later, objects.get(indexKey(first))!);
+  await world.start(1);
+  await world.until(() => world.partition(1).isLeader);
+  await configure(world, { "retention.ms": "2000" });
+  await world.sleep(10_000);
+  assert.deepEqual(world.keys("/index/0"), [later]);
+});
+
+test("turning tiering on again ends the deletion", async (world) => {
+  await world.createTiered([1]);
+  fill(world, 40);
+  await world.untilRemote(1);
+  const count = world.keys("/index/0").length;
+  world.bucket.faults.maxLatencyMs = 400;
+  await configure(world, {
+    "remote.storage.enable": "false",
+    "remote.log.delete.on.disable": "true",
+  });
+  await world.until(() => world.keys("/index/0").length < count);
+  await configure(world, { "remote.storage.enable": "true" });
+  const values = fill(world, 12, "w");
+  await world.untilRemote(1);
+  await world.sleep(20_000);
+  assert.deepEqual(await valuesOf(world), values);
+});
+
+test("a copy that cannot be verified keeps its local segment, and is made again", async (world) => {
+  await world.createTiered([1], { "local.retention.ms": "20000" });
+  const values = fill(world, 12);
+  await world.sleep(5000);
+  const object = world.bucket.objects.get(world.keys("/index/0")[0])!;
+  object.bytes = object.bytes.map((byte) => byte ^ 1);
+  await world.untilRemote(1);
+  assert.deepEqual(await valuesOf(world), values);
 });
