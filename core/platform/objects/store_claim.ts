@@ -6,12 +6,15 @@
 // object `SEQUENCE_STORE_TOKEN`, and confirms the sequence number in the record. After a
 // crash at any step, the store's newest token is one that the cluster knows.
 //
+// If a mount disappears during a renewal, the object lands in the wrong store. So a claim
+// counts, and is confirmed, only beside the one before it.
+//
 // A clone knows the token too, until the original renews it. So the record also lists the
 // fingerprints of the brokers' disks, which a clone does not have.
 
 import { encodeHex, NO_BYTES } from "../base/bytes.ts";
 import type { ClientHost } from "../host/host.ts";
-import type { ObjectStore } from "./object_store.ts";
+import { type ObjectStore, ObjectStoreError } from "./object_store.ts";
 
 /** What a cluster remembers of one store. */
 export interface ClaimRecord {
@@ -112,7 +115,7 @@ export class StoreClaim {
 
   /** The store's token, as last seen. */
   get token(): string | null {
-    return this.#claims.at(-1)?.token ?? null;
+    return newestOf(this.#claims)?.token ?? null;
   }
 
   get storeId(): string | null {
@@ -142,8 +145,8 @@ export class StoreClaim {
     // The record is read before the listing, so that its sequence number is not too new.
     let before = this.#known ?? await registry.read();
     for (let attempt = 1;; attempt++) {
-      const claims = await this.#list();
-      let state = this.#judge(before, claims.at(-1));
+      const claims = await this.#list(), newest = newestOf(claims);
+      let state = this.#judge(before, newest);
       let known = before;
       if (state !== "own" && before !== null) known = await registry.read();
       const hasChanged = known?.version !== before?.version;
@@ -151,9 +154,9 @@ export class StoreClaim {
         before = known;
         continue;
       }
-      if (hasChanged) state = this.#judge(known, claims.at(-1));
+      if (hasChanged) state = this.#judge(known, newest);
       [this.#known, this.#claims] = [known, claims];
-      if (!isMismatch(state)) this.#storeId = claims.at(-1)?.storeId ?? null;
+      if (!isMismatch(state)) this.#storeId = newest?.storeId ?? null;
       return state;
     }
   }
@@ -203,13 +206,13 @@ export class StoreClaim {
   ): Promise<boolean> {
     const { host, store, folder } = this.#options;
     const newId = () => encodeHex(host.randomBytes(8));
-    const claims = this.#claims, newest = claims.at(-1);
+    const claims = this.#claims, newest = newestOf(claims);
     const storeId = isTakeover
       ? newId()
       // Processes that start on an empty store together agree on its id.
       : newest?.storeId ?? this.#recordsHere(this.#known)[0]?.storeId ??
         newId();
-    const sequence = (newest?.sequence ?? 0) + 1;
+    const sequence = (claims.at(-1)?.sequence ?? 0) + 1;
     let token = newId();
     const isRegistered = await this.#register(storeId, (record) => ({
       ...withFingerprints(record, fingerprints),
@@ -224,6 +227,13 @@ export class StoreClaim {
     const number = String(sequence).padStart(12, "0");
     const key = `${folder}${number}_${storeId}_${token}`;
     await store.put(key, NO_BYTES);
+    const listed = await this.#list();
+    if ((newestOf(listed)?.sequence ?? 0) < sequence) {
+      throw new ObjectStoreError(
+        "unavailable",
+        `${store.url} changed while it was being written to (is a mount missing?)`,
+      );
+    }
     this.#storeId = storeId;
     this.#claims = [...claims, { key, sequence, storeId, token }];
     // After a conflict, the next renewal confirms it.
@@ -269,6 +279,12 @@ export class StoreClaim {
       return token ? [{ key, sequence: Number(number), storeId, token }] : [];
     });
   }
+}
+
+/** Ignores claims that were meant for another store. */
+function newestOf(claims: readonly Claim[]): Claim | undefined {
+  const numbers = new Set([0, ...claims.map(({ sequence }) => sequence)]);
+  return claims.findLast(({ sequence }) => numbers.has(sequence - 1));
 }
 
 function withFingerprints(
