@@ -102,6 +102,11 @@ export class FollowerSession<P> {
       };
       this.#followed.set(topicKey, index, followed);
     } else {
+      // A follower that starts over, as after a move between log directories, may have
+      // discarded the last response. Past this offset, a newer high watermark will follow.
+      if (wanted.fetchOffset <= followed.sentHighWatermark) {
+        followed.sentHighWatermark = -1;
+      }
       followed.fetchOffset = wanted.fetchOffset;
       followed.startOffset = wanted.startOffset;
       followed.maxBytes = wanted.maxBytes;

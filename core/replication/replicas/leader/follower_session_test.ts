@@ -117,3 +117,9 @@ Deno.test("a follower follows a leader in the epoch that it asked with", () => {
   strictEqual(session.follows("a-0", 2), false);
   strictEqual(session.follows("b-0", 1), false);
 });
+
+Deno.test("a follower that lists a partition at the high watermark is sent it again", () => {
+  const session = sessionOf("a");
+  tellAll(session, 5);
+  strictEqual(session.want(wanted("a", 0, 5), find).sentHighWatermark, -1);
+});
