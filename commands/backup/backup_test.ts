@@ -777,7 +777,8 @@ test("--follow reports a missing mount at once, and also while nothing changes",
   disk.rename("/unmounted", "/b");
   await world.sleep(5000);
   disk.rename("/b", "/unmounted");
-  await world.sleep(61_000);
+  // One minute to notice it, and one in which the log drops the repeated line.
+  await world.sleep(130_000);
   equal(reportCount(), 2);
   disk.rename("/unmounted", "/b");
   process.signal("SIGTERM");

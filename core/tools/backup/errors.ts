@@ -1,6 +1,7 @@
 // The errors of backups, and the retry policy for those that may pass.
 
 import { backoffMs } from "../../platform/base/backoff.ts";
+import { MINUTE_MS } from "../../platform/base/units.ts";
 import { ExitCode } from "../cli/exit_code.ts";
 import { ExitError } from "../cli/usage_error.ts";
 import { asError, isRetriable } from "../../client/client_error.ts";
@@ -28,6 +29,8 @@ export class UrgentRetryError extends RetryError {}
 const BACKOFF = { firstMs: 100, maxMs: 5000 };
 /** Shorter outages are not reported. */
 const REPORT_AFTER_MS = 3000;
+/** A service's log drops a line that repeats sooner, even if it is about a new outage. */
+const REPORT_AGAIN_MS = MINUTE_MS;
 
 export function isTransient(error: unknown): boolean {
   if (error instanceof ObjectStoreError) return error.kind === "unavailable";
@@ -73,7 +76,8 @@ export async function retrying<T>(
   attempt: (progressed: () => void) => Promise<T>,
   shouldRetry: (error: unknown) => boolean = isTransient,
 ): Promise<T> {
-  let sinceMs = job.clock.monotonicMs(), failureCount = 0, reported = "";
+  let sinceMs = job.clock.monotonicMs(), failureCount = 0;
+  let reported = { message: "", atMs: 0 };
   const progressed = () => {
     sinceMs = job.clock.monotonicMs();
     failureCount = 0;
@@ -84,13 +88,16 @@ export async function retrying<T>(
       return await attempt(progressed);
     } catch (error) {
       checkInterrupted(job);
-      const stalledMs = job.clock.monotonicMs() - sinceMs;
+      const nowMs = job.clock.monotonicMs(), stalledMs = nowMs - sinceMs;
       if (!shouldRetry(error) || stalledMs >= job.retryTimeoutMs) throw error;
       const { message } = asError(error);
       const isDue = stalledMs >= REPORT_AFTER_MS ||
         error instanceof UrgentRetryError;
-      if (isDue && message !== reported) {
-        job.note(`retrying: ${reported = message}`);
+      const isNews = message !== reported.message ||
+        nowMs - reported.atMs >= REPORT_AGAIN_MS;
+      if (isDue && isNews) {
+        reported = { message, atMs: nowMs };
+        job.note(`retrying: ${message}`);
       }
       await delay(job, backoffMs(BACKOFF, ++failureCount));
     }
