@@ -1,9 +1,9 @@
 // Features in pairs: what a topic can be, crossed with what can be done to it.
 
-import { deepEqual, equal } from "node:assert/strict";
+import { deepEqual, equal, match } from "node:assert/strict";
 import { withSites } from "../../fixtures/mirror_world.ts";
 import { ACTIONS, type Outcome } from "./actions.ts";
-import { STATES } from "./states.ts";
+import { KEYS, STATES, TOPIC } from "./states.ts";
 
 type State = keyof typeof STATES;
 type Action = keyof typeof ACTIONS;
@@ -62,6 +62,27 @@ for (const state of Object.keys(OUTCOMES) as State[]) {
       }));
   }
 }
+
+// To keep offsets, a mirror must append every batch, also those from before validation was enabled.
+Deno.test("mirror into a validated topic: not validated until it is promoted", () =>
+  withSites({ a: SETTINGS, b: SETTINGS }, async (world) => {
+    const { a, b } = world;
+    const key = "confluent.value.schema.validation";
+    await STATES.plain(world);
+    await a.kq(`topic alter ${TOPIC} -c ${key}=true`);
+    equal(await ACTIONS.mirror(world), "copied");
+    const { topics } = b.brokers[0].broker.cluster.image;
+    equal(topics.get(TOPIC)!.config.get(key), "true");
+    const promoted = await world.kq(
+      `mirror promote --from a=${a.bootstrap} --to b=${b.bootstrap} --yes`,
+    );
+    equal(promoted.exitCode, 0, promoted.stderr);
+    match(
+      (await b.attempt(`produce ${TOPIC}`, "no schema\n")).stderr,
+      /Schema validation failed/,
+    );
+    deepEqual(await b.read(TOPIC, "-f %k\\n"), KEYS);
+  }));
 
 Deno.test("every broker feature names its row", () => {
   const folder = new URL("../../../broker/features/", import.meta.url);
