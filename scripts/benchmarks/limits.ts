@@ -4,15 +4,19 @@
 // that the broker's main thread used between two of them. It exits with 1 if one exceeds 100 ms. Linux only; the memory
 // limit needs the permission to create a cgroup. ONLY=REGEX selects inputs by their titles.
 //
-// short: scripts/bench limits
+// short: ONLY=schema scripts/bench limits
 
 import { FrameStream } from "../../core/platform/rpc/frame_stream.ts";
 import { MIB } from "../../core/platform/base/units.ts";
+import { encodeBatch } from "../../core/platform/record/record_batch.ts";
+import { framed } from "../../core/processing/schemas/framing.ts";
+import { produceOne } from "../../core/testing/fixtures/broker_fixture.ts";
 import { runCommand } from "../../core/testing/fixtures/command_world.ts";
 import { freePorts } from "../../core/testing/free_ports.ts";
 import { startKq } from "../harness/brokers/single_broker.ts";
 import { memoryLimit } from "../harness/environment/memory_limit.ts";
 import { memoryMb } from "../harness/probe.ts";
+import { LARGE_SCHEMAS, largeVersion } from "./loads/large_schemas.ts";
 import { connectTo, longestWait } from "./loads/stall_probe.ts";
 import { wideRequests } from "./loads/wide_requests.ts";
 
@@ -93,6 +97,58 @@ async function measure(
 
 const print = (row: Row) => console.log(`| ${row.join(" | ")} |`);
 
+/** @returns The HTTP status, and the id of the schema. */
+async function register(
+  topic: string,
+  body: object,
+): Promise<{ status: string; id: number }> {
+  const response = await fetch(
+    `http://127.0.0.1:${registryPort}/subjects/${topic}-value/versions`,
+    {
+      method: "POST",
+      headers: { authorization: `Basic ${btoa("admin:admin")}` },
+      body: JSON.stringify(body),
+    },
+  );
+  return { status: `${response.status}`, id: (await response.json()).id };
+}
+
+/** The first record of a schema compiles its validator. */
+async function produce(topic: string, id: number): Promise<string> {
+  const value = framed(id, Uint8Array.of(0));
+  const client = await connectTo(port);
+  const { errorCode } = await produceOne(
+    client,
+    topic,
+    encodeBatch({ records: [{ timestampMs: Date.now(), key: null, value }] }),
+  );
+  client.io.close();
+  return `error code ${errorCode}`;
+}
+
+async function measureSchemas(): Promise<void> {
+  for (const [index, large] of LARGE_SCHEMAS.entries()) {
+    const [title, topic] = [`schema, ${large.title}`, `a-s${index}`];
+    if (!only.test(title)) continue;
+    await admin(
+      `topic create ${topic} --config confluent.value.schema.validation=true`,
+    );
+    let id = 0;
+    for (const version of [1, 2, 3500]) {
+      const body = largeVersion(large, version);
+      const name = version > 2 ? "above the limit" : `version ${version}`;
+      print(
+        await measure(`${title}, ${name}`, async () => {
+          const result = await register(topic, body);
+          id = result.id ?? id;
+          return result.status;
+        }),
+      );
+    }
+    print(await measure(`${title}, first record`, () => produce(topic, id)));
+  }
+}
+
 try {
   for (const type of ["topic", "group", "transactional-id"]) {
     await admin(`acl add ANONYMOUS all --${type} a- --prefix`);
@@ -104,6 +160,7 @@ try {
   console.log(
     "| input | result | longest hold, CPU ms |\n| --- | --- | ---: |",
   );
+  await measureSchemas();
   const wide: Row[] = [];
   for (const { title, frame } of wideRequests(topicId)) {
     if (only.test(title)) wide.push(await measure(title, () => send(frame)));

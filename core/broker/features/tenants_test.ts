@@ -376,6 +376,10 @@ Deno.test("schema.registry.writers binds the REST API and direct writes", () =>
     ok(
       auditLines.some((line) => /schema\.write.*t-value.*User:bob/.test(line)),
     );
+    match(
+      auditLines.join("\n"),
+      /schema\.write.*t-value.*User:alice.*TOPIC_AUTHORIZATION_FAILED/,
+    );
   }));
 
 Deno.test("request bodies of the registry count against their user's quota", () =>

@@ -64,6 +64,7 @@ const NOT_SHOWN_THERE = [
   "confluent.value.schema.validation",
   "confluent.value.subject.name.strategy",
   "schema.registry.listeners",
+  "schema.registry.max.schema.tokens",
   "schema.registry.writers",
   "audit.topic.enable",
   "http.console",

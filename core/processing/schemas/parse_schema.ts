@@ -1,5 +1,6 @@
 // Parses a schema of any format.
 
+import { type Clock, giveWay } from "../../platform/host/host.ts";
 import { AvroSchema } from "./avro/avro.ts";
 import { SchemaError, shortened } from "./errors.ts";
 import { JsonSchema } from "./json/json_schema.ts";
@@ -13,10 +14,26 @@ import type {
 import { checkSchemaSize } from "./schema_size.ts";
 
 const FORMATS = {
-  AVRO: { name: "Avro schema", Parsed: AvroSchema },
-  PROTOBUF: { name: "Protobuf schema", Parsed: ProtobufSchema },
-  JSON: { name: "JSON Schema", Parsed: JsonSchema },
+  AVRO: { name: "Avro schema", Parsed: AvroSchema, sample: '"int"' },
+  PROTOBUF: {
+    name: "Protobuf schema",
+    Parsed: ProtobufSchema,
+    sample: "message M {}",
+  },
+  JSON: { name: "JSON Schema", Parsed: JsonSchema, sample: "{}" },
 };
+
+const loadedKinds = new Set<SchemaKind>();
+
+/** Loads a format's libraries in a turn of their own, which takes as long as a large schema. */
+export function loadFormat(kind: SchemaKind, clock: Clock): Promise<void> {
+  if (Object.hasOwn(FORMATS, kind) && !loadedKinds.has(kind)) {
+    loadedKinds.add(kind);
+    const source = { kind, text: FORMATS[kind].sample, references: new Map() };
+    parseSchema(source, { isStrict: true }).normalForm();
+  }
+  return giveWay(clock);
+}
 
 /** @throws {SchemaError} If the schema is invalid or exceeds a limit. */
 export function parseSchema(

@@ -59,6 +59,7 @@ export class BrokerRegistry {
       broker.host.clock,
       "BACKWARD",
       (line) => broker.logger(line),
+      () => broker.config["schema.registry.max.schema.tokens"],
     );
     this.#users = httpUsersOf(served);
   }

@@ -29,21 +29,15 @@ const CLIENT_ID = "kq-registry";
 const THROTTLE_MS_MAX = 30_000;
 const AUDITED_KEYS_MAX = 100;
 
-/** Why `schema.registry.writers` denies a principal, or `null`. A denial is audited. */
+/** Why `schema.registry.writers` denies a principal, or `null`. */
 function writerDenial(
-  { config, logger }: Broker,
+  { config }: Broker,
   who: ClientIdentity,
 ): string | null {
   const writers = superUsersOf(config["schema.registry.writers"]);
   const isWriter = writers.size === 0 || writers.has(who.principal) ||
     superUsersOf(config["super.users"]).has(who.principal);
   if (isWriter) return null;
-  logAudit(logger, {
-    ...actorOf(who),
-    action: "authorize",
-    resource: SCHEMAS_TOPIC,
-    result: "TOPIC_AUTHORIZATION_FAILED",
-  });
   return `${who.principal} may not change schemas, because it is not in schema.registry.writers`;
 }
 
@@ -90,16 +84,16 @@ export function admitSchemaRecords(
   records: Uint8Array,
 ): void {
   const denial = writerDenial(broker, connection);
-  if (denial !== null) {
-    throw new KafkaError("TOPIC_AUTHORIZATION_FAILED", denial);
-  }
   logAudit(broker.logger, {
     ...actorOf(connection, clientId),
     action: "schema.write",
     resource: SCHEMAS_TOPIC,
     after: keysOf(records),
-    result: "submitted",
+    result: denial === null ? "submitted" : "TOPIC_AUTHORIZATION_FAILED",
   });
+  if (denial !== null) {
+    throw new KafkaError("TOPIC_AUTHORIZATION_FAILED", denial);
+  }
 }
 
 function keysOf(records: Uint8Array): Record<string, string> {

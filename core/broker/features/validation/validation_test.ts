@@ -64,6 +64,13 @@ const bytes = (id: number, ...payload: number[]) =>
 const invalid = (text: string) =>
   new RegExp(`^${ErrorCode.INVALID_RECORD} .*${text}`);
 
+Deno.test("a stored JSON Schema that is too wide to compile rejects records with the reason", () =>
+  withTopic(VALUES, async ({ registry, produce }) => {
+    const schema = JSON.stringify({ oneOf: Array(6000).fill({}) });
+    await registry.register("t-value", { schemaType: "JSON", schema });
+    match(await produce(bytes(1, 49)), invalid("too many properties or alt"));
+  }));
+
 Deno.test("a batch with an invalid Avro value is rejected with the field's name", () =>
   withTopic(VALUES, async ({ broker, registry, produce }) => {
     const order = bytes(1, 2, 2, 97);

@@ -69,13 +69,13 @@ function compareToUnion(
   writer: AvroType,
   nested: Comparisons<AvroType>,
 ): Incompatibility[] {
-  const results = reader.types.map((branch) => nested.of(branch, writer));
-  if (results.some(({ length }) => length === 0)) return [];
-  // The branch of the same name tells which field is at fault.
-  const same = reader.types.findIndex((branch) =>
+  const reads = (branch: AvroType) => nested.of(branch, writer).length === 0;
+  // The branch of the same name usually matches, and otherwise tells which field is at fault.
+  const same = reader.types.find((branch) =>
     branch.branchName === writer.branchName
   );
-  return results[same] ?? problem(
+  if (same && reads(same) || reader.types.some(reads)) return [];
+  return same ? nested.of(same, writer) : problem(
     "MISSING_UNION_BRANCH",
     `the reader's union has no branch for ${shortNameOf(writer)}`,
   );

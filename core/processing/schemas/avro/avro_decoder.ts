@@ -381,8 +381,9 @@ function isPromotion(writer: AvroType, reader: AvroType): boolean {
 /** The branch of a reader's union, or the reader's only type, that reads `writer`. */
 function branchFor(writer: AvroType, reader: AvroType): AvroType | undefined {
   const types = kindOf(reader) === "union" ? reader.types : [reader];
-  const matching = types.filter((type) => matches(writer, type));
-  return matching.find(({ name }) => name === writer.name) ?? matching[0] ??
+  return types.find((type) =>
+    type.name === writer.name && matches(writer, type)
+  ) ?? types.find((type) => matches(writer, type)) ??
     types.find((type) => isPromotion(writer, type));
 }
 

@@ -17,6 +17,7 @@ import {
   unqualified,
   withoutContext,
 } from "./contexts.ts";
+import { checkTokenLimit } from "./token_limit.ts";
 import { isTooDeep } from "./schema_records.ts";
 import { SCHEMA_DEPTH_MAX } from "../limits.ts";
 
@@ -124,7 +125,7 @@ function schemaMembers(
 }
 
 export function givenSchema(
-  { body, state }: ApiRequest,
+  { body, state, registry }: ApiRequest,
   parent: string,
 ): SchemaJson {
   const given = body as unknown as SchemaJson;
@@ -134,11 +135,6 @@ export function givenSchema(
   }
   if (!SCHEMA_KINDS.includes(given.schemaType || "AVRO")) {
     throw invalid(`"schemaType" must be one of ${SCHEMA_KINDS.join(", ")}`);
-  }
-  try {
-    checkSchemaSize(given.schemaType || "AVRO", given.schema);
-  } catch (error) {
-    throw invalid(`invalid schema: ${(error as Error).message}`);
   }
   for (const name of ["metadata", "ruleSet"]) {
     if (isTooDeep(body[name])) {
@@ -164,7 +160,16 @@ export function givenSchema(
       ? state.versions(inContext(subject, context)).at(-1)?.version ?? version
       : version,
   }));
-  return schemaMembers({ ...given, references });
+  const json = schemaMembers({ ...given, references });
+  try {
+    checkTokenLimit(state, parent, json, registry.tokensMax());
+    checkSchemaSize(json.schemaType ?? "AVRO", json.schema);
+  } catch (error) {
+    throw error instanceof RegistryError
+      ? error
+      : invalid(`invalid schema: ${(error as Error).message}`);
+  }
+  return json;
 }
 
 /** A Protobuf schema is .proto text, unless the request has `format=serialized`. */

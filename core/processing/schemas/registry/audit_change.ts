@@ -26,6 +26,30 @@ function valuesOf(state: RegistryState, subject: string): AuditValues {
   };
 }
 
+function actionOf(method: string): string {
+  if (method === "POST") return "schema.register";
+  return method === "PUT" ? "schema.config" : "schema.delete";
+}
+
+function resultOf(error: unknown): string {
+  const { code, errorName } = error as { code?: unknown; errorName?: string };
+  const denied = "TOPIC_AUTHORIZATION_FAILED";
+  return code === 40301 || errorName === denied ? denied : "REJECTED";
+}
+
+/** Reports a change that failed before it reached the registry's state. */
+export function auditFailure(
+  audit: RegistryAudit,
+  { method, subject }: { readonly method: string; readonly subject: string },
+  error: unknown,
+): void {
+  audit({
+    action: actionOf(method),
+    resource: subject,
+    result: resultOf(error),
+  });
+}
+
 /**
  * Runs a request that may change a subject, or with `""` the global settings. Registering
  * a schema that exists already changes nothing, and is not reported.
@@ -39,11 +63,6 @@ export async function auditChange<T>(
   },
   run: () => T,
 ): Promise<Awaited<T>> {
-  const action = method === "POST"
-    ? "schema.register"
-    : method === "PUT"
-    ? "schema.config"
-    : "schema.delete";
   const before = valuesOf(state, subject);
   const report = (result: string) => {
     const after = valuesOf(state, subject);
@@ -52,7 +71,7 @@ export async function auditChange<T>(
     const changed = (values: AuditValues) =>
       Object.fromEntries(keys.map((key) => [key, values[key]]));
     audit({
-      action,
+      action: actionOf(method),
       resource: subject,
       before: changed(before),
       after: changed(after),
@@ -64,7 +83,7 @@ export async function auditChange<T>(
     report("ok");
     return response;
   } catch (error) {
-    report("REJECTED");
+    report(resultOf(error));
     throw error;
   }
 }

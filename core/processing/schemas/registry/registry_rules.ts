@@ -7,7 +7,12 @@ import type { Schema } from "../schema.ts";
 import { RegistryError, type SchemaJson } from "./registry.ts";
 import type { RegistryState, StoredVersion } from "./registry_state.ts";
 import { parseWithReferences } from "./resolve.ts";
-import { guidOf, hasSameDefinition, hasSameMetadata } from "./same_schema.ts";
+import {
+  guidOf,
+  hasSameDefinition,
+  hasSameMetadata,
+  parsedFormOf,
+} from "./same_schema.ts";
 
 export { RegistryError };
 
@@ -35,6 +40,8 @@ export async function findSame(
 ): Promise<StoredVersion | undefined> {
   const same = versions.findLast((each) => guidOf(each) === guidOf(json));
   if (same !== undefined) return same;
+  // So that no turn parses two schemas.
+  if (versions.length > 0) parsedFormOf(state, json);
   const hasMetadata = (json.metadata ?? json.ruleSet) !== undefined;
   for (const each of versions.toReversed()) {
     if (hasMetadata && !hasSameMetadata(json, each)) continue;

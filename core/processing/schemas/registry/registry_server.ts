@@ -8,6 +8,8 @@ import { TooLongError } from "../../../platform/http/body_text.ts";
 import { siteViolation } from "../../../platform/http/site_guard.ts";
 import { SchemaError } from "../errors.ts";
 import { type JsonMap, jsonObject } from "../exact_json.ts";
+import { loadFormat } from "../parse_schema.ts";
+import type { SchemaKind } from "../schema.ts";
 import { contextOfPath, inContext, unqualified } from "./contexts.ts";
 import {
   API_ROUTES,
@@ -19,7 +21,11 @@ import type { LogRegistry } from "./log_registry.ts";
 import { REGISTRY_TYPE, SCHEMAS_TOPIC } from "./registry.ts";
 import { RegistryError } from "./registry_rules.ts";
 import { jsonBodyText } from "../../../platform/http/json_body.ts";
-import { auditChange, type RegistryAudit } from "./audit_change.ts";
+import {
+  auditChange,
+  auditFailure,
+  type RegistryAudit,
+} from "./audit_change.ts";
 
 /** The authenticated sender of a request. */
 export interface RegistryUser {
@@ -116,12 +122,19 @@ export async function callRoute(
       : undefined;
     await user.require("WRITE", topic ?? SCHEMAS_TOPIC);
   };
-  await authorize(parts[0]);
+  const named = unqualified(inContext(parts[0] ?? "", context));
+  await authorize(parts[0]).catch((error) => {
+    if (user.audit) auditFailure(user.audit, { method, subject: named }, error);
+    throw error;
+  });
   const body = method === "POST" || method === "PUT"
     ? await readBody(exchange, user)
     : {};
   if (body === null) {
     throw new RegistryError(40000, "the request body is not a JSON object");
+  }
+  if (typeof body.schemaType === "string") {
+    await loadFormat(body.schemaType as SchemaKind, registry.clock);
   }
   const query = new URLSearchParams(exchange.query);
   const result = await registry.withState((state) => {
@@ -135,7 +148,6 @@ export async function callRoute(
         authorizeAlias: authorize,
       }, ...parts);
     if (permission === "read" || user.audit === undefined) return run();
-    const named = unqualified(inContext(parts[0] ?? "", context));
     const subject = exchange.path.includes("/subjects/")
       ? state.resolveAlias(named)
       : named;

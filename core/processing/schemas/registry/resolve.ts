@@ -54,34 +54,46 @@ export interface Versions {
   version(subject: string, version: number): SchemaJson | null;
 }
 
+/**
+ * The texts that a schema references, directly or not, by name.
+ *
+ * @throws {SchemaError} If one does not exist, or there are too many.
+ */
+export function referencedTexts(
+  versions: Versions,
+  json: SchemaJson,
+): Map<string, string> {
+  const references = new Map<string, string>();
+  const open = [...json.references ?? []];
+  for (const { name, subject, version } of open) {
+    if (references.has(name)) continue;
+    const other = versions.version(subject, version);
+    if (other === null) {
+      throw new SchemaError(
+        `reference ${name}: subject ${subject} has no version ${version}`,
+      );
+    }
+    if (references.set(name, other.schema).size > REFERENCES_MAX) {
+      throw new SchemaError(
+        `the schema has more than ${REFERENCES_MAX} references`,
+      );
+    }
+    open.push(...other.references ?? []);
+  }
+  return references;
+}
+
 /** @throws {RegistryError} If the schema is invalid, or a reference does not exist. */
 export function parseWithReferences(
   versions: Versions,
   json: SchemaJson,
   isStrict: boolean,
 ): Schema {
-  const references = new Map<string, string>();
-  const open = [...json.references ?? []];
   try {
-    for (const { name, subject, version } of open) {
-      if (references.has(name)) continue;
-      const other = versions.version(subject, version);
-      if (other === null) {
-        throw new SchemaError(
-          `reference ${name}: subject ${subject} has no version ${version}`,
-        );
-      }
-      if (references.set(name, other.schema).size > REFERENCES_MAX) {
-        throw new SchemaError(
-          `the schema has more than ${REFERENCES_MAX} references`,
-        );
-      }
-      open.push(...other.references ?? []);
-    }
     return parseSchema({
       kind: json.schemaType ?? "AVRO",
       text: json.schema,
-      references,
+      references: referencedTexts(versions, json),
     }, { isStrict });
   } catch (error) {
     throw error instanceof SchemaError

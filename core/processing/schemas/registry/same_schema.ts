@@ -55,8 +55,11 @@ interface ParsedForm {
 
 const parsedForms = new WeakMap<SchemaJson, ParsedForm>();
 
-/** `null` for a schema that cannot be parsed. */
-function parsedFormOf(versions: Versions, json: SchemaJson): ParsedForm | null {
+/** `null` for a schema that cannot be parsed. The result is cached. */
+export function parsedFormOf(
+  versions: Versions,
+  json: SchemaJson,
+): ParsedForm | null {
   if (!parsedForms.has(json)) {
     try {
       const schema = parseWithReferences(versions, json, false);

@@ -3,7 +3,7 @@
 import type { Clock } from "../../../platform/host/host.ts";
 import { SchemaError, SchemaMismatchError } from "../errors.ts";
 import { FRAME_BYTES } from "../framing.ts";
-import { parseSchema } from "../parse_schema.ts";
+import { loadFormat, parseSchema } from "../parse_schema.ts";
 import type { Schema, ValidatorOptions } from "../schema.ts";
 import type { Registry } from "./registry.ts";
 import { schemaById } from "./resolve.ts";
@@ -91,16 +91,22 @@ export class SubjectValidators {
     // An external registry that was restored may give the id to another schema.
     const known = this.#entries.get(id);
     if (known && isSameSource(known.source, source)) return known;
+    await loadFormat(source.kind, this.clock);
     const schema = parseSchema(source);
     try {
       return { source, schema, validate: schema.validator(this.options) };
     } catch (cause) {
-      throw new SchemaError(
-        `schema ${id} cannot be used for validation: ${
-          (cause as Error).message
-        }`,
-        { cause },
-      );
+      const reason = cause instanceof RangeError
+        ? "it has too many properties or alternatives in one place; split it with $ref"
+        : (cause as Error).message;
+      // The failure is cached, so that each retry does not compile the schema again.
+      const validate = () => {
+        throw new SchemaError(
+          `schema ${id} cannot be used for validation: ${reason}`,
+          { cause },
+        );
+      };
+      return { source, schema, validate };
     }
   }
 }
