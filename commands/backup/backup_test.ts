@@ -1018,3 +1018,28 @@ test("--follow uploads a partition again if an increment is corrupt when it is m
   match(process.stderr, /t-0 is uploaded again/);
   deepEqual(await offline(world, "consume t --backup /b"), ["x", "y", "z"]);
 });
+
+test(
+  "brokers that are replaced one by one between backups are the same cluster",
+  async (world) => {
+    const { a } = world;
+    const moveToCopy = async (...indexes: number[]) => {
+      for (const index of indexes) {
+        await a.brokers[index].stop();
+        a.machines[index].copyDisk();
+      }
+      await a.start(indexes);
+      await world.sleep(10_000);
+    };
+    await a.write("t", ["x"]);
+    await a.kq(CREATE);
+    for (const index of [0, 1, 0, 1]) await moveToCopy(index);
+    await a.kq(CREATE);
+    await moveToCopy(0, 1);
+    for (const index of [0, 1]) {
+      await fails(a.attempt(CREATE), 3, /is a clone or has been moved/);
+      await moveToCopy(index);
+    }
+  },
+  { brokerCount: 2 },
+);

@@ -107,7 +107,7 @@ export class StoreClaim {
   #claims: readonly Claim[] = [];
   /** The store that this process has accepted. */
   #storeId: string | null = null;
-  #canRegister = true;
+  #isDenied = false;
 
   constructor(options: ClaimOptions) {
     this.#options = options;
@@ -174,6 +174,11 @@ export class StoreClaim {
   /** Makes the store this cluster's own. Every other writer then finds a mismatch. */
   async takeOver(fingerprints: readonly string[]): Promise<void> {
     do await this.inspect(); while (!await this.#advance(true, fingerprints));
+  }
+
+  /** During a rolling upgrade, this depends on the broker that responded last. */
+  get #canRegister(): boolean {
+    return this.#known !== null && !this.#isDenied;
   }
 
   #judge(known: ClaimRecords | null, newest: Claim | undefined): ClaimState {
@@ -252,8 +257,7 @@ export class StoreClaim {
     change: (record: ClaimRecord) => Partial<ClaimRecord>,
   ): Promise<boolean> {
     const { registry, store, url } = this.#options;
-    if (this.#known === null) this.#canRegister = false;
-    if (this.#known === null || !this.#canRegister) return false;
+    if (this.#known === null || this.#isDenied) return false;
     const { records: all, version } = this.#known;
     const record = all.find((each) => each.storeId === storeId) ??
       { storeId, url: "", sequence: 0, tokens: [], fingerprints: [] };
@@ -262,7 +266,7 @@ export class StoreClaim {
       ...all.filter((each) => each !== record),
     ].slice(0, url === null ? 1 : RECORDS_MAX);
     const result = await registry.write({ records, version });
-    if (result === "denied") this.#canRegister = false;
+    if (result === "denied") this.#isDenied = true;
     else {
       this.#known = result === "written"
         ? { records, version: version + 1 }
@@ -287,7 +291,8 @@ function newestOf(claims: readonly Claim[]): Claim | undefined {
   return claims.findLast(({ sequence }) => numbers.has(sequence - 1));
 }
 
-function withFingerprints(
+/** The change that lists more fingerprints in a record. */
+export function withFingerprints(
   record: ClaimRecord,
   added: readonly string[],
 ): Partial<ClaimRecord> {

@@ -142,6 +142,23 @@ export class SimHost {
     this.#crashed = Promise.withResolvers<void>();
   }
 
+  /** Replaces a stopped process's directories with copies, as a clone or a move has them. */
+  copyDisk(): void {
+    const { disk } = this.host;
+    const copy = (from: string, to: string) => {
+      if (!disk.stat(from)!.isDirectory) return disk.rename(from, to);
+      disk.makeDirectory(to);
+      for (const name of disk.list(from)) {
+        copy(`${from}/${name}`, `${to}/${name}`);
+      }
+    };
+    for (const name of disk.list("/")) {
+      disk.rename(`/${name}`, "/original");
+      copy("/original", `/${name}`);
+      disk.removeTree("/original");
+    }
+  }
+
   /** Kills the process, and restarts the machine with an empty disk. */
   loseDisk(): void {
     this.crash("kill");

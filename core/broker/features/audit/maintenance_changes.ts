@@ -14,7 +14,7 @@ import {
   writeTxnMarkersRequest,
   writeTxnMarkersResponse,
 } from "../../../platform/wire/kafka/messages/write_txn_markers.ts";
-import { ZnodeClaimRegistry } from "../../common/claim_registry.ts";
+import { BackupClaims } from "../backup_claims/feature.ts";
 import { type AuditRow, auditRow, byResult, valuesOf } from "./change.ts";
 
 interface Claim {
@@ -59,9 +59,10 @@ export const MAINTENANCE_ROWS: readonly AuditRow[] = [
     "backup.claim",
     [alterBackupClaimsRequest, alterBackupClaimsResponse],
     async ({ records }, { broker }) => {
-      const stored = await broker.features.get(ZnodeClaimRegistry).read().catch(
-        () => null,
-      );
+      const stored = await broker.features.get(BackupClaims).registry.read()
+        .catch(
+          () => null,
+        );
       const [before, after] = [stored?.records ?? [], records].map((claims) =>
         new Map<string, Claim>(claims.map((claim) => [claim.url, claim]))
       );

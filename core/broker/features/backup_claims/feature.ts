@@ -10,10 +10,18 @@ import {
 } from "../../../platform/wire/kafka/messages/store_claims.ts";
 import { serve } from "../../api/context.ts";
 import type { BrokerFeature } from "../../api/feature.ts";
+import { PeerEnrollment } from "./peer_enrollment.ts";
 import { ZnodeClaimRegistry } from "../../common/claim_registry.ts";
 import { diskFingerprints } from "../../auth/broker_fingerprints.ts";
 
 const RECORDS_MAX_BYTES = 256 * KIB;
+
+export class BackupClaims {
+  constructor(
+    readonly registry: ZnodeClaimRegistry,
+    readonly enrollment: PeerEnrollment,
+  ) {}
+}
 
 const describeBackupClaims = serve(
   describeBackupClaimsRequest,
@@ -21,12 +29,16 @@ const describeBackupClaims = serve(
   {
     versions: [0, 0],
     requires: [["Describe", "Cluster"]],
-    handle: async (_, { broker }) => ({
-      throttleTimeMs: 0,
-      errorCode: 0,
-      ...await broker.features.get(ZnodeClaimRegistry).read(),
-      fingerprints: diskFingerprints(broker.host, broker.config),
-    }),
+    handle: async (_, { broker }) => {
+      const { registry, enrollment } = broker.features.get(BackupClaims);
+      enrollment.start();
+      return {
+        throttleTimeMs: 0,
+        errorCode: 0,
+        ...await registry.read(),
+        fingerprints: diskFingerprints(broker.host, broker.config),
+      };
+    },
     failure: ({ errorCode, errorMessage }) => ({
       throttleTimeMs: 0,
       errorCode,
@@ -48,7 +60,7 @@ const alterBackupClaims = serve(
       if (JSON.stringify(request.records).length > RECORDS_MAX_BYTES) {
         throw new KafkaError("INVALID_REQUEST", "The claims are too large.");
       }
-      const result = await broker.features.get(ZnodeClaimRegistry).write(
+      const result = await broker.features.get(BackupClaims).registry.write(
         request,
       );
       return {
@@ -68,7 +80,19 @@ const alterBackupClaims = serve(
 
 export const backupClaimsFeature: BrokerFeature = {
   apis: [describeBackupClaims, alterBackupClaims],
-  start: ({ session }) => ({
-    service: new ZnodeClaimRegistry(session, "backup"),
-  }),
+  start: ({ broker, session, peers, loggerOf }) => {
+    const registry = new ZnodeClaimRegistry(session, "backup");
+    const enrollment = new PeerEnrollment({
+      clock: broker.host.clock,
+      registry,
+      peers,
+      brokers: () => broker.cluster.image.brokers,
+      ownFingerprints: () => diskFingerprints(broker.host, broker.config),
+      logger: loggerOf("logs"),
+    });
+    return {
+      service: new BackupClaims(registry, enrollment),
+      stop: () => enrollment.stop(),
+    };
+  },
 };

@@ -618,7 +618,7 @@ async function restartAsCopy(
   ids: readonly number[],
 ): Promise<void> {
   await Promise.all(ids.map((id) => world.broker(id).stop()));
-  for (const id of ids) world.copyDisk(id);
+  for (const id of ids) world.machines[id - 1].copyDisk();
   await Promise.all(ids.map((id) => world.start(id)));
 }
 

@@ -41,7 +41,7 @@ import type { SimHost } from "../../sim/host.ts";
 import { SimObjectStore } from "../../sim/object_store.ts";
 import { check, type Scenario, type ScenarioRun } from "../scenario.ts";
 import { INPUT, PARTITION_COUNT, TOPICS, Workload } from "./workload.ts";
-import { ZnodeClaimRegistry } from "../../../broker/common/claim_registry.ts";
+import { BackupClaims } from "../../../broker/features/backup_claims/feature.ts";
 import type { ClaimRecords } from "../../../platform/objects/store_claim.ts";
 import { withWallClock } from "./wall_clock.ts";
 
@@ -258,7 +258,7 @@ class BackupStory {
       { a, b, user } = world,
       bucket = this.#bucket;
     const claimsOf = (site: SimSite) =>
-      site.brokers[0].running.broker.features.get(ZnodeClaimRegistry);
+      site.brokers[0].running.broker.features.get(BackupClaims).registry;
     const backUp = async (site: SimSite) => {
       const tools = this.#tools(user.host, site);
       await this.#newRun(tools).backUp().finally(() => tools.admin.close());

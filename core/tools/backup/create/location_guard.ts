@@ -202,13 +202,18 @@ function clusterRegistry({ cluster }: Admin): ClaimRegistry {
       }
     },
     async write(records) {
-      const response = await cluster.callAny(ALTER_CLAIMS, records, {
-        deadlineMs: cluster.deadline(),
-      });
-      const error = errorOfCode(response.errorCode, response.errorMessage);
-      if (isDenied(error)) return "denied";
-      if (error !== null) throw error;
-      return response.isWritten ? "written" : "conflict";
+      try {
+        const response = await cluster.callAny(ALTER_CLAIMS, records, {
+          deadlineMs: cluster.deadline(),
+        });
+        const error = errorOfCode(response.errorCode, response.errorMessage);
+        if (error !== null) throw error;
+        return response.isWritten ? "written" : "conflict";
+      } catch (error) {
+        // During a rolling upgrade, an older broker may get the request.
+        if (isUnsupported(error) || isDenied(error)) return "denied";
+        throw error;
+      }
     },
   };
 }
