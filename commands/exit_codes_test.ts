@@ -1,28 +1,41 @@
 // Exit code 0 means done. Every client command runs in the simulator under each fault, and
 // must give the result of a healthy cluster, or a non-zero exit code that names the cause.
+//
+// `KQ_CASES=PATTERN` runs only the command lines that match.
 
-import { deepEqual } from "node:assert/strict";
-import {
-  ALL_COMMANDS,
-  CommandCluster,
-  commandOf,
-} from "../core/testing/scenarios/commands/world.ts";
+import { deepEqual, equal } from "node:assert/strict";
+import { ALLOWED_CALLS } from "../core/broker/features/console/allowed_calls.ts";
 import {
   CASES,
   type CommandCase,
   EXEMPT,
+  QUORUM_CASES,
+  SLIPS,
 } from "../core/testing/scenarios/commands/cases.ts";
-import { ExitCode } from "../core/tools/cli/exit_code.ts";
-import { FAULTS } from "../core/testing/scenarios/commands/faults.ts";
 import {
+  type CommandFault,
+  FAULTS,
+  QUORUM_FAULTS,
+} from "../core/testing/scenarios/commands/faults.ts";
+import { QuorumCluster } from "../core/testing/scenarios/commands/quorum_world.ts";
+import {
+  ALL_COMMANDS,
+  commandOf,
+  type Terminal,
+} from "../core/testing/scenarios/commands/terminal.ts";
+import {
+  attemptCase,
   effectOf,
+  onBrokers,
   type Outcome,
   prepareCases,
   runCases,
-  setUp,
+  type Stage,
   violation,
 } from "../core/testing/scenarios/commands/trial.ts";
+import { ExitCode } from "../core/tools/cli/exit_code.ts";
 
+const SELECTED = new RegExp(Deno.env.get("KQ_CASES") ?? "");
 const HOW_TO_ADD =
   "add a row to CASES, or a reason to EXEMPT, in core/testing/scenarios/commands/cases.ts";
 const SAMPLE_ARGUMENTS: Readonly<Record<string, string>> = {
@@ -42,11 +55,11 @@ const loaded = await Promise.all(
   })),
 );
 
-/** A client command without a row gets one from its arguments. */
-const derived = loaded.filter(({ name, flags }) =>
-  ("command-config" in flags || "zookeeper" in flags) &&
-  !CASES.some(({ line }) => commandOf(line).name === name) &&
-  !Object.values(EXEMPT).some((pattern) => pattern.test(name))
+/** A command without a row gets one from its arguments. */
+const derived = loaded.filter(({ name }) =>
+  ![...CASES, ...QUORUM_CASES].some(({ line }) =>
+    commandOf(line).name === name
+  ) && !isExempt(name)
 ).map(({ name, args, flags }): CommandCase => ({
   line: [
     name,
@@ -56,85 +69,162 @@ const derived = loaded.filter(({ name, flags }) =>
     ..."dry-run" in flags ? ["--dry-run"] : [],
   ].join(" "),
 }));
-const cases = await prepareCases([...CASES, ...derived]);
 
-let healthyRun: Promise<Map<CommandCase, Outcome>> | undefined;
+await defineTests("client command", onBrokers, [...CASES, ...derived], FAULTS);
+await defineTests<QuorumCluster>(
+  "quorum command",
+  (_cases, test) => QuorumCluster.run(test),
+  QUORUM_CASES,
+  QUORUM_FAULTS,
+);
 
-function healthyOutcomes(): Promise<Map<CommandCase, Outcome>> {
-  return healthyRun ??= runCases(cases).then((outcomes) => new Map(outcomes));
+function isExempt(name: string): boolean {
+  return Object.values(EXEMPT).some((pattern) => pattern.test(name));
 }
 
-Deno.test("every client command succeeds on a healthy cluster", async () => {
-  const failed = [...await healthyOutcomes()].filter(([, { exitCode }]) =>
-    exitCode !== 0
-  )
-    .map(([{ line }, { stderr, stdout }]) =>
-      `kq ${line}: ${stderr || stdout}`.slice(0, 300)
-    );
-  deepEqual(
-    failed,
-    [],
-    `${failed.join("\n")}\nFor a new command, ${HOW_TO_ADD}.`,
-  );
-});
+function expectNone(found: readonly string[], advice = ""): void {
+  equal(found.length, 0, [...found, advice].join("\n"));
+}
 
-for (const fault of FAULTS) {
-  Deno.test(`with ${fault.name}, every client command is complete or fails`, async () => {
-    const healthy = await healthyOutcomes();
-    const found = (await runCases(cases, fault, healthy)).flatMap(
-      ([each, outcome]) => {
+async function defineTests<C extends Terminal>(
+  noun: string,
+  stage: Stage<C>,
+  rows: readonly CommandCase[],
+  faults: readonly CommandFault<C>[],
+): Promise<void> {
+  const cases = (await prepareCases(rows)).filter(({ line }) =>
+    SELECTED.test(line)
+  );
+  if (cases.length === 0) return;
+  let healthyRun: Promise<Map<CommandCase, Outcome>> | undefined;
+  const healthyOutcomes = () =>
+    healthyRun ??= runCases(stage, cases).then((outcomes) => new Map(outcomes));
+
+  Deno.test(`every ${noun} succeeds on a healthy cluster`, async () => {
+    const failed = [...await healthyOutcomes()].filter(([, { exitCode }]) =>
+      exitCode !== 0
+    )
+      .map(([{ line }, { stderr, stdout }]) =>
+        `kq ${line}: ${stderr || stdout}`.slice(0, 300)
+      );
+    expectNone(failed, `For a new command, ${HOW_TO_ADD}.`);
+  });
+
+  for (const fault of faults) {
+    Deno.test(`with ${fault.name}, every ${noun} is complete or fails`, async () => {
+      const healthy = await healthyOutcomes();
+      const outcomes = await runCases(stage, cases, fault, healthy);
+      expectNone(outcomes.flatMap(([each, outcome]) => {
         const expected = healthy.get(each)!;
         const text = expected.exitCode === 0 &&
           violation(each, fault, outcome, expected);
         return text ? [`kq ${each.line}: ${text.trim()}`] : [];
-      },
-    );
-    deepEqual(found, [], found.join("\n"));
+      }));
+    });
+  }
+
+  Deno.test(`no ${noun} changes anything in a dry run, or ignores an argument`, async () => {
+    const healthy = await healthyOutcomes();
+    const found: string[] = [];
+    await stage(cases, async (cluster) => {
+      for (
+        const each of cases.filter(({ line }) => !line.startsWith("kafka-"))
+      ) {
+        for await (
+          const text of previewMistakes(cluster, each, healthy.get(each)!)
+        ) {
+          found.push(`kq ${each.line}: ${text}`);
+        }
+      }
+    });
+    expectNone(found);
   });
 }
 
-Deno.test("--dry-run changes nothing, and no name or pattern is ignored", async () => {
-  const healthy = await healthyOutcomes();
-  const found: string[] = [];
-  await CommandCluster.run(async (cluster) => {
-    await setUp(cluster, cases);
-    for (const each of cases) {
-      const { name, flags, args } = loaded.find(({ name }) =>
-        name === commandOf(each.line).name
-      )!;
-      if (name.startsWith("kafka-")) continue;
-      const before = await effectOf(cluster, each);
-      const line = "dry-run" in flags
-        ? `${each.line.replace(/ --(execute|yes)/, "")} --dry-run`
-        : each.line;
-      if ("regex" in flags && args[0].many) {
-        const { stderr } = await cluster.attempt(
-          `${line} --regex no-such-name`,
-        );
-        if (!stderr.includes("no-such-name")) {
-          found.push(`kq ${name} ignores a pattern that matches nothing`);
-        }
-      }
-      if (before === undefined) continue;
-      if (before === healthy.get(each)!.effect) {
-        found.push(
-          `kq ${each.effect} does not show what kq ${each.line} changes`,
-        );
-      }
-      const { exitCode, stderr } = await cluster.attempt(line, {
-        stdin: each.stdin,
-      });
-      if (exitCode !== ExitCode.DONE && exitCode !== ExitCode.DRIFT) {
-        found.push(`kq ${line}: ${stderr}`);
-      }
-      await cluster.sleep(100);
-      if (await effectOf(cluster, each) !== before) {
-        found.push(`kq ${line} has changed the cluster`);
-      }
+async function* previewMistakes(
+  cluster: Terminal,
+  each: CommandCase,
+  healthy: Outcome,
+): AsyncGenerator<string> {
+  const { flags, args } = (await commandOf(each.line).load()).default;
+  const before = await effectOf(cluster, each);
+  const line = "dry-run" in flags
+    ? `${each.line.replace(/ --(execute|yes|dry-run)/, "")} --dry-run`
+    : each.line;
+  if ("regex" in flags && args[0].many && !line.includes("--share")) {
+    const { stderr } = await cluster.attempt(`${line} --regex no-such-name`);
+    if (!stderr.includes("no-such-name")) {
+      yield "ignores a pattern that matches nothing";
     }
+  }
+  if (before === undefined) return;
+  if (before === healthy.effect) {
+    yield `kq ${each.effect} does not show what it changes`;
+  }
+  const { exitCode, stdout, stderr } = await attemptCase(cluster, {
+    ...each,
+    line,
   });
-  deepEqual(found, [], found.join("\n"));
-});
+  if (exitCode !== ExitCode.DONE && exitCode !== ExitCode.DRIFT) {
+    yield `the dry run fails: ${stderr}`;
+  }
+  if (stdout + stderr === "") yield "the dry run shows nothing";
+  await cluster.sleep(100);
+  if (await effectOf(cluster, each) !== before) {
+    yield "the dry run has changed the cluster";
+  }
+}
+
+Deno.test("every likely mistake fails or warns", () =>
+  onBrokers([], async (cluster) => {
+    const found: string[] = [];
+    for (const slip of SLIPS.filter(({ line }) => SELECTED.test(line))) {
+      for (const line of slip.setup ?? []) await cluster.kq(line);
+      const { exitCode, stderr } = await cluster.attempt(slip.line, {
+        stdin: slip.stdin,
+      });
+      if (exitCode === slip.exitCode && slip.stderr.test(stderr)) continue;
+      found.push(`kq ${slip.line}: exited with ${exitCode}: ${stderr}`);
+    }
+    expectNone(found);
+  }));
+
+Deno.test("a tenant's command succeeds within its own names, or with --allow-hidden", () =>
+  onBrokers([], async (cluster) => {
+    await cluster.fill("own-a");
+    const asTenant = (line: string) =>
+      cluster.attempt(line, { user: "tenant" });
+    for (
+      const line of [
+        "topic list orders",
+        "topic list -r own-.*|orders",
+        "group list billing",
+        "offset export billing --topic orders",
+        "backup create --to /a --topic own-.*",
+        "backup create --to /b --allow-hidden",
+      ]
+    ) {
+      const { exitCode, stderr } = await asTenant(line);
+      equal(exitCode, 0, `kq ${line}: ${stderr}`);
+    }
+    for (
+      const line of [
+        "topic list -r o.*",
+        "topic list -r own-?.*",
+        "backup create --to /c",
+      ]
+    ) {
+      equal((await asTenant(line)).exitCode, 1, line);
+    }
+    const line = "group describe billing --allow-hidden -o json";
+    const { exitCode, stdout } = await asTenant(line);
+    deepEqual([exitCode, JSON.parse(stdout)[0].isPartial], [0, true]);
+    await cluster.kill([3, 5]);
+    equal((await asTenant(line)).exitCode, 1);
+  }));
+
+Deno.test("every command that the console runs has a case", () =>
+  expectNone([...ALLOWED_CALLS.keys()].filter(isExempt)));
 
 Deno.test("every changing command has --dry-run, and every listing has -o", () => {
   const found = loaded.flatMap(({ name, flags }) => [
@@ -145,5 +235,5 @@ Deno.test("every changing command has --dry-run, and every listing has -o", () =
       ? [`kq ${name} needs outputFlags`]
       : [],
   ]);
-  deepEqual(found, [], found.join("\n"));
+  expectNone(found);
 });

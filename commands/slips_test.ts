@@ -319,3 +319,21 @@ test(
     );
   },
 );
+
+test("consume --group fails if the log is truncated below its end", async (cluster) => {
+  await cluster.kq("topic create t --replica-assignment 3:5");
+  await cluster.kq("produce t", "a\n");
+  await cluster.kill([5]);
+  await cluster.kq("produce t", "lost\n");
+  await cluster.kq("fault add --api JoinGroup --delay 25s --count 1");
+  const reading = cluster.attempt(
+    "consume t --group g --until-end --timeout=40s",
+  );
+  await cluster.sleep(1000);
+  await cluster.kill([3]);
+  await cluster.restart([5]);
+  await cluster.kq("election unclean t --yes");
+  const { exitCode, stdout, stderr } = await reading;
+  deepEqual([exitCode, stdout], [1, "a\n"], stderr);
+  match(stderr, /t:0 offset 1 .*truncated/);
+});

@@ -30,7 +30,7 @@ import {
   withAdmin,
 } from "../../core/tools/admin/connect.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
-import { aclMistake } from "../../core/tools/admin/acls.ts";
+import { aclMistake, aclName, readAcls } from "../../core/tools/admin/acls.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 
 export default command({
@@ -89,7 +89,15 @@ export default command({
       const errors = flags["dry-run"]
         ? entries.map(() => null)
         : await admin.createAcls(entries);
-      if (flags["dry-run"]) noteDryRun(context, "add these ACLs");
+      if (flags["dry-run"]) {
+        const existing = new Set((await readAcls(admin)).map(aclName));
+        for (const entry of entries) {
+          const verb = existing.has(aclName(entry))
+            ? "keep the existing"
+            : "add the";
+          noteDryRun(context, `${verb} ACL "${ruleText(entry)}"`);
+        }
+      }
       await printRows(context.out, flags.output, {
         ...RULE_SHAPE,
         rows: entries.map((entry, index) => ({

@@ -20,8 +20,8 @@ import { withLocation } from "../../core/tools/backup/location.ts";
 import {
   connectionFlags,
   dryRunFlags,
+  listingFlags,
   outputFlags,
-  partialFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import { formatBytes } from "../../core/tools/cli/expressions/rate_expression.ts";
@@ -95,7 +95,7 @@ export default command({
       doc: "Warn instead of failing if no consistent moment is found",
     },
     ...locationFlags,
-    ...partialFlags,
+    ...listingFlags,
     ...outputFlags,
     ...connectionFlags,
   },

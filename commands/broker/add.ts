@@ -4,6 +4,7 @@ import { command } from "../../core/tools/cli/command.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import {
   connectionFlags,
+  listingFlags,
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { ExitError } from "../../core/tools/cli/usage_error.ts";
@@ -16,7 +17,7 @@ import { moveFlags } from "../../core/tools/reassignment/execute.ts";
 import { openBrokers } from "../../core/tools/reassignment/cordoned_brokers.ts";
 import { withPlanErrors } from "../../core/tools/reassignment/plan_errors.ts";
 import { readPlacement } from "../../core/tools/reassignment/placement.ts";
-import { warnIfHidden } from "../../core/tools/admin/visibility.ts";
+import { incompleteIfHidden } from "../../core/tools/admin/visibility.ts";
 
 export default command({
   details: "Reassigns replicas from the most loaded brokers to a new broker " +
@@ -32,6 +33,7 @@ export default command({
   flags: {
     ...moveFlags,
     ...dryRunFlag,
+    ...listingFlags,
     ...outputFlags,
     ...connectionFlags,
   },
@@ -41,7 +43,7 @@ export default command({
     const ids = parseBrokerIds("ID", text);
     const rate = parseThrottle(flags.throttle);
     return await withAdmin(context, flags, async (admin) => {
-      await warnIfHidden(context, admin, "topics");
+      await incompleteIfHidden(context, admin, "topics");
       const { brokers, partitions, moving } = await readPlacement(admin);
       const known = brokers.map(({ id }) => id);
       const unknown = ids.find((id) => !known.includes(id));

@@ -3,6 +3,7 @@
 import { command } from "../../core/tools/cli/command.ts";
 import {
   connectionFlags,
+  listingFlags,
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { printable, printRows } from "../../core/tools/cli/formats/rows.ts";
@@ -15,14 +16,14 @@ import {
   brokerState,
   STATE_MBEANS,
 } from "../../core/tools/admin/broker_state.ts";
-import { warnIfHidden } from "../../core/tools/admin/visibility.ts";
+import { incompleteIfHidden } from "../../core/tools/admin/visibility.ts";
 
 export default command({
   details: "Includes offline brokers that have replicas. Only kq brokers " +
     "report their load,\n" +
     "version, disks and certificates. Rates cover the last minute.",
   args: [],
-  flags: { ...outputFlags, ...connectionFlags },
+  flags: { ...listingFlags, ...outputFlags, ...connectionFlags },
   examples: ["kq broker list", "kq broker list -o yaml"],
   run: async (context, { flags }) => {
     const nowMs = context.host.clock.wallMs();
@@ -30,7 +31,7 @@ export default command({
       context,
       flags,
       async (admin) => {
-        await warnIfHidden(context, admin, "topics");
+        await incompleteIfHidden(context, admin, "topics");
         return await brokerRows(admin, nowMs);
       },
     );

@@ -50,11 +50,14 @@ export default command({
       for (const line of [...problems, ...toleranceLines(health)]) {
         await context.out.line(line);
       }
-    } else {await printDocument(
+    } else {
+      context.out.isPartial = health.isPartial;
+      await printDocument(
         context.out,
         format,
         documentOf({ ...health, problems }),
-      );}
+      );
+    }
     return problems.length === 0 ? ExitCode.DONE : ExitCode.FAILED;
   },
 });

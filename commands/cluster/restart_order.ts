@@ -38,6 +38,7 @@ export default command({
   examples: ["kq cluster restart-order", "kq cluster restart-order -o name"],
   run: async (context, { flags }) => {
     const health = await withAdmin(context, flags, clusterHealth);
+    context.out.isPartial = health.isPartial;
     const { controllerId } = health.facts;
     const rows = health.brokers.toSorted((a, b) =>
       Number(a.id === controllerId) - Number(b.id === controllerId) ||

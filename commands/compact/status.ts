@@ -3,6 +3,7 @@
 import { command } from "../../core/tools/cli/command.ts";
 import {
   connectionFlags,
+  listingFlags,
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { printRows, type Row } from "../../core/tools/cli/formats/rows.ts";
@@ -20,7 +21,7 @@ import {
 } from "../../core/tools/admin/connect.ts";
 import { runFields, servedByKq } from "./_compaction.ts";
 import { partitionsOf } from "../../core/tools/admin/topic_partitions.ts";
-import { warnIfHidden } from "../../core/tools/admin/visibility.ts";
+import { incompleteIfHidden } from "../../core/tools/admin/visibility.ts";
 
 export default command({
   details: "Shows each partition's dirty ratio, the result of the last " +
@@ -40,6 +41,7 @@ export default command({
       kind: "switch",
       doc: "Only partitions marked as uncleanable",
     },
+    ...listingFlags,
     ...outputFlags,
     ...connectionFlags,
   },
@@ -55,7 +57,9 @@ export default command({
         admin,
         specs.length > 0 ? specs : await allTopics(admin),
       );
-      if (specs.length === 0) await warnIfHidden(context, admin, "topics");
+      if (specs.length === 0) {
+        await incompleteIfHidden(context, admin, "topics");
+      }
       const all = servedByKq(await admin.describeCompaction(partitions));
       // Of topics that nobody named, only those that it is about.
       const shown = all.filter(({ value, error }) =>

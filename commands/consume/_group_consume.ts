@@ -116,6 +116,8 @@ class GroupLoop {
   readonly #started = new Set<string>();
   /** Offsets that were deleted during a read with an end. */
   readonly #missing: MissingRange[] = [];
+  /** Since when a position is at a high watermark that is below its end. */
+  readonly #shortSinceMs = new Map<string, number>();
   #leftCount: number;
   #isAssigned = false;
   #commitAtMs = 0;
@@ -153,6 +155,7 @@ class GroupLoop {
       const hasPrinted = await this.#printWhileMember(chunks);
       waits.look(this.#consumer.obstacles());
       const nowMs = host.clock.monotonicMs();
+      this.#giveUpShortLogs(nowMs);
       if (nowMs >= this.#commitAtMs) await this.#commitSoon(nowMs);
       if (hasPrinted) {
         lastMs = nowMs;
@@ -188,6 +191,37 @@ class GroupLoop {
         ExitCode.FAILED,
         `the result is incomplete: topic ${topic} was deleted and recreated`,
       );
+    }
+  }
+
+  /** A new leader's high watermark may lag for a moment; after a truncation it stays below the end. */
+  #giveUpShortLogs(nowMs: number): void {
+    for (const place of this.#consumer.assignment) {
+      const key = partitionKey(place);
+      const to = this.#ends.get(key) ?? Infinity;
+      const { highWatermark, offset } = positionOf(this.#consumer, place);
+      if (
+        to === Infinity || highWatermark < 0 || offset < highWatermark ||
+        offset >= to
+      ) {
+        this.#shortSinceMs.delete(key);
+        continue;
+      }
+      const sinceMs = this.#shortSinceMs.get(key) ?? nowMs;
+      this.#shortSinceMs.set(key, sinceMs);
+      if (nowMs - sinceMs < this.#request.limits.clusterMs) continue;
+      const { topic, partition } = place;
+      const reason =
+        `the log now ends at offset ${highWatermark}; it may have been truncated`;
+      this.#missing.push({
+        topic,
+        partition,
+        from: offset,
+        to,
+        cause: "truncated",
+        reason,
+      });
+      this.#ends.set(key, offset);
     }
   }
 

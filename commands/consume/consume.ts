@@ -6,6 +6,7 @@ import { registryFlags } from "../../core/tools/cli/args/registry_flags.ts";
 import {
   connectionFlags,
   type FlagValues,
+  listingFlags,
   OUTPUT_FORMATS,
 } from "../../core/tools/cli/args/flags.ts";
 import { parseOffset } from "../../core/tools/cli/expressions/offset_expression.ts";
@@ -69,6 +70,7 @@ const FLAGS = {
     kind: "switch",
     doc: "Exit with 0 even if some records up to the end could not be read",
   },
+  "allow-hidden": listingFlags["allow-hidden"],
   "max-messages": {
     kind: "whole",
     short: "n",
@@ -264,6 +266,7 @@ export default withBackupSource(command({
         countMax,
         idleMs: flags["idle-timeout"] ?? Infinity,
         untilEmpty: flags["until-end"],
+        patienceMs: limits.clusterMs,
       });
     }
     if (group !== undefined) {

@@ -3,6 +3,7 @@
 import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import {
   connectionFlags,
+  listingFlags,
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import type { Admin } from "../../core/client/admin.ts";
@@ -38,6 +39,7 @@ export default command({
       kind: "switch",
       doc: "Show what would be lost; elect no leader",
     },
+    ...listingFlags,
     ...outputFlags,
     ...connectionFlags,
   },

@@ -5,7 +5,7 @@ import { SECTIONS } from "../../core/tools/apply/definition.ts";
 import { exportCluster } from "../../core/tools/apply/export.ts";
 import {
   connectionFlags,
-  partialFlags,
+  listingFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { command } from "../../core/tools/cli/command.ts";
 import { toYaml } from "../../core/tools/cli/formats/rows.ts";
@@ -32,7 +32,7 @@ export default command({
       value: "FORMAT",
       doc: "Output format",
     },
-    ...partialFlags,
+    ...listingFlags,
     ...connectionFlags,
   },
   examples: ["kq export > cluster.yaml", "kq export --only topics -o json"],

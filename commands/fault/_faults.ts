@@ -18,7 +18,10 @@ import {
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import { type Admin, createAdmin } from "../../core/client/admin.ts";
-import { sendFault } from "../../core/broker/features/faults/client.ts";
+import {
+  sendFault,
+  validating,
+} from "../../core/broker/features/faults/client.ts";
 import {
   type ActiveFault,
   type BrokerAction,
@@ -75,9 +78,6 @@ export function brokerCommand(action: BrokerAction): AnyCommand {
         throw new UsageError(`expected a broker id, got "${id}"`);
       }
       const brokerId = Number(id);
-      if (flags["dry-run"]) {
-        return noteDryRun(context, `${action} broker ${brokerId}`);
-      }
       const config = await clientConfig(context, flags);
       const admins = config.get("bootstrap.servers")!.split(",").map((server) =>
         createAdmin(context.host, {
@@ -99,12 +99,19 @@ export function brokerCommand(action: BrokerAction): AnyCommand {
         );
         const via = await Promise.any(probes).catch(() => ids[0]);
         const durationMs = flags.for;
-        await sendFault(admin, via, {
-          kind: "broker",
-          action,
-          brokerId,
-          durationMs,
-        });
+        await sendFault(
+          admin,
+          via,
+          validating({
+            kind: "broker",
+            action,
+            brokerId,
+            durationMs,
+          }, flags["dry-run"]),
+        );
+        if (flags["dry-run"]) {
+          noteDryRun(context, `${action} broker ${brokerId}`);
+        }
       } catch (error) {
         const isUsage = error instanceof KafkaError &&
           error.errorName === "INVALID_REQUEST";

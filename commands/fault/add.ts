@@ -7,7 +7,10 @@ import {
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { command } from "../../core/tools/cli/command.ts";
-import { broadcastFault } from "../../core/broker/features/faults/client.ts";
+import {
+  broadcastFault,
+  validating,
+} from "../../core/broker/features/faults/client.ts";
 import type { FaultRule } from "../../core/broker/features/faults/types.ts";
 import { printFaults, withFaultAdmin } from "./_faults.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
@@ -71,15 +74,19 @@ export default command({
       ...{ error, drop, when, api, topic, broker, skip, count, probability },
       ...{ seed, delayMs: flags.delay, clientId: flags["client-id"] },
     };
-    if (flags["dry-run"]) {
-      return noteDryRun(context, `add the rule ${JSON.stringify(rule)}`);
-    }
     const id = encodeHex(context.host.randomBytes(4));
     const faults = await withFaultAdmin(
       context,
       flags,
-      (admin) => broadcastFault(admin, { kind: "add", id, rule }),
+      (admin) =>
+        broadcastFault(
+          admin,
+          validating({ kind: "add", id, rule }, flags["dry-run"]),
+        ),
     );
+    if (flags["dry-run"]) {
+      return noteDryRun(context, `add the rule ${JSON.stringify(rule)}`);
+    }
     await printFaults(
       context,
       flags.output,

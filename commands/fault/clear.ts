@@ -26,7 +26,11 @@ export default command({
         throw new ExitError(ExitCode.NOT_FOUND, `no fault rule "${id}"`);
       }
       if (flags["dry-run"]) {
-        return noteDryRun(context, `remove ${id ?? `${faults.length} rules`}`);
+        const ids = id ?? faults.map((fault) => fault.id).join(", ");
+        return noteDryRun(
+          context,
+          ids ? `remove the rules ${ids}` : "remove no rule",
+        );
       }
       await broadcastFault(admin, { kind: "clear", id });
     }),

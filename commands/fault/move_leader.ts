@@ -31,12 +31,20 @@ export default command({
       throw new UsageError(`expected a partition, as in ${topic}:0`);
     }
     return withFaultAdmin(context, flags, async (admin) => {
-      if (flags["dry-run"]) {
-        return noteDryRun(context, `move the leadership of ${spec}`);
-      }
       for (const partition of partitions) {
-        const id = await moveLeader(admin, { topic, partition, to: flags.to });
-        await context.out.line(`broker ${id} leads ${topic}:${partition}`);
+        const id = await moveLeader(
+          admin,
+          { topic, partition, to: flags.to },
+          flags["dry-run"],
+        );
+        if (flags["dry-run"]) {
+          noteDryRun(
+            context,
+            `make broker ${id} the leader of ${topic}:${partition}`,
+          );
+        } else {await context.out.line(
+            `broker ${id} leads ${topic}:${partition}`,
+          );}
       }
     });
   },

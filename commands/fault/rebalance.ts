@@ -18,7 +18,12 @@ export default command({
   examples: ["kq fault rebalance billing"],
   run: (context, { flags, args: [group] }) =>
     withFaultAdmin(context, flags, async (admin) => {
-      if (flags["dry-run"]) noteDryRun(context, `rebalance group ${group}`);
-      else await forceRebalance(admin, group);
+      const count = await forceRebalance(admin, group, flags["dry-run"]);
+      if (flags["dry-run"]) {
+        noteDryRun(
+          context,
+          `make the ${count} members of group ${group} rejoin`,
+        );
+      }
     }),
 });

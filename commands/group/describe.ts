@@ -4,9 +4,9 @@ import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import { clientConfig } from "../../core/tools/cli/connection.ts";
 import {
   connectionFlags,
+  listingFlags,
   outputFlags,
   type OutputFormat,
-  partialFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { printRows, type Row } from "../../core/tools/cli/formats/rows.ts";
 import { createAdmin } from "../../core/client/admin.ts";
@@ -34,7 +34,7 @@ import {
   shareCountsOf,
 } from "../../core/tools/admin/share_counts.ts";
 import { sayingWaits } from "../../core/tools/admin/wait_reporter.ts";
-import { warnIfHidden } from "../../core/tools/admin/visibility.ts";
+import { incompleteIfHidden } from "../../core/tools/admin/visibility.ts";
 
 /** How long the rates are measured, where there is something to measure. */
 const SAMPLE_MS = 1000;
@@ -64,7 +64,7 @@ export default command({
       kind: "duration",
       doc: "How long to sample rates for the time to drain; 0s disables it",
     },
-    ...partialFlags,
+    ...listingFlags,
     ...outputFlags,
     ...connectionFlags,
   },
@@ -101,8 +101,11 @@ export default command({
           documentOf(lag, ages[index], rates.get(lag.group.group) ?? null)
         );
         const failed = lags.filter((lag) => lag.error !== null);
+        // OffsetFetch omits the topics that the user may not describe.
+        if (flags.offsets || !(flags.state || flags.members)) {
+          await incompleteIfHidden(context, admin, "topics");
+        }
         await print(context, flags, { groups, failed });
-        await warnIfHidden(context, admin, "topics");
         for (const { group: { group }, partitions } of found) {
           const unknown = unknownLag(partitions);
           if (unknown !== null) context.incomplete(`${group}: ${unknown}`);

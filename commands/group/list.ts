@@ -4,8 +4,8 @@ import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import {
   connectionFlags,
+  listingFlags,
   outputFlags,
-  partialFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { printRows, type Row } from "../../core/tools/cli/formats/rows.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
@@ -22,7 +22,7 @@ import {
 } from "../../core/tools/admin/groups.ts";
 import {
   checkListing,
-  warnIfHidden,
+  incompleteIfHidden,
 } from "../../core/tools/admin/visibility.ts";
 import { didYouMean } from "../../core/platform/config/did_you_mean.ts";
 import { selectNames } from "../../core/tools/admin/name_patterns.ts";
@@ -71,7 +71,7 @@ export default command({
       kind: "text",
       doc: "Only groups that read this topic, with their lag in it",
     },
-    ...partialFlags,
+    ...listingFlags,
     ...outputFlags,
     ...connectionFlags,
   },
@@ -96,7 +96,10 @@ export default command({
         states: states.map((state) => state.trim()),
         types: flags.type,
       });
-      await checkListing(context, admin, "groups");
+      await checkListing(context, admin, "groups", {
+        args,
+        isRegex: flags.regex,
+      });
       const names = selectNames(context, all.map(({ group }) => group), {
         args,
         isRegex: flags.regex,
@@ -138,7 +141,7 @@ async function withLags(
   groups: readonly (Row & { readonly group: string })[],
   topic: string | undefined,
 ): Promise<Row[]> {
-  await warnIfHidden(context, admin, "topics");
+  await incompleteIfHidden(context, admin, "topics");
   const lags = await groupLags(admin, groups.map(({ group }) => group), "skip");
   return lags.flatMap((found, index): Row[] => {
     if (found.error !== null) {

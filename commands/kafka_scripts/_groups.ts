@@ -2,25 +2,34 @@
 
 import type { FlagValues } from "../../core/tools/cli/args/flags.ts";
 import type { CommandContext } from "../../core/tools/cli/command.ts";
-import type { Admin, GroupDescription } from "../../core/client/admin.ts";
+import type {
+  Admin,
+  GroupDescription,
+  GroupListing,
+} from "../../core/client/admin.ts";
 import { inOrder } from "../../core/client/group/consumer_protocol.ts";
 import type { TopicPartition } from "../../core/client/metadata.ts";
 import {
+  actionOf,
   callKq,
+  connected,
   exceptionText,
   exitCodeOfPrinted,
   on,
   passOn,
-  type serverFlags,
+  serverFlags,
   table,
   text,
   texts,
+  whole,
 } from "./_script.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
+import { checkListing } from "../../core/tools/admin/visibility.ts";
 
 type GroupKind = "consumer" | "share";
 
-export const RESET_FLAGS = {
+const RESET_FLAGS = {
   "topic": texts("A topic, or some of its partitions (orders:0,2)"),
   "all-topics": on("All topics for which the group has offsets"),
   "to-earliest": on("Reset to the earliest offset"),
@@ -39,9 +48,126 @@ export const RESET_FLAGS = {
   "dry-run": on("Only show the reset (default)"),
 } as const;
 
-type Flags = FlagValues<typeof RESET_FLAGS & typeof serverFlags> & {
-  readonly export: boolean;
+export const GROUP_FLAGS = {
+  "list": on("List groups"),
+  "describe": on("Describe groups"),
+  "delete": on("Delete inactive groups"),
+  "reset-offsets": on("Reset the offsets of inactive groups"),
+  "delete-offsets": on("Delete a group's offsets of some topics"),
+  "offsets": on("With --describe: offsets and lag (default)"),
+  "members": on("With --describe: the members"),
+  "state": on(
+    "With --describe: the state; with --list: the states, or groups in these (Stable,Empty)",
+  ),
+  ...RESET_FLAGS,
+  "export": on("Print the reset as CSV"),
+  "timeout": whole("Has no effect"),
+  ...serverFlags,
+} as const;
+
+export type GroupFlags = FlagValues<typeof GROUP_FLAGS> & {
+  readonly verbose?: boolean;
 };
+
+/** One call of a script, once it is connected. */
+export interface GroupCall<F extends GroupFlags = GroupFlags> {
+  readonly context: CommandContext;
+  readonly admin: Admin;
+  readonly flags: F;
+}
+
+/** What differs between the two scripts. Each action may return the exit code. */
+export interface GroupActions<F extends GroupFlags> {
+  readonly kind: GroupKind;
+  /** Whether a listed group is of this kind. */
+  isOwn(group: GroupListing): boolean;
+  /** @param filters The values of `--state` and `--type`, in lower case. */
+  list(
+    call: GroupCall<F>,
+    groups: readonly GroupListing[],
+    filters: readonly string[],
+  ): Promise<void>;
+  describe(call: GroupCall<F>, names: string[]): Promise<number | void>;
+  deleteOffsets(call: GroupCall<F>, group: string): Promise<number>;
+}
+
+/** Checks the flags, and runs the action that they select. */
+export function runGroupScript<F extends GroupFlags>(
+  context: CommandContext,
+  flags: F,
+  args: readonly string[],
+  actions: GroupActions<F>,
+): Promise<number | void> {
+  const { kind } = actions;
+  const action = actionOf(flags, [
+    "list",
+    "describe",
+    "delete",
+    "reset-offsets",
+    "delete-offsets",
+  ]);
+  if (action !== "list" && flags.group.length === 0 && !flags["all-groups"]) {
+    throw new UsageError(`--${action} needs --group or --all-groups`);
+  }
+  if (args.length > 0 && action !== "list") {
+    throw new UsageError(`unexpected argument ${JSON.stringify(args[0])}`);
+  }
+  if (action === "reset-offsets") return resetOffsets(context, kind, flags);
+  if (
+    action === "delete-offsets" &&
+    (flags.topic.length === 0 || flags.group.length !== 1)
+  ) {
+    throw new UsageError("--delete-offsets needs one --group, and --topic");
+  }
+  return connected(context, flags, async (admin) => {
+    const call = { context, admin, flags };
+    if (action === "delete-offsets") {
+      return await actions.deleteOffsets(call, flags.group[0]);
+    }
+    const listOwn = async () =>
+      (await admin.listGroups()).filter(actions.isOwn);
+    const ownNames = async () => (await listOwn()).map(({ group }) => group);
+    if (action === "list" || flags["all-groups"]) {
+      await checkListing(context, admin, "groups");
+    }
+    if (action === "list") {
+      const filters = args.flatMap((text) => text.toLowerCase().split(","));
+      return await actions.list(call, await listOwn(), filters);
+    }
+    const names = (flags["all-groups"] ? await ownNames() : flags.group)
+      .toSorted();
+    if (action === "describe") return await actions.describe(call, names);
+    if (kind === "share") {
+      // DeleteGroups would also delete a consumer group.
+      const known = await ownNames();
+      const other = names.find((name) => !known.includes(name));
+      if (other !== undefined) {
+        throw new UsageError(`Group '${other}' is not a share group.`);
+      }
+    }
+    return await deleteGroups(context, admin, kind, names);
+  });
+}
+
+/** A column's heading and width, and whether it is shown. */
+type Heading = readonly [name: string, width: number, isShown?: boolean];
+
+export function tableWith(
+  headings: readonly Heading[],
+  rows: readonly (readonly unknown[])[],
+): string {
+  const shown = <T>(cells: readonly T[]) =>
+    cells.filter((_, index) => headings[index][2] !== false);
+  return table(
+    shown(headings.map(([, width]) => width)),
+    [headings.map(([name]) => name), ...rows].map(shown),
+  );
+}
+
+/** The STATUS column of `--delete-offsets`. */
+export function statusText(error: Error | null): string {
+  return error === null ? "Successful" : `Error: ${exceptionText(error)}`;
+}
 
 /** Such as `orders:0,1;refunds:0`; `null` without partitions. */
 export function assignmentText(
@@ -62,7 +188,7 @@ export async function coordinatorText(
   return `${node?.host}:${node?.port}  (${coordinator})`;
 }
 
-export async function deleteGroups(
+async function deleteGroups(
   context: CommandContext,
   admin: Admin,
   kind: GroupKind,
@@ -97,16 +223,16 @@ export async function deleteGroups(
   return exitCodeOfPrinted(context, results);
 }
 
-export async function resetOffsets(
+async function resetOffsets(
   context: CommandContext,
   kind: GroupKind,
-  flags: Flags,
+  flags: GroupFlags,
 ): Promise<number> {
   const time = flags["to-datetime"]?.replace(/(T[\d:.]+)$/, "$1Z");
   // For kq a negative offset counts from the end; Kafka moves it to the earliest.
   const offset = flags["to-offset"]?.replace(/^-\d+$/, "0").replace(/^\+/, "");
   const given = { ...flags, "to-datetime": time, "to-offset": offset };
-  const names = Object.keys(RESET_FLAGS) as (keyof Flags)[];
+  const names = Object.keys(RESET_FLAGS) as (keyof typeof RESET_FLAGS)[];
   const { code, output } = await callKq(context, flags, [
     "offset",
     "reset",

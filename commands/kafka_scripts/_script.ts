@@ -109,11 +109,13 @@ export async function callKq(
   const chunks: Uint8Array[] = [];
   const writeStdout = (bytes: Uint8Array) =>
     Promise.resolve(void chunks.push(bytes.slice()));
+  const env = (name: string) =>
+    name === "KQ_ALLOW_HIDDEN" ? "1" : process.env(name);
   const capturing = new Proxy(process, {
     get(target, name) {
-      const value = name === "writeStdout"
-        ? writeStdout
-        : Reflect.get(target, name);
+      if (name === "writeStdout") return writeStdout;
+      if (name === "env") return env;
+      const value = Reflect.get(target, name);
       return typeof value === "function" ? value.bind(target) : value;
     },
   });

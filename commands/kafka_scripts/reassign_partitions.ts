@@ -216,7 +216,7 @@ async function planOf(
 ): Promise<Reassignment[]> {
   const path = required(flags, "reassignment-json-file");
   return inOrder(
-    parseReassignments(await readText(context, path), sourceName(path)),
+    parseReassignments(await readText(context, path), sourceName(path), false),
   );
 }
 

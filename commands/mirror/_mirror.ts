@@ -7,6 +7,7 @@ import {
   connectionFlags,
   type FlagRows,
   type FlagValues,
+  listingFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { provisionsOf, readNamedFile } from "../../core/tools/cli/read_text.ts";
 import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
@@ -26,6 +27,10 @@ import {
 } from "../../core/tools/mirror/flow_status.ts";
 import { parsePairs } from "../../core/tools/admin/connect.ts";
 import { sayingWaits } from "../../core/tools/admin/wait_reporter.ts";
+import {
+  incompleteIfHidden,
+  probesOf,
+} from "../../core/tools/admin/visibility.ts";
 
 export const fileArgument = {
   name: "FILE",
@@ -73,6 +78,7 @@ export const lookFlags = {
     value: "TOPIC",
     doc: "Only this topic",
   },
+  "allow-hidden": listingFlags["allow-hidden"],
   timeout: connectionFlags.timeout,
 } as const satisfies FlagRows;
 
@@ -210,11 +216,32 @@ export async function withSurveys<T>(
         () => survey(link, flags.topic),
       ),
     })));
+    for (const each of surveys) await checkVisible(context, each, flags.topic);
     checkNamed(flags.topic, surveys.flatMap(({ topics }) => topics));
     return await use(surveys);
   } finally {
     for (const link of links) link.close();
   }
+}
+
+/** A topic that ACLs hide would look deleted, or not be checked at all. */
+async function checkVisible(
+  context: CommandContext,
+  { link: { source, target, flow }, sourceError }: Surveyed,
+  named: readonly string[],
+): Promise<void> {
+  const names = named.length > 0 ? named : flow.config.topics.flatMap(probesOf);
+  if (sourceError === null) {
+    await incompleteIfHidden(context, source, "topics", {
+      args: names,
+      isRegex: false,
+    });
+  }
+  const copies = names.map((name) => flow.names.copyOf(name));
+  await incompleteIfHidden(context, target, "topics", {
+    args: copies,
+    isRegex: false,
+  });
 }
 
 /**

@@ -1,6 +1,9 @@
 // Reads the committed offsets of groups, for the commands that show or copy them.
 
-import type { OutputFormat } from "../../core/tools/cli/args/flags.ts";
+import type {
+  FlagValues,
+  OutputFormat,
+} from "../../core/tools/cli/args/flags.ts";
 import type { Row } from "../../core/tools/cli/formats/rows.ts";
 import { parseTopicSpec } from "../../core/tools/cli/expressions/topic_spec.ts";
 import type { Admin } from "../../core/client/admin.ts";
@@ -16,11 +19,19 @@ import {
   groupPositions,
 } from "../../core/tools/admin/group_positions.ts";
 import type { CommandContext } from "../../core/tools/cli/command.ts";
-import { warnIfHidden } from "../../core/tools/admin/visibility.ts";
+import { incompleteIfHidden } from "../../core/tools/admin/visibility.ts";
+import { chosenGroups, groupFlags } from "../../core/tools/admin/groups.ts";
 
 type GroupCommitted =
   & Omit<GroupPosition, "offset" | "wideOffset">
   & { readonly group: string; readonly offset: Int64 };
+
+interface Committed {
+  readonly offsets: GroupCommitted[];
+  /** The `topics` in which no group has an offset. */
+  readonly unmatched: readonly string[];
+  readonly items: readonly { readonly name: string; error: Error | null }[];
+}
 
 /**
  * All offsets of groups, in order; a group that has none, and does not exist, is
@@ -31,12 +42,7 @@ export async function committedOf(
   admin: Admin,
   groups: readonly string[],
   topics: readonly string[],
-): Promise<{
-  readonly offsets: GroupCommitted[];
-  /** The `topics` in which no group has an offset. */
-  readonly unmatched: readonly string[];
-  readonly items: readonly { readonly name: string; error: Error | null }[];
-}> {
+): Promise<Committed> {
   if (groups.length === 0) return { offsets: [], unmatched: [], items: [] };
   const found = await groupPositions(admin, groups);
   const empty = found.filter(({ value }) => value?.length === 0);
@@ -55,7 +61,7 @@ export async function committedOf(
     inOrder(value ?? []).filter(({ offset }) => offset >= 0)
       .map((found) => ({ ...found, offset: exactOffset(found), group }))
   );
-  if (topics.length === 0) await warnIfHidden(context, admin, "topics");
+  if (topics.length === 0) await incompleteIfHidden(context, admin, "topics");
   return {
     offsets,
     unmatched: found.some(({ error }) => error !== null) || reasons.size > 0
@@ -66,6 +72,38 @@ export async function committedOf(
       error: error ?? reasons.get(group) ?? null,
     })),
   };
+}
+
+/** The argument and flags with which commands select committed offsets. */
+export const GROUPS_ARGUMENT = {
+  name: "GROUP",
+  doc: "A group; with --regex, a pattern",
+  optional: true,
+  many: true,
+} as const;
+export const selectionFlags = {
+  ...groupFlags,
+  topic: {
+    kind: "text",
+    many: true,
+    doc: "Only this topic, or some of its partitions (orders:0,2)",
+  },
+} as const;
+
+/** The offsets of the selected groups; `chosen` are those of the selected partitions. */
+export async function selectedOffsets(
+  context: CommandContext,
+  admin: Admin,
+  args: readonly string[],
+  flags: FlagValues<typeof selectionFlags>,
+  kind: "any" | "committing",
+): Promise<
+  Committed & { readonly names: string[]; readonly chosen: GroupCommitted[] }
+> {
+  const isChosen = topicFilter(flags.topic);
+  const names = await chosenGroups(context, admin, args, flags, kind);
+  const committed = await committedOf(context, admin, names, flags.topic);
+  return { ...committed, names, chosen: committed.offsets.filter(isChosen) };
 }
 
 function missingGroup(): KafkaError {

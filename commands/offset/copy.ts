@@ -3,6 +3,7 @@
 import { command } from "../../core/tools/cli/command.ts";
 import {
   connectionFlags,
+  listingFlags,
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
@@ -25,6 +26,7 @@ export default command({
       doc: "Only this topic, or some of its partitions (orders:0,2)",
     },
     ...changeFlags,
+    ...listingFlags,
     ...outputFlags,
     ...connectionFlags,
   },

@@ -3,6 +3,7 @@
 import { command } from "../../core/tools/cli/command.ts";
 import {
   connectionFlags,
+  listingFlags,
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
@@ -17,12 +18,13 @@ import {
   withAdmin,
 } from "../../core/tools/admin/connect.ts";
 import {
-  committedOf,
   failedRows,
+  GROUPS_ARGUMENT,
+  selectedOffsets,
+  selectionFlags,
   topicFilter,
   unmatchedItems,
 } from "./_committed.ts";
-import { chosenGroups, groupFlags } from "../../core/tools/admin/groups.ts";
 import type { GroupOffset } from "../shared/offset_csv.ts";
 
 interface Deletion extends GroupOffset {
@@ -35,25 +37,16 @@ export default command({
     "consumes them again, it starts at auto.offset.reset. Asks for " +
     "confirmation on a\n" +
     "terminal; otherwise needs --yes.",
-  args: [{
-    name: "GROUP",
-    doc: "A group; with --regex, a pattern",
-    optional: true,
-    many: true,
-  }],
+  args: [GROUPS_ARGUMENT],
   flags: {
-    ...groupFlags,
-    topic: {
-      kind: "text",
-      many: true,
-      doc: "This topic, or some of its partitions (orders:0,2)",
-    },
+    ...selectionFlags,
     "all-topics": {
       kind: "switch",
       doc: "All partitions for which the group has committed offsets",
     },
     yes: { kind: "switch", short: "y", doc: "Do not ask for confirmation" },
     "dry-run": { kind: "switch", doc: "Show what would be deleted" },
+    ...listingFlags,
     ...outputFlags,
     ...connectionFlags,
   },
@@ -65,27 +58,20 @@ export default command({
     if ((flags.topic.length > 0) === flags["all-topics"]) {
       throw new UsageError("specify topics: --topic TOPIC, or --all-topics");
     }
-    const isAsked = topicFilter(flags.topic);
     return withAdmin(context, flags, async (admin) => {
-      const names = await chosenGroups(
+      const { chosen, items, offsets, unmatched } = await selectedOffsets(
         context,
         admin,
         args,
         flags,
         "committing",
       );
-      const { offsets, items, unmatched } = await committedOf(
-        context,
-        admin,
-        names,
-        flags.topic,
-      );
-      const chosen = offsets.filter(isAsked);
       if (unmatched.length > 0) {
         return reportItems(context, unmatchedItems(unmatched));
       }
+      const isChosen = topicFilter(flags.topic);
       const partial = offsets.find((offset) =>
-        "lag" in offset && !isAsked(offset) &&
+        "lag" in offset && !isChosen(offset) &&
         chosen.some(({ group, topic }) =>
           group === offset.group && topic === offset.topic
         )
@@ -128,7 +114,6 @@ export default command({
       });
       return reportItems(context, [
         ...items.filter(({ error }) => error !== null),
-
         ...results.map(({ group, topic, partition, error }) => ({
           name: `${group} ${topic}:${partition}`,
           error: readable(error),

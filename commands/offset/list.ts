@@ -3,28 +3,24 @@
 import { command } from "../../core/tools/cli/command.ts";
 import {
   connectionFlags,
+  listingFlags,
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { reportItems, withAdmin } from "../../core/tools/admin/connect.ts";
-import { chosenGroups, groupFlags } from "../../core/tools/admin/groups.ts";
-import { committedOf, failedRows, topicFilter } from "./_committed.ts";
+import {
+  failedRows,
+  GROUPS_ARGUMENT,
+  selectedOffsets,
+  selectionFlags,
+} from "./_committed.ts";
 
 export default command({
   details: "For a share group, shows its start offsets.",
-  args: [{
-    name: "GROUP",
-    doc: "A group; with --regex, a pattern",
-    optional: true,
-    many: true,
-  }],
+  args: [GROUPS_ARGUMENT],
   flags: {
-    ...groupFlags,
-    topic: {
-      kind: "text",
-      many: true,
-      doc: "Only this topic, or some of its partitions (orders:0,2)",
-    },
+    ...selectionFlags,
+    ...listingFlags,
     ...outputFlags,
     ...connectionFlags,
   },
@@ -34,13 +30,12 @@ export default command({
   ],
   run: (context, { flags, args }) =>
     withAdmin(context, flags, async (admin) => {
-      const isAsked = topicFilter(flags.topic);
-      const names = await chosenGroups(context, admin, args, flags);
-      const { offsets, items, unmatched } = await committedOf(
+      const { chosen, items, unmatched } = await selectedOffsets(
         context,
         admin,
-        names,
-        flags.topic,
+        args,
+        flags,
+        "any",
       );
       await printRows(context.out, flags.output, {
         columns: [
@@ -53,7 +48,7 @@ export default command({
         ],
         nameField: "group",
         rows: [
-          ...offsets.filter(isAsked).map((row) => ({
+          ...chosen.map((row) => ({
             group: row.group,
             topic: row.topic,
             partition: row.partition,

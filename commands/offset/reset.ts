@@ -4,6 +4,7 @@ import { command } from "../../core/tools/cli/command.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import {
   connectionFlags,
+  listingFlags,
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { parseTopicSpec } from "../../core/tools/cli/expressions/topic_spec.ts";
@@ -24,7 +25,7 @@ import {
   targetOf,
 } from "../shared/offset_scenarios.ts";
 import { partitionsOf } from "../../core/tools/admin/topic_partitions.ts";
-import { warnIfHidden } from "../../core/tools/admin/visibility.ts";
+import { incompleteIfHidden } from "../../core/tools/admin/visibility.ts";
 
 export default command({
   details: "Resets the offsets of groups that have no members. Shows the old " +
@@ -53,6 +54,7 @@ export default command({
     ...SCENARIOS,
     export: { kind: "switch", doc: "Print the new offsets as CSV" },
     ...changeFlags,
+    ...listingFlags,
     ...outputFlags,
     ...connectionFlags,
   },
@@ -106,7 +108,9 @@ export default command({
         flags,
         flags.share ? "share" : "committing",
       );
-      if (flags["all-topics"]) await warnIfHidden(context, admin, "topics");
+      if (flags["all-topics"]) {
+        await incompleteIfHidden(context, admin, "topics");
+      }
       const scopes = await scopesOf(admin, names, flags.topic);
       const changes = scopes.length === 0
         ? []

@@ -16,6 +16,8 @@ import {
   sayingWaits,
 } from "../../core/tools/admin/wait_reporter.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
+import { withAdminOf } from "../../core/tools/admin/connect.ts";
+import { partitionsOf } from "../../core/tools/admin/topic_partitions.ts";
 
 export default command({
   details: "Prints results in the format of kafka-producer-perf-test.",
@@ -67,11 +69,16 @@ export default command({
     const words = [...args, ...flags["producer-props"]];
     const config = await perfConfig(context, flags, words);
     if (flags["dry-run"]) {
+      const { length } = await withAdminOf(
+        context,
+        config,
+        (admin) => partitionsOf(admin, [{ topic, partitions: null }]),
+      );
       return noteDryRun(
         context,
         `send ${flags["num-records"]} records of ${
           flags["record-size"]
-        } bytes to ${topic}`,
+        } bytes to the ${length} partitions of ${topic}`,
       );
     }
     const producer = createProducer(context.host, config);

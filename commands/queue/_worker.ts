@@ -18,7 +18,7 @@ import {
   deliveryText,
   RecordFates,
 } from "../../core/client/share/record_fates.ts";
-import type { Job } from "../../core/platform/host/deno/commands.ts";
+import type { Job } from "../../core/platform/host/host.ts";
 
 const POLL_MS = 500;
 /** Between SIGTERM and SIGKILL. */

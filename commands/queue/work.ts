@@ -111,8 +111,9 @@ export default command({
       group,
       topics: [topic],
       fromBeginning: flags["from-beginning"],
+      patienceMs: flags.timeout,
     });
-    const jobs = new JobRunner();
+    const jobs = process.createJobRunner?.() ?? new JobRunner();
     const worker = new Worker(context, reader, {
       group,
       backoffMaxMs: flags["max-backoff"] ??

@@ -9,6 +9,9 @@ import type {
   QuotaEntityPart,
 } from "../../core/client/admin/acls_and_quotas.ts";
 import { didYouMean } from "../../core/platform/config/did_you_mean.ts";
+import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
+import type { Admin } from "../../core/client/admin.ts";
 
 /** Kafka's names by those that are typed here. */
 const KEYS: Readonly<Record<string, string>> = {
@@ -158,4 +161,33 @@ export function isSameEntity(
         other.entityName === part.entityName
       )
     );
+}
+
+/** The quotas that are set for exactly this entity. */
+export async function quotasOf(
+  admin: Admin,
+  entity: readonly QuotaEntityPart[],
+): Promise<QuotaDescription["values"]> {
+  return (await admin.describeQuotas()).find((each) =>
+    isSameEntity(each.entity, entity)
+  )?.values ?? {};
+}
+
+/** Sets or removes quotas. A dry run has the broker validate them, and shows the old and new values. */
+export async function changeQuotas(
+  context: CommandContext,
+  admin: Admin,
+  entity: readonly QuotaEntityPart[],
+  changes: ReadonlyMap<string, number | null>,
+  validateOnly: boolean,
+): Promise<void> {
+  await admin.alterQuotas(entity, changes, { validateOnly });
+  if (!validateOnly) return;
+  const before = await quotasOf(admin, entity);
+  for (const [key, value] of changes) {
+    noteDryRun(
+      context,
+      `change ${key} from ${before[key] ?? "none"} to ${value ?? "none"}`,
+    );
+  }
 }

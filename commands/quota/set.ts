@@ -9,13 +9,13 @@ import {
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { withAdmin } from "../../core/tools/admin/connect.ts";
 import {
+  changeQuotas,
   entityFlags,
   neededEntity,
   QUOTA_SHAPE,
   quotaChange,
   quotaRows,
 } from "./_quota.ts";
-import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 
 export default command({
   details: "Sets per-broker client quotas: produce and consume in bytes per " +
@@ -39,8 +39,7 @@ export default command({
     const entity = neededEntity(flags);
     const changes = new Map(args.map(quotaChange));
     return withAdmin(context, flags, async (admin) => {
-      if (flags["dry-run"]) noteDryRun(context, "set these quotas");
-      else await admin.alterQuotas(entity, changes);
+      await changeQuotas(context, admin, entity, changes, flags["dry-run"]);
       const values = Object.fromEntries(changes);
       await printRows(context.out, flags.output, {
         ...QUOTA_SHAPE,

@@ -6,8 +6,13 @@ import {
   dryRunFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { withAdmin } from "../../core/tools/admin/connect.ts";
-import { entityFlags, isSameEntity, neededEntity, quotaKey } from "./_quota.ts";
-import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
+import {
+  changeQuotas,
+  entityFlags,
+  neededEntity,
+  quotaKey,
+  quotasOf,
+} from "./_quota.ts";
 
 export default command({
   details: "Removes the given quotas of an entity, or all of them.",
@@ -26,18 +31,14 @@ export default command({
     const entity = neededEntity(flags);
     const named = args.map(quotaKey);
     return withAdmin(context, flags, async (admin) => {
-      const existing = (await admin.describeQuotas()).filter((each) =>
-        isSameEntity(each.entity, entity)
-      ).flatMap(({ values }) => Object.keys(values));
+      const existing = Object.keys(await quotasOf(admin, entity));
       for (const key of named.filter((key) => !existing.includes(key))) {
         context.note(`warning: no matching quota ${key}`);
       }
       const keys = named.length > 0 ? named : existing;
       if (keys.length === 0) return context.note("No matching quota");
-      if (flags["dry-run"]) {
-        return noteDryRun(context, `remove ${keys.join(", ")}`);
-      }
-      await admin.alterQuotas(entity, new Map(keys.map((key) => [key, null])));
+      const changes = new Map(keys.map((key) => [key, null]));
+      await changeQuotas(context, admin, entity, changes, flags["dry-run"]);
     });
   },
 });

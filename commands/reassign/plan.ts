@@ -5,6 +5,7 @@ import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import {
   connectionFlags,
+  listingFlags,
   OUTPUT_FORMATS,
   type OutputFormat,
 } from "../../core/tools/cli/args/flags.ts";
@@ -31,7 +32,7 @@ import {
   readPlacement,
 } from "../../core/tools/reassignment/placement.ts";
 import { formatReassignments } from "../../core/tools/reassignment/reassignment_file.ts";
-import { warnIfHidden } from "../../core/tools/admin/visibility.ts";
+import { incompleteIfHidden } from "../../core/tools/admin/visibility.ts";
 
 export default command({
   details: "Plans the fewest replica moves that balance replicas and " +
@@ -86,6 +87,7 @@ export default command({
         OUTPUT_FORMATS.join(", ")
       }`,
     },
+    ...listingFlags,
     ...connectionFlags,
   },
   examples: [
@@ -100,7 +102,10 @@ export default command({
       const holders = flags.brokers === undefined
         ? null
         : parseBrokerIds("--brokers", flags.brokers);
-      await warnIfHidden(context, admin, "topics");
+      await incompleteIfHidden(context, admin, "topics", {
+        args: flags.topics === undefined ? [] : [flags.topics],
+        isRegex: true,
+      });
       const placement = await readPlacement(admin);
       const chosen = placement.partitions.filter(({ topic }) =>
         isChosen(topic)

@@ -4,6 +4,8 @@ import { command } from "../../core/tools/cli/command.ts";
 import { apiFlags, callApi, printResult, SUBJECT } from "./_api.ts";
 import { dryRunFlags, outputFlags } from "../../core/tools/cli/args/flags.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
+import { LEVELS } from "../../core/processing/schemas/registry/registry_rules.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
 
 export default command({
   args: [{
@@ -27,9 +29,7 @@ export default command({
     const path = subject === undefined
       ? "config"
       : `config/${encodeURIComponent(subject)}`;
-    if (flags.set !== undefined && flags["dry-run"]) {
-      noteDryRun(context, `set the compatibility level to ${flags.set}`);
-    } else if (flags.set !== undefined) {
+    if (flags.set !== undefined && !flags["dry-run"]) {
       await callApi(context, flags, `PUT ${path}`, {
         compatibility: flags.set,
       });
@@ -37,6 +37,18 @@ export default command({
     const { compatibilityLevel } = await callApi<
       { compatibilityLevel: string }
     >(context, flags, `GET ${path}?defaultToGlobal=true`);
+    if (flags.set !== undefined && flags["dry-run"]) {
+      const level = flags.set.toUpperCase();
+      if (!LEVELS.includes(level)) {
+        throw new UsageError(
+          `--set: the compatibility level must be one of ${LEVELS.join(", ")}`,
+        );
+      }
+      noteDryRun(
+        context,
+        `change the compatibility level from ${compatibilityLevel} to ${level}`,
+      );
+    }
     await printResult(context, flags.output, [compatibilityLevel], {
       compatibilityLevel,
     });

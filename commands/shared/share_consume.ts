@@ -94,6 +94,8 @@ export async function printShareRecords(
         });
       if (leftCount === Infinity) out.checkReader();
     }
+    const obstacle = isIdle ? await reader.obstacle() : null;
+    if (obstacle !== null) context.incomplete(obstacle);
   } finally {
     await reader.close();
   }

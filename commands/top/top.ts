@@ -5,6 +5,7 @@ import { clientConfig } from "../../core/tools/cli/connection.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import {
   connectionFlags,
+  listingFlags,
   outputFlags,
   type OutputFormat,
 } from "../../core/tools/cli/args/flags.ts";
@@ -28,7 +29,10 @@ import {
 } from "../../core/tools/top/tables.ts";
 import { keysOf, TopView } from "../../core/tools/top/view.ts";
 import { sayingWaits } from "../../core/tools/admin/wait_reporter.ts";
-import { warnIfHidden } from "../../core/tools/admin/visibility.ts";
+import {
+  incompleteIfHidden,
+  warnIfHidden,
+} from "../../core/tools/admin/visibility.ts";
 
 const INTERVAL_MS = 2000;
 const INTERVAL_MIN_MS = 100;
@@ -70,6 +74,7 @@ export default command({
     },
     filter: { kind: "text", doc: "Only names that contain this text" },
     internal: { kind: "switch", short: "i", doc: "Show internal topics too" },
+    ...listingFlags,
     ...outputFlags,
     ...connectionFlags,
   },
@@ -99,9 +104,15 @@ export default command({
     try {
       // Connecting and logging in would be taken for a part of the first interval.
       await look();
-      await warnIfHidden(context, admin, "topics");
+      const isOnce = once || !(isText || output === "ndjson");
+      if (isOnce) await incompleteIfHidden(context, admin, "groups");
+      await (isOnce ? incompleteIfHidden : warnIfHidden)(
+        context,
+        admin,
+        "topics",
+      );
       const first = await look();
-      if (once || !(isText || output === "ndjson")) {
+      if (isOnce) {
         await sleep(context.host.clock, interval);
         const activity = activityOf(first, await look());
         await print(context, output, activity, choice);

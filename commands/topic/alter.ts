@@ -3,6 +3,7 @@
 import { command } from "../../core/tools/cli/command.ts";
 import {
   connectionFlags,
+  listingFlags,
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
@@ -64,6 +65,7 @@ export default command({
       doc: "Reset a topic config to its default",
     },
     "dry-run": { kind: "switch", doc: "Validate only; change nothing" },
+    ...listingFlags,
     ...outputFlags,
     ...connectionFlags,
   },

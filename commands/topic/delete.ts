@@ -3,6 +3,7 @@
 import { command } from "../../core/tools/cli/command.ts";
 import {
   connectionFlags,
+  listingFlags,
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
@@ -43,6 +44,7 @@ export default command({
       doc: "Do not fail if a topic does not exist",
     },
     "dry-run": { kind: "switch", doc: "Show what would be deleted" },
+    ...listingFlags,
     ...outputFlags,
     ...connectionFlags,
   },

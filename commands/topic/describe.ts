@@ -3,9 +3,9 @@
 import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import {
   connectionFlags,
+  listingFlags,
   outputFlags,
   type OutputFormat,
-  partialFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { printRows, type Row } from "../../core/tools/cli/formats/rows.ts";
 import {
@@ -64,7 +64,7 @@ export default command({
       also: ["at-min-isr-partitions"],
       doc: "Only partitions whose ISR is exactly at min.insync.replicas",
     },
-    ...partialFlags,
+    ...listingFlags,
     ...outputFlags,
     ...connectionFlags,
   },

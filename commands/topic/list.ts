@@ -3,13 +3,14 @@
 import { command } from "../../core/tools/cli/command.ts";
 import {
   connectionFlags,
+  listingFlags,
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import { reportItems, withAdmin } from "../../core/tools/admin/connect.ts";
 import { selectNames } from "../../core/tools/admin/name_patterns.ts";
-import { warnIfHidden } from "../../core/tools/admin/visibility.ts";
+import { incompleteIfHidden } from "../../core/tools/admin/visibility.ts";
 
 /** What each order goes by, the most first. */
 const ORDERS = {
@@ -66,6 +67,7 @@ export default command({
       doc:
         "Show usage, with the largest, busiest or least healthy topics first",
     },
+    ...listingFlags,
     ...outputFlags,
     ...connectionFlags,
   },
@@ -95,7 +97,13 @@ export default command({
       const deleted = await withAdmin(
         context,
         flags,
-        (admin) => admin.listDeletedTopics(),
+        async (admin) => {
+          await incompleteIfHidden(context, admin, "topics", {
+            args,
+            isRegex: flags.regex,
+          });
+          return await admin.listDeletedTopics();
+        },
       );
       const time = (ms: number) =>
         new Date(Math.min(ms, DATE_MAX_MS)).toISOString();
@@ -121,7 +129,10 @@ export default command({
           hasUsage
             ? import("./_usage.ts").then(({ topicUsage }) => topicUsage(admin))
             : null,
-          warnIfHidden(context, admin, "topics"),
+          incompleteIfHidden(context, admin, "topics", {
+            args,
+            isRegex: flags.regex,
+          }),
         ]),
     );
     const topics = wanted(all).map((topic) => ({

@@ -3,6 +3,7 @@
 import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import {
   connectionFlags,
+  listingFlags,
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { printRows, type Row } from "../../core/tools/cli/formats/rows.ts";
@@ -39,6 +40,7 @@ export default command({
       short: "r",
       doc: "Treat the ids as regular expressions",
     },
+    ...listingFlags,
     ...outputFlags,
     ...connectionFlags,
   },
@@ -100,7 +102,10 @@ async function chosenIds(
   isRegex: boolean,
 ): Promise<string[]> {
   if (!isRegex) return [...new Set(names)];
-  await checkListing(context, admin, "transactional ids");
+  await checkListing(context, admin, "transactional ids", {
+    args: names,
+    isRegex,
+  });
   const listed = await admin.listTransactions();
   return [
     ...selectNames(context, listed.map((each) => each.transactionalId), {

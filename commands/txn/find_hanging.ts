@@ -4,8 +4,8 @@ import { command } from "../../core/tools/cli/command.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import {
   connectionFlags,
+  listingFlags,
   outputFlags,
-  partialFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { parseDuration } from "../../core/tools/cli/expressions/time_expression.ts";
@@ -62,7 +62,7 @@ export default command({
       doc: "The brokers' transaction.max.timeout.ms, such as 15m; a plain " +
         "number is minutes",
     },
-    ...partialFlags,
+    ...listingFlags,
     ...outputFlags,
     ...connectionFlags,
   },

@@ -3,8 +3,8 @@
 import { command } from "../../core/tools/cli/command.ts";
 import {
   connectionFlags,
+  listingFlags,
   outputFlags,
-  partialFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
@@ -47,7 +47,7 @@ export default command({
       value: "TIME",
       doc: "Only transactions open for longer than this, such as 10m",
     },
-    ...partialFlags,
+    ...listingFlags,
     ...outputFlags,
     ...connectionFlags,
   },
@@ -62,7 +62,10 @@ export default command({
       context,
       flags,
       async (admin) => {
-        await checkListing(context, admin, "transactional ids");
+        await checkListing(context, admin, "transactional ids", {
+          args,
+          isRegex: flags.regex,
+        });
         return await admin.listTransactions({
           states,
           producerIds: flags["producer-id"],

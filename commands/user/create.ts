@@ -54,7 +54,14 @@ export default command({
             "to change its password",
         );
       }
-      if (flags["dry-run"]) return noteDryRun(context, `create user ${name}`);
+      if (flags["dry-run"]) {
+        return noteDryRun(
+          context,
+          `create user ${name} with ${
+            credentials.map(({ mechanism }) => mechanism).join(", ")
+          }`,
+        );
+      }
       requirePasswordReader(context, shown);
       requireDone(await users.setPasswords([{ name, password, credentials }]));
       await printLogin(context, flags.output, {

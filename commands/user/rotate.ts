@@ -44,7 +44,12 @@ export default command({
       if (!flags.force) await protectNodeUser(users, [name]);
       const credentials = credentialsOf(flags, former.credentials);
       if (flags["dry-run"]) {
-        return noteDryRun(context, `set a new password for ${name}`);
+        return noteDryRun(
+          context,
+          `set a new password for ${name} with ${
+            credentials.map(({ mechanism }) => mechanism).join(", ")
+          }`,
+        );
       }
       requirePasswordReader(context, shown);
       requireDone(await users.setPasswords([{ name, password, credentials }]));

@@ -3,7 +3,7 @@
 import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import {
   connectionFlags,
-  partialFlags,
+  listingFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin, GroupDescription } from "../../core/client/admin.ts";
@@ -19,7 +19,7 @@ import {
 } from "../../core/tools/admin/groups.ts";
 import { shareCountsOf } from "../../core/tools/admin/share_counts.ts";
 import { waitFlags, waitUntil } from "./_waiting.ts";
-import { warnIfHidden } from "../../core/tools/admin/visibility.ts";
+import { incompleteIfHidden } from "../../core/tools/admin/visibility.ts";
 
 export default command({
   details: "A group that does not exist counts as empty, but not as stable " +
@@ -44,7 +44,7 @@ export default command({
       value: "N",
       doc: "With --stable: wait for at least N members",
     },
-    ...partialFlags,
+    ...listingFlags,
     ...waitFlags,
     ...connectionFlags,
   },
@@ -77,7 +77,7 @@ export default command({
         }
         return null;
       });
-      if (lag !== undefined) await warnIfHidden(context, admin, "topics");
+      if (lag !== undefined) await incompleteIfHidden(context, admin, "topics");
       for (
         const { group, value } of empty ? await admin.describeGroups(args) : []
       ) {

@@ -11,6 +11,7 @@ import {
   zkFlags,
 } from "../shared/zk.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
+import { ZkError } from "../../core/platform/wire/zookeeper/errors.ts";
 
 const ANY_VERSION = -1;
 
@@ -46,6 +47,12 @@ export default command({
     const wanted = parseAcl("--set", flags.set);
     return withZooKeeper(context, flags, async (client) => {
       if (wanted.length > 0 && flags["dry-run"]) {
+        const { stat } = await client.getAcl(path);
+        if (
+          ![ANY_VERSION, stat.aversion].includes(flags.version ?? ANY_VERSION)
+        ) {
+          throw new ZkError("BAD_VERSION", path);
+        }
         noteDryRun(
           context,
           `replace this ACL with ${wanted.map(aclText).join(", ")}`,

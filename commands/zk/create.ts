@@ -7,7 +7,10 @@ import { printDocument } from "../../core/tools/cli/formats/rows.ts";
 import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { ClientCreateMode } from "../../core/client/zookeeper/operations.ts";
 import type { ZooKeeperClient } from "../../core/client/zookeeper/zookeeper_client.ts";
-import { isZkError } from "../../core/platform/wire/zookeeper/errors.ts";
+import {
+  isZkError,
+  ZkError,
+} from "../../core/platform/wire/zookeeper/errors.ts";
 import {
   checkPath,
   dataOf,
@@ -83,7 +86,7 @@ export default command({
       : await dataOf(context, args[1]);
     return await withZooKeeper(context, flags, async (client) => {
       if (flags["dry-run"]) {
-        return noteDryRun(context, `create the ${mode} znode ${path}`);
+        return await preview(context, client, { path, mode, data }, flags);
       }
       if (flags.parents) await makeParents(client, path);
       try {
@@ -128,13 +131,49 @@ function modeOf(
   return flags.sequential ? "persistentSequential" : "persistent";
 }
 
+/** @throws {ZkError} If the znode exists, or its parent does not. */
+async function preview(
+  context: CommandContext,
+  client: ZooKeeperClient,
+  { path, mode, data }: {
+    path: string;
+    mode: ClientCreateMode;
+    data: Uint8Array | null;
+  },
+  flags: {
+    readonly parents: boolean;
+    readonly sequential: boolean;
+    readonly "if-not-exists": boolean;
+  },
+): Promise<void> {
+  if (!flags.sequential && await client.exists(path) !== null) {
+    if (flags["if-not-exists"]) {
+      return noteDryRun(context, `keep ${path}, which exists`);
+    }
+    throw new ZkError("NODE_EXISTS", path);
+  }
+  for (const parent of parentsOf(path)) {
+    if (await client.exists(parent) !== null) continue;
+    if (!flags.parents) throw new ZkError("NO_NODE", parent);
+    noteDryRun(context, `create the parent ${parent}`);
+  }
+  noteDryRun(
+    context,
+    `create the ${mode} znode ${path} with ${data?.length ?? 0} bytes`,
+  );
+}
+
+/** From the top down, without the root. */
+function parentsOf(path: string): string[] {
+  const parts = path.slice(1).split("/").slice(0, -1);
+  return parts.map((_, index) => `/${parts.slice(0, index + 1).join("/")}`);
+}
+
 async function makeParents(
   client: ZooKeeperClient,
   path: string,
 ): Promise<void> {
-  const parts = path.slice(1).split("/").slice(0, -1);
-  for (let count = 1; count <= parts.length; count++) {
-    const parent = `/${parts.slice(0, count).join("/")}`;
+  for (const parent of parentsOf(path)) {
     try {
       await client.create({ path: parent, data: null, mode: "persistent" });
     } catch (error) {

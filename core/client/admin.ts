@@ -714,7 +714,7 @@ export class Admin {
   async alterQuotas(
     entity: readonly QuotaEntityPart[],
     changes: ReadonlyMap<string, number | null>,
-    options: TimeoutOption = {},
+    options: TimeoutOption & { readonly validateOnly?: boolean } = {},
   ): Promise<void> {
     const { alterQuotas } = await import("./admin/acls_and_quotas.ts");
     await alterQuotas(this.cluster, entity, changes, this.#timed(options));

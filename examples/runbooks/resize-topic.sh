@@ -19,7 +19,7 @@ moving=$(kq reassign status -o name)
 if grep -qxF -- "$topic" <<<"$moving"; then echo "$topic is being reassigned: see kq reassign status" >&2; exit 3; fi
 # --topics takes a regular expression, and pay.v1 must not match pay-v1.
 plan=$(kq reassign plan --topics "${topic//./[.]}" --replication-factor "$factor")
-if [[ $plan == *'"replicas"'* ]]; then kq reassign execute - <<<"$plan"; fi
+kq reassign execute - <<<"$plan"
 # Last, because it cannot be undone.
 if [ "$partitions" -gt "$current" ]; then kq topic alter "$topic" --partitions "$partitions"; fi
 kq wait topic "$topic" --partitions "$partitions" --for 1m

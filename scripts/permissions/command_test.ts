@@ -50,6 +50,10 @@ async function prepare(
     ...name.split(" "),
     ...typeof args === "string" ? args.split(" ") : args,
   ].map(named);
+  // The grants name single topics and groups, so others may be hidden.
+  const { flags } =
+    (await commands.find((each) => each.name === name)!.load()).default;
+  if ("allow-hidden" in flags) words.push("--allow-hidden");
   const attempt = async (grants: readonly Grant[]) => {
     await world.setGrants("alice", grants);
     const { exitCode, stdout, stderr } = await world.kq("alice", words, {

@@ -160,7 +160,7 @@ export async function alterQuotas(
   cluster: Cluster,
   entity: readonly QuotaEntityPart[],
   changes: ReadonlyMap<string, number | null>,
-  options: CallOptions,
+  options: CallOptions & { readonly validateOnly?: boolean },
 ): Promise<void> {
   const { entries: [result] } = await cluster.callAny(ALTER_QUOTAS, {
     entries: [{
@@ -171,7 +171,7 @@ export async function alterQuotas(
         remove: value === null,
       })),
     }],
-    validateOnly: false,
+    validateOnly: options.validateOnly ?? false,
   }, options);
   const error = errorOfCode(result.errorCode, result.errorMessage);
   if (error !== null) throw error;

@@ -378,4 +378,25 @@ export interface Process {
   startDaemon(words: readonly string[], outputPath: string): number;
   /** Sends SIGTERM to a process. */
   terminate(id: number): void;
+  /** Replaces the child processes of `kq queue work` in a simulation. */
+  createJobRunner?(): JobStarter;
+}
+
+/** A program and the processes that it starts. */
+export interface Job {
+  /** The exit code of the program. */
+  readonly ended: Promise<number>;
+  /** Signals all processes; 0 sends nothing. Returns false if none is left. */
+  signal(name: "SIGTERM" | "SIGKILL" | 0): boolean;
+}
+
+/** Starts programs with an environment and a standard input. */
+export interface JobStarter {
+  start(
+    words: readonly string[],
+    env: Readonly<Record<string, string>>,
+    input: Uint8Array,
+  ): Job;
+  /** Ends the jobs that still run. */
+  close(): Promise<void>;
 }

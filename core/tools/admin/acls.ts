@@ -1,6 +1,9 @@
 // Reads and names ACLs, and finds those that brokers store although they match nothing.
 
-import type { AclEntry } from "../../client/admin/acls_and_quotas.ts";
+import type {
+  AclEntry,
+  AclFilter,
+} from "../../client/admin/acls_and_quotas.ts";
 import { Admin } from "../../client/admin.ts";
 import { isTopicName } from "../cli/expressions/topic_spec.ts";
 import {
@@ -13,7 +16,10 @@ import {
 
 const ANY = 1;
 
-export function readAcls(admin: Admin): Promise<AclEntry[]> {
+export function readAcls(
+  admin: Admin,
+  filter: Partial<AclFilter> = {},
+): Promise<AclEntry[]> {
   return admin.describeAcls({
     resourceTypeFilter: ANY,
     resourceNameFilter: null,
@@ -22,6 +28,7 @@ export function readAcls(admin: Admin): Promise<AclEntry[]> {
     hostFilter: null,
     operation: ANY,
     permissionType: ANY,
+    ...filter,
   });
 }
 

@@ -19,6 +19,8 @@ import {
 import { hiddenByAcls } from "./visibility.ts";
 
 export interface ClusterHealth {
+  /** True if ACLs hide topics from this user. */
+  readonly isPartial: boolean;
   readonly facts: ReplicaFacts;
   readonly brokers: readonly ClusterNode[];
   /** Empty unless the cluster has a KRaft-style quorum. */
@@ -70,6 +72,7 @@ export async function clusterHealth(admin: Admin): Promise<ClusterHealth> {
   }
   const missingBrokers = [...missing].sort((a, b) => a - b);
   return {
+    isPartial: hidden !== null,
     facts,
     brokers,
     voters,

@@ -74,7 +74,7 @@ export async function chosenGroups(
     );
   }
   if (!flags.regex && !flags["all-groups"]) return [...new Set(names)];
-  await checkListing(context, admin, "groups");
+  await checkListing(context, admin, "groups", { args: names, isRegex: true });
   const groups = (await admin.listGroups()).filter(({ type }) =>
     kind === "any" || (type === SHARE) === (kind === "share")
   );

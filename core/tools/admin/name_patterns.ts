@@ -5,7 +5,7 @@ import type { CommandContext } from "../cli/command.ts";
 import { ExitCode } from "../cli/exit_code.ts";
 import { ExitError, UsageError } from "../cli/usage_error.ts";
 import { topicNames, topicPattern } from "./connect.ts";
-import { warnIfHidden } from "./visibility.ts";
+import { incompleteIfHidden } from "./visibility.ts";
 
 interface Selection {
   /** Names, or with `isRegex` patterns for the whole name. None selects everything. */
@@ -66,7 +66,7 @@ export async function chosenTopics(
       } is not a valid topic name; use --regex for a pattern`,
     );
   }
-  await warnIfHidden(context, admin, "topics");
+  await incompleteIfHidden(context, admin, "topics", { args, isRegex: true });
   const topics = await admin.listTopics({ includeInternal: true });
   return [...selectNames(context, topics.map(({ name }) => name), {
     args,

@@ -1,7 +1,7 @@
 // Shared code of the commands that read as a member of a share group.
 
 import type { CommandContext } from "../cli/command.ts";
-import { UsageError } from "../cli/usage_error.ts";
+import { ExitError, UsageError } from "../cli/usage_error.ts";
 import { Admin, ConfigResourceType } from "../../client/admin.ts";
 import { settingOnBroker } from "../../client/admin/configs.ts";
 import { asError, isRetriable } from "../../client/client_error.ts";
@@ -16,6 +16,8 @@ import { errorText } from "./connect.ts";
 import { SHARE } from "./group_positions.ts";
 import { partitionsOf } from "./topic_partitions.ts";
 import { LAST_WAIT_MS, sayingWaits } from "./wait_reporter.ts";
+import { ExitCode } from "../cli/exit_code.ts";
+import { partitionKey } from "../../client/metadata.ts";
 
 const OFFSET_RESET = "share.auto.offset.reset";
 
@@ -32,6 +34,8 @@ export interface ShareReading {
   readonly topics: readonly string[];
   /** Sets `share.auto.offset.reset=earliest` on the group. */
   readonly fromBeginning: boolean;
+  /** How long `isEmpty` waits for an unavailable partition or coordinator. Default: forever. */
+  readonly patienceMs?: number;
 }
 
 /** A share consumer with explicit acknowledgements, a strict record limit and lock renewal. */
@@ -42,6 +46,9 @@ export class ShareReader {
   readonly #admin: Admin;
   /** Since when partitions are assigned and no record has arrived. */
   #quietSinceMs: number;
+  /** Since when the cluster cannot tell whether records are left. */
+  #blockedSinceMs: number | null = null;
+  #hasReportedObstacle = false;
   #isFailing = false;
   #hasReportedLag = false;
 
@@ -122,18 +129,50 @@ export class ShareReader {
       }
       this.#isFailing = true;
     }
-    if (records.length > 0) this.#isFailing = false;
+    if (records.length > 0) {
+      this.#isFailing = false;
+      this.#blockedSinceMs = null;
+    }
     if (records.length > 0 || this.consumer.assignment.length === 0) {
       this.#quietSinceMs = this.#context.host.clock.monotonicMs();
     }
     return records;
   }
 
-  /** Whether the group has finished all records of the topics, by any of its members. */
+  /** Why records may be missing although none arrive; `null` if the cluster is available. */
+  async obstacle(): Promise<string | null> {
+    const { group, topics } = this.#reading;
+    if (this.consumer.assignment.length === 0) {
+      return `the coordinator of group ${group} has assigned no partitions`;
+    }
+    try {
+      const offline = (await this.#admin.describeTopics(topics))
+        .flatMap(({ partitions }) => partitions).filter(({ leader }) =>
+          leader < 0
+        );
+      if (offline.length > 0) {
+        return `no leader for ${offline.map(partitionKey).join(", ")}`;
+      }
+      const [{ error }] = await this.#admin.listShareGroupOffsets([group]);
+      if (error !== null) throw error;
+      return null;
+    } catch (error) {
+      if (!isRetriable(error)) throw error;
+      return errorText(asError(error));
+    }
+  }
+
+  /**
+   * Whether the group has finished all records of the topics, by any of its members.
+   *
+   * @throws {ExitError} If that has been unknown for `patienceMs`.
+   */
   async isEmpty(): Promise<boolean> {
     const { group, topics } = this.#reading;
     const quietMs = this.#context.host.clock.monotonicMs() - this.#quietSinceMs;
-    if (quietMs < QUIET_MS) return false;
+    if (quietMs < QUIET_MS && this.consumer.assignment.length > 0) return false;
+    // The group has no offsets in a partition that was offline from the start.
+    if (await this.#isBlocked()) return false;
     const [{ error, value }] = await this.#admin.listShareGroupOffsets([group])
       .catch((error) => [{ error: asError(error), value: null }]);
     if (isRetriable(error)) return false;
@@ -155,6 +194,31 @@ export class ShareReader {
 
   close(): Promise<void> {
     return this.consumer.close({ timeoutMs: LAST_WAIT_MS });
+  }
+
+  async #isBlocked(): Promise<boolean> {
+    const { patienceMs = Infinity } = this.#reading;
+    const reason = await this.obstacle();
+    const nowMs = this.#context.host.clock.monotonicMs();
+    if (reason === null) {
+      // A partition that is back needs time for its first fetch.
+      const wasBlocked = this.#blockedSinceMs !== null;
+      if (wasBlocked) this.#quietSinceMs = nowMs;
+      this.#blockedSinceMs = null;
+      return wasBlocked;
+    }
+    const blockedMs = nowMs - (this.#blockedSinceMs ??= nowMs);
+    if (blockedMs >= patienceMs) {
+      throw new ExitError(
+        ExitCode.TIMED_OUT,
+        `the result is incomplete: gave up after ${patienceMs} ms: ${reason}`,
+      );
+    }
+    if (blockedMs >= REPORT_LAG_MS && !this.#hasReportedObstacle) {
+      this.#hasReportedObstacle = true;
+      this.#context.note(`waiting: ${reason}`);
+    }
+    return true;
   }
 
   /** `share.auto.offset.reset` does not move a start offset. */

@@ -1,12 +1,13 @@
 // Detects listings that are silently incomplete. A broker omits what the user may not
 // describe, and no broker lists the groups or transactions of an offline coordinator.
 //
-// To find out whether ACLs hide anything, a request names the resource `*`, which only a
-// wildcard ACL matches. A deny ACL on a single name cannot be detected this way.
+// To find out whether ACLs hide anything, requests name resources that stand for others: `*`,
+// which only a wildcard ACL matches, or `team-*` for a prefix. Deny ACLs on other names are
+// only found if the user may list ACLs.
 
 import { Admin } from "../../client/admin.ts";
 import type { CommandContext } from "../cli/command.ts";
-import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
+import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { ExitCode } from "../cli/exit_code.ts";
 import { ExitError } from "../cli/usage_error.ts";
 import {
@@ -19,7 +20,13 @@ import {
 } from "../../platform/wire/kafka/messages/describe_transactions.ts";
 import { exchange } from "../../platform/rpc/exchange.ts";
 import { isUnsupported } from "../../client/client_error.ts";
-import { operations } from "../../platform/security/acl/rule.ts";
+import {
+  operations,
+  patternTypes,
+  permissions,
+  resourceTypes,
+} from "../../platform/security/acl/rule.ts";
+import { readAcls } from "./acls.ts";
 
 type Listed = "topics" | "groups" | "transactional ids";
 
@@ -30,26 +37,46 @@ const DESCRIBE_TRANSACTIONS = exchange(
   describeTransactionsRequest,
   describeTransactionsResponse,
 );
+const RESOURCE_TYPES = {
+  "topics": resourceTypes.Topic,
+  "groups": resourceTypes.Group,
+  "transactional ids": resourceTypes.TransactionalId,
+};
+/** The errors of DescribeAcls without an authorizer, and without the permission. */
+const NO_ACLS: ReadonlySet<string> = new Set([
+  "SECURITY_DISABLED",
+  "CLUSTER_AUTHORIZATION_FAILED",
+]);
 const STATE_TOPICS = {
   "groups": "__consumer_offsets",
   "transactional ids": "__transaction_state",
 };
 
-/** Why a listing may lack some of these; `null` if the user may describe all of them. */
+/** Names, or with `isRegex` patterns for the whole name. None means everything. */
+interface Scope {
+  readonly args: readonly string[];
+  readonly isRegex: boolean;
+}
+
+const EVERYTHING: Scope = { args: [], isRegex: false };
+
+/** Why a listing may lack some of these; `null` if the user may describe all in the scope. */
 export async function hiddenByAcls(
   admin: Admin,
   kind: Listed,
+  scope: Scope = EVERYTHING,
 ): Promise<string | null> {
-  const isDenied = await isWildcardDenied(admin, kind).catch((error) => {
-    if (isUnsupported(error)) return false;
+  const denied = await findDenied(admin, kind, scope).catch((error) => {
+    if (isUnsupported(error)) return undefined;
     throw error;
   });
-  return isDenied
+  if (denied === undefined) return null;
+  return denied === WILDCARD
     ? `this user is not authorized to describe all ${kind}, and the brokers hide the others`
-    : null;
+    : `this user is not authorized to describe ${kind} named ${denied}, and the brokers hide them`;
 }
 
-/** For a command whose result is valid for the user's own part of the cluster. */
+/** For a command that runs until it is stopped, and so has no result. */
 export async function warnIfHidden(
   { note }: CommandContext,
   admin: Admin,
@@ -59,14 +86,20 @@ export async function warnIfHidden(
   if (reason !== null) note(`warning: ${reason}`);
 }
 
-/** For a command whose result is a statement about the whole cluster. */
+/** Call it before printing, so that JSON gets its mark. The command needs `listingFlags`. */
 export async function incompleteIfHidden(
   context: CommandContext,
   admin: Admin,
   kind: Listed,
+  scope: Scope = EVERYTHING,
 ): Promise<void> {
-  const reason = await hiddenByAcls(admin, kind);
-  if (reason !== null) context.incomplete(reason);
+  const reason = await hiddenByAcls(admin, kind, scope);
+  if (reason === null) return;
+  if (!context.allowsHidden) {
+    return context.incomplete(`${reason}; --allow-hidden accepts that`);
+  }
+  context.out.isPartial = true;
+  context.note(`warning: ${reason}`);
 }
 
 /** For a change that is only safe with the whole picture. @throws {ExitError} */
@@ -84,8 +117,9 @@ export async function checkListing(
   context: CommandContext,
   admin: Admin,
   kind: Listed,
+  scope: Scope = EVERYTHING,
 ): Promise<void> {
-  await warnIfHidden(context, admin, kind);
+  await incompleteIfHidden(context, admin, kind, scope);
   const reason = await offlineCoordinators(admin, kind);
   if (reason !== null) context.incomplete(reason);
 }
@@ -111,29 +145,96 @@ export async function offlineCoordinators(
     } have no leader, so their ${kind} are not listed (kq cluster health)`;
 }
 
-// Any broker checks the permission before it checks that it is the coordinator.
-async function isWildcardDenied(admin: Admin, kind: Listed): Promise<boolean> {
-  const { cluster } = admin;
-  const options = { deadlineMs: cluster.deadline() };
-  if (kind === "topics") {
-    const [{ error }] = await admin.describeTopics([WILDCARD]);
-    return error?.errorName === "TOPIC_AUTHORIZATION_FAILED";
+/** A name in the scope that the user may not describe. A final `*` stands for any text. */
+async function findDenied(
+  admin: Admin,
+  kind: Listed,
+  { args, isRegex }: Scope,
+): Promise<string | undefined> {
+  const probes = args.length === 0
+    ? [WILDCARD]
+    : isRegex
+    ? args.flatMap(probesOf)
+    : args;
+  if (kind === "groups" && await describesCluster(admin)) return undefined;
+  const [denied] = await deniedNames(admin, kind, [...new Set(probes)]);
+  const prefixes = probes.filter((name) => name.endsWith(WILDCARD)).map((
+    name,
+  ) => name.slice(0, -1));
+  if (denied !== undefined || kind === "groups" || prefixes.length === 0) {
+    return denied;
   }
-  if (kind === "transactional ids") {
-    const { transactionStates } = await cluster.callAny(DESCRIBE_TRANSACTIONS, {
-      transactionalIds: [WILDCARD],
-    }, options);
-    return transactionStates[0]?.errorCode ===
-      ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
-  }
-  // Describe on the cluster lists all groups.
+  if (!await describesCluster(admin)) return undefined;
+  const names = (await namesOfDenyAcls(admin, kind)).filter((name) =>
+    prefixes.some((prefix) => name.startsWith(prefix))
+  );
+  return names.length === 0
+    ? undefined
+    : (await deniedNames(admin, kind, [...new Set(names)]))[0];
+}
+
+/** Describe on the cluster lists all groups and all ACLs. */
+async function describesCluster(admin: Admin): Promise<boolean> {
   const { authorizedOperations } = await admin.describeCluster({
     includeAuthorizedOperations: true,
   });
-  if ((authorizedOperations ?? DESCRIBE_BIT) & DESCRIBE_BIT) return false;
+  return ((authorizedOperations ?? DESCRIBE_BIT) & DESCRIBE_BIT) !== 0;
+}
+
+/** Names that cover all matches of a pattern: `a\.b|team-.*` gives `a.b` and `team-*`. */
+export function probesOf(pattern: string): string[] {
+  // Only without parentheses and character classes is it sure what a `|` separates.
+  const plain = pattern.replaceAll("[.]", "\\.");
+  if (plain.includes("|") && /[([]|\\\|/.test(plain)) return [WILDCARD];
+  return plain.split("|").map((branch) => {
+    const [literal] = /^(?:(?:[\w-]|\\\.)(?![*?{]))*/.exec(branch)!;
+    const name = literal.replaceAll("\\", "");
+    return literal === branch && name !== "" ? name : name + WILDCARD;
+  });
+}
+
+/** What any user is denied; the brokers know whether it applies to this one. */
+async function namesOfDenyAcls(admin: Admin, kind: Listed): Promise<string[]> {
+  const acls = await readAcls(admin, {
+    resourceTypeFilter: RESOURCE_TYPES[kind],
+    permissionType: permissions.Deny,
+  }).catch((error) => {
+    if (error instanceof KafkaError && NO_ACLS.has(error.errorName)) return [];
+    throw error;
+  });
+  return acls.map(({ resourceName, resourcePatternType }) =>
+    resourcePatternType === patternTypes.Prefixed
+      ? resourceName + WILDCARD
+      : resourceName
+  );
+}
+
+// Any broker checks the permission before it checks that it is the coordinator.
+async function deniedNames(
+  admin: Admin,
+  kind: Listed,
+  names: string[],
+): Promise<string[]> {
+  const { cluster } = admin;
+  const options = { deadlineMs: cluster.deadline() };
+  if (kind === "topics") {
+    return (await admin.describeTopics(names)).filter(({ error }) =>
+      error?.errorName === "TOPIC_AUTHORIZATION_FAILED"
+    ).map(({ name }) => name);
+  }
+  if (kind === "transactional ids") {
+    const { transactionStates } = await cluster.callAny(DESCRIBE_TRANSACTIONS, {
+      transactionalIds: names,
+    }, options);
+    return transactionStates.filter(({ errorCode }) =>
+      errorCode === ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED
+    ).map(({ transactionalId }) => transactionalId);
+  }
   const { groups } = await cluster.callAny(DESCRIBE_GROUPS, {
-    groups: [WILDCARD],
+    groups: names,
     includeAuthorizedOperations: false,
   }, options);
-  return groups[0]?.errorCode === ErrorCode.GROUP_AUTHORIZATION_FAILED;
+  return groups.filter(({ errorCode }) =>
+    errorCode === ErrorCode.GROUP_AUTHORIZATION_FAILED
+  ).map(({ groupId }) => groupId);
 }

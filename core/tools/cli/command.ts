@@ -21,9 +21,12 @@ export interface CommandContext {
   fail(message: string): void;
   /**
    * Prints what is missing from the result. The command continues, and then exits with 1
-   * instead of 0, unless it was given `--allow-partial`.
+   * instead of 0, unless it was given `--allow-partial`. JSON rows that are printed afterwards
+   * have `isPartial: true`.
    */
   incomplete(missing: string): void;
+  /** True if the user accepts a result without what ACLs hide. */
+  readonly allowsHidden?: boolean;
   /** Aborted by the first Ctrl-C or SIGTERM, for commands that `finishesItself`. */
   readonly interrupted: AbortSignal;
   /** Asks a question on the terminal; `false` without asking where there is none. */

@@ -30,6 +30,8 @@ type WhenClosed = "stop" | "continue";
 
 /** Writes data to standard output. */
 export class Output {
+  /** True once the result is known to be incomplete. JSON and YAML rows then say so. */
+  isPartial = false;
   readonly #process: Process;
   readonly #patience: OutputPatience | null;
   readonly #whenClosed: WhenClosed;

@@ -163,9 +163,12 @@ async function runCommand(
     fail: (message) =>
       printError(process, `kq ${entry.name}: ${oneLine(message)}`),
     incomplete: (missing) => {
-      isIncomplete = true;
+      isIncomplete = out.isPartial = true;
       context.fail(`the result is incomplete: ${missing}`);
     },
+    // Kafka's scripts exit with 0 for a restricted user, and scripts depend on that.
+    allowsHidden: flags["allow-hidden"] === true ||
+      process.env("KQ_ALLOW_HIDDEN") === "1" || entry.name.endsWith(".sh"),
     confirm: (question) => confirm(process, question),
   };
   try {

@@ -71,6 +71,7 @@ export async function runMoves(
         "--concurrency",
     );
   }
+  if (plan.length === 0) context.note("the plan moves no partition");
   const wanted = await checkedPlan(admin, plan, options);
   const { bytesPerSecond } = options;
   if (bytesPerSecond !== null) {

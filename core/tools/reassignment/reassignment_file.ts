@@ -24,8 +24,12 @@ const ANY = "any";
 const PROPOSED = "Proposed partition reassignment configuration";
 
 /** @throws {UsageError} That names the file, and the partition. */
-export function parseReassignments(text: string, name: string): Reassignment[] {
-  const items = partitionsOf(text, name);
+export function parseReassignments(
+  text: string,
+  name: string,
+  allowsEmpty = true,
+): Reassignment[] {
+  const items = partitionsOf(text, name, allowsEmpty);
   const partitions = items.map((item, index) => {
     const at = `${name}: partitions[${index}]`;
     const place = placeOf(item, at);
@@ -76,15 +80,21 @@ export function checkOnce(
 }
 
 /** The list `partitions` of a file of Kafka's tools. @throws {UsageError} */
-export function partitionsOf(text: string, name: string): unknown[] {
+export function partitionsOf(
+  text: string,
+  name: string,
+  allowsEmpty = false,
+): unknown[] {
   const { version, partitions } = parseObject(jsonIn(text), name);
   if (version !== undefined && version !== 1) {
     throw new UsageError(
       `${name}: version: expected 1, got ${JSON.stringify(version)}`,
     );
   }
-  if (!Array.isArray(partitions) || partitions.length === 0) {
-    throw new UsageError(`${name}: partitions: expected a non-empty list`);
+  if (!Array.isArray(partitions) || (partitions.length === 0 && !allowsEmpty)) {
+    throw new UsageError(
+      `${name}: partitions: expected a ${allowsEmpty ? "" : "non-empty "}list`,
+    );
   }
   return partitions;
 }

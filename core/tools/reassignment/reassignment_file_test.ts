@@ -45,8 +45,7 @@ Deno.test("a plan that cannot be meant is refused by the partition's name", () =
     const [text, message] of [
       ["", /^p: is not valid JSON: /],
       ["[]", /^p: expected an object in JSON, got \[\]$/],
-      ["{}", /^p: partitions: expected a non-empty list$/],
-      ['{"partitions":[]}', /^p: partitions: expected a non-empty list$/],
+      ["{}", /^p: partitions: expected a list$/],
       ['{"version":2,"partitions":[]}', /^p: version: expected 1, got 2$/],
       ['{"partitions":[7]}', /^p: partitions\[0\]: expected topic and/],
       ['{"partitions":[{"topic":"a b"}]}', /^p: partitions\[0\]: expected/],

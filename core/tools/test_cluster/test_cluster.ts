@@ -86,7 +86,10 @@ export class TestCluster {
       const { FaultInjector } = await import(
         "../../broker/features/faults/injector.ts"
       );
-      this.injector = new FaultInjector(host, (each) => this.#schedule(each));
+      this.injector = new FaultInjector(
+        host,
+        (...call) => this.#schedule(...call),
+      );
     }
     this.#coordinator = await openEmbeddedCoordinator(
       host,
@@ -155,16 +158,20 @@ export class TestCluster {
   }
 
   /** For `kq fault`, whose request arrives through one of these brokers. */
-  async #schedule(operation: BrokerOperation): Promise<void> {
+  async #schedule(
+    operation: BrokerOperation,
+    validateOnly: boolean,
+  ): Promise<void> {
     const { action, brokerId, durationMs } = operation;
     const node = this.#node(brokerId);
     const isLast = this.#serving().every((other) => other === node);
     if (!isLast || action === "start" || action === "resume") {
-      return await this.control(operation);
+      return validateOnly ? undefined : await this.control(operation);
     }
     if (action !== "restart" && durationMs === undefined) {
       invalid(`no other broker could undo this ${action}: add --for TIME`);
     }
+    if (validateOnly) return;
     // The response has to leave first.
     this.context.host.clock.after(0, () => this.#inBackground(operation));
   }

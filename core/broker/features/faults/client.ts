@@ -33,6 +33,14 @@ export async function sendFault(
   return { injectorId: response.injectorId, faults };
 }
 
+/** For a dry run: the operation that only checks this one. */
+export function validating(
+  operation: FaultOperation,
+  validateOnly: boolean,
+): FaultOperation {
+  return validateOnly ? { kind: "validate", operation } : operation;
+}
+
 /** Sends an operation to all live brokers. Returns the rules with their total hits. */
 export async function broadcastFault(
   admin: Admin,
@@ -50,11 +58,20 @@ export async function broadcastFault(
   }));
 }
 
-/** Makes the members of a group rejoin it. */
-export async function forceRebalance(admin: Admin, group: string) {
+/** Makes the members of a group rejoin it. Returns their number. */
+export async function forceRebalance(
+  admin: Admin,
+  group: string,
+  validateOnly = false,
+): Promise<number> {
   const [{ error, value }] = await admin.describeGroups([group]);
   if (error !== null) throw error;
-  await sendFault(admin, value!.coordinator, { kind: "rebalance", group });
+  await sendFault(
+    admin,
+    value!.coordinator,
+    validating({ kind: "rebalance", group }, validateOnly),
+  );
+  return value!.members.length;
 }
 
 /**
@@ -66,6 +83,7 @@ export async function forceRebalance(admin: Admin, group: string) {
 export async function moveLeader(
   admin: Admin,
   { topic, partition, to }: { topic: string; partition: number; to?: number },
+  validateOnly = false,
 ): Promise<number> {
   // Fails unless fault injection is enabled.
   await sendFault(admin, null, { kind: "list" });
@@ -82,6 +100,7 @@ export async function moveLeader(
   if (!isr.includes(target)) {
     invalid(`broker ${target} is not in the ISR of ${name} (${isr.join()})`);
   }
+  if (validateOnly) return target;
   const [{ error }] = await admin.alterPartitionReassignments([{
     topic,
     partition,

@@ -52,7 +52,10 @@ export class FaultInjector {
   /** @param control Stops, starts and pauses brokers; only a test cluster has it. */
   constructor(
     private readonly host: Host,
-    private readonly control?: (operation: BrokerOperation) => Promise<void>,
+    private readonly control?: (
+      operation: BrokerOperation,
+      validateOnly: boolean,
+    ) => Promise<void>,
   ) {
     this.#id = encodeHex(host.randomBytes(8));
   }
@@ -80,18 +83,25 @@ export class FaultInjector {
   };
 
   async #operate(request: unknown, { broker }: RequestContext) {
-    const operation = parseOperation(request);
-    if (operation.kind === "add") this.add(operation.id, operation.rule);
-    else if (operation.kind === "clear") this.rules.clear(operation.id);
-    else if (operation.kind === "rebalance") rebalance(broker, operation.group);
-    else if (operation.kind === "broker") {
+    const parsed = parseOperation(request);
+    const validateOnly = parsed.kind === "validate";
+    const operation = validateOnly ? parsed.operation : parsed;
+    if (operation.kind === "add") {
+      if (validateOnly) checkRule(operation.rule, this.#apiNames);
+      else this.add(operation.id, operation.rule);
+    } else if (operation.kind === "clear") {
+      if (!validateOnly) this.rules.clear(operation.id);
+    } else if (operation.kind === "rebalance") {
+      const rebalance = rebalanceOf(broker, operation.group);
+      if (!validateOnly) rebalance();
+    } else if (operation.kind === "broker") {
       if (this.control === undefined) {
         invalid(
           "this broker is not part of `kq run` or `startBroker()`: " +
             "send its process SIGTERM, SIGSTOP or SIGCONT instead",
         );
       }
-      await this.control(operation);
+      await this.control(operation, validateOnly);
     }
     return {
       throttleTimeMs: 0,
@@ -172,7 +182,10 @@ function parseOperation(request: unknown): FaultOperation {
   try {
     const operation = JSON.parse((request as { operation: string }).operation);
     const kinds = ["list", "add", "clear", "rebalance", "broker"];
-    if (kinds.includes(operation.kind)) return operation;
+    const { kind } = operation.kind === "validate"
+      ? operation.operation
+      : operation;
+    if (kinds.includes(kind)) return operation;
   } catch {
     // Reported below.
   }
@@ -180,17 +193,17 @@ function parseOperation(request: unknown): FaultOperation {
 }
 
 /** KIP-848 groups have no group-wide rebalance: their members are fenced and rejoin. */
-function rebalance({ groups }: Broker, groupId: string): void {
+function rebalanceOf({ groups }: Broker, groupId: string): () => void {
   const shard = groups.shardOf(groupId);
   const group = shard.state.groups.get(groupId);
   if (group instanceof ClassicGroup && !group.isEmpty) {
-    rebalanceClassic(groups, shard, group);
-  } else if (group instanceof ConsumerGroup && !group.isEmpty) {
+    return () => rebalanceClassic(groups, shard, group);
+  }
+  if (group instanceof ConsumerGroup && !group.isEmpty) {
     const members = [...group.members.keys()]
       .map((memberId) => ({ memberId, groupInstanceId: null }));
-    leaveGroup(groups, groupId, members);
-  } else {
-    const message = `Group ${JSON.stringify(groupId)} has no members`;
-    throw new KafkaError("GROUP_ID_NOT_FOUND", message);
+    return () => leaveGroup(groups, groupId, members);
   }
+  const message = `Group ${JSON.stringify(groupId)} has no members`;
+  throw new KafkaError("GROUP_ID_NOT_FOUND", message);
 }

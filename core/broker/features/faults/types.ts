@@ -35,6 +35,8 @@ export type BrokerAction = "stop" | "start" | "restart" | "pause" | "resume";
 
 export type FaultOperation =
   | { readonly kind: "list" }
+  /** Fails if the operation would, and changes nothing. */
+  | { readonly kind: "validate"; readonly operation: FaultOperation }
   | { readonly kind: "add"; readonly id: string; readonly rule: FaultRule }
   /** Removes all rules unless `id` is given. */
   | { readonly kind: "clear"; readonly id?: string }

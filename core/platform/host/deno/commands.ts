@@ -1,6 +1,6 @@
 // What `kq run`, its test cluster and `kq queue work` need beyond a Host: other programs and a temporary directory.
 
-import type { ChildProcess } from "../host.ts";
+import type { ChildProcess, Job, JobStarter } from "../host.ts";
 import { hostError } from "./error.ts";
 
 /** Creates a directory that only this user can read. */
@@ -40,14 +40,6 @@ export function startCommand(
   }
 }
 
-/** A program and the processes that it starts. */
-export interface Job {
-  /** The exit code of the program. */
-  readonly ended: Promise<number>;
-  /** Signals all processes; 0 sends nothing. Returns false if none is left. */
-  signal(name: "SIGTERM" | "SIGKILL" | 0): boolean;
-}
-
 /**
  * Reads `+ID` and `-ID` as process groups start and end. Its input ends when this process
  * does, even by SIGKILL; it then ends the groups that are left.
@@ -67,7 +59,7 @@ sleep 1
 for id in $groups; do kill -KILL "-$id"; done`;
 
 /** Starts jobs that do not outlive this process. */
-export class JobRunner {
+export class JobRunner implements JobStarter {
   readonly #watchdog: Deno.ChildProcess;
   readonly #lines: WritableStreamDefaultWriter<Uint8Array>;
 

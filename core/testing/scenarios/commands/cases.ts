@@ -4,18 +4,26 @@
 // topic and the group `payroll` are hidden from users with partial permissions. In a case,
 // `$T` is a topic of its own with records, and `$G` a group of its own with offsets in `$T`.
 
+import { LAYOUT } from "./world.ts";
+
 export interface CommandCase {
   /** Without connection flags. `-o json` is added if the command has it. */
   readonly line: string;
   readonly stdin?: string;
-  /** Command lines that run before the fault. */
+  /** Command lines that run before the fault. A final `<<< TEXT` is the input; with `&`, one runs for a while. */
   readonly setup?: readonly string[];
   /** For a command that changes something: a command line whose output shows the change. */
   readonly effect?: string;
+  /** Compares only whether the output of `effect` contains this. */
+  readonly effectText?: string;
   /** JSON fields that rightly differ on a degraded cluster. `*` compares only the exit code. */
   readonly varies?: readonly string[];
-  /** The result may cover only what the user may describe, with a warning. */
-  readonly isScoped?: true;
+  /** Its JSON is the input of another command, so only the exit code says that it is incomplete. */
+  readonly isUnmarked?: true;
+  /** A command line that runs from shortly before this one until its end. */
+  readonly alongside?: string;
+  /** A command line that runs shortly after this one has started. */
+  readonly later?: string;
   /** A group whose committed offsets must not pass the lines that were printed. */
   readonly commitsTo?: string;
 }
@@ -35,10 +43,13 @@ export const FILES: Readonly<Record<string, string>> = {
 const OFFSETS = "offset list $G";
 const RECORDS = "consume $T --until-end -f %p:%o:%v\\n";
 const SETTINGS = "config get topic $T";
+const BACKUP = "backup create --to /backups/$T --topic $T";
 const STATE = ["*"];
 
 export const CASES: readonly CommandCase[] = [
-  { line: "topic list", isScoped: true },
+  { line: "topic list" },
+  { line: "topic list orders payroll" },
+  { line: "topic list -r pay.*" },
   {
     line: "topic describe orders",
     varies: [
@@ -50,7 +61,7 @@ export const CASES: readonly CommandCase[] = [
       "offlineReplicas",
     ],
   },
-  { line: "topic describe -r .*", isScoped: true, varies: ["partitions"] },
+  { line: "topic describe -r .*", varies: ["partitions"] },
   { line: "topic create $T-new -p 2 -r 2", effect: "topic list $T-new" },
   { line: "topic alter $T -c retention.ms=86400000", effect: SETTINGS },
   { line: "topic delete $T --yes", effect: "topic list $T" },
@@ -79,19 +90,18 @@ export const CASES: readonly CommandCase[] = [
   { line: "consume orders -s -2 --until-end -f %p:%o:%v\\n" },
   {
     line: "consume -r orders|payroll --until-end -f %t:%p:%o:%v\\n",
-    isScoped: true,
   },
   {
     line: "consume $T --until-end --group $G-new -f %p:%o:%v\\n",
     commitsTo: "$G-new",
   },
-  { line: "group list", isScoped: true },
-  { line: "group list billing --lag", isScoped: true },
-  { line: "group describe billing", isScoped: true },
+  { line: "group list" },
+  { line: "group list billing --lag" },
+  { line: "group describe billing" },
   { line: "group delete $G --yes", effect: "group list $G" },
-  { line: "offset list billing", isScoped: true },
-  { line: "offset list -r billing|payroll --topic orders", isScoped: true },
-  { line: "offset export billing", isScoped: true },
+  { line: "offset list billing" },
+  { line: "offset list -r billing|payroll --topic orders" },
+  { line: "offset export billing" },
   { line: "offset reset $G --topic $T --to-latest --execute", effect: OFFSETS },
   { line: "offset seek $G $T 2 --execute", effect: OFFSETS },
   {
@@ -100,7 +110,11 @@ export const CASES: readonly CommandCase[] = [
   },
   { line: "offset import offsets.csv $G --execute", effect: OFFSETS },
   { line: "offset delete $G --topic $T --yes", effect: OFFSETS },
-  { line: "txn list payroll", isScoped: true },
+  { line: "txn list -r pay.*" },
+  {
+    line: "txn abort $T:2 --start-offset 3 --yes",
+    effect: "consume $T:2 --until-end --isolation-level read_committed",
+  },
   { line: "txn describe payroll" },
   { line: "txn find-hanging" },
   { line: "wait group $G --lag 6" },
@@ -129,9 +143,9 @@ export const CASES: readonly CommandCase[] = [
   { line: "cluster health", varies: ["topicCount", "partitionCount"] },
   { line: "cluster restart-order --yes", varies: ["hurts"] },
   { line: "doctor --only acls --only visibility" },
+  { line: "doctor --only health" },
   {
     line: "top --once --interval 100ms --view groups --filter billing",
-    isScoped: true,
     varies: ["time", "partitionCount", "underReplicatedCount"],
   },
   { line: "client list --sample 10ms", varies: STATE },
@@ -142,6 +156,7 @@ export const CASES: readonly CommandCase[] = [
   {
     line: "reassign plan --topics orders --brokers 1,2 -r 2",
     varies: ["replicas"],
+    isUnmarked: true,
   },
   { line: "reassign execute plan.json", effect: "log dirs $T" },
   { line: "reassign status" },
@@ -185,7 +200,7 @@ export const CASES: readonly CommandCase[] = [
     effect: "schema list $T-value",
   },
   { line: "apply cluster.yaml", effect: SETTINGS },
-  { line: "export --only topics" },
+  { line: "export --only topics", isUnmarked: true },
   {
     line: "sql --until-end",
     stdin:
@@ -213,8 +228,100 @@ export const CASES: readonly CommandCase[] = [
     effect: RECORDS,
     varies: STATE,
   },
-
   { line: "backup create --to /backups/all --dry-run" },
+  {
+    line: "backup create --to /backups/$G --topic orders|payroll",
+    effect: "consume payroll --backup /backups/$G --until-end",
+    varies: STATE,
+  },
+  { line: "backup list --from /backups/$T", setup: [BACKUP], varies: STATE },
+  { line: "backup verify --from /backups/$T", setup: [BACKUP], varies: STATE },
+  {
+    line: "backup prune --from /backups/$T --keep-last 1 --dry-run",
+    setup: [BACKUP, BACKUP],
+    varies: STATE,
+  },
+  { line: "cluster claim-store --yes" },
+  {
+    line:
+      "consume $T --share --group $G-new --from-beginning --until-end -f %p:%o:%v\\n",
+    commitsTo: "$G-new",
+  },
+  {
+    line:
+      "queue work $T cat -g $G-new --from-beginning --until-empty -f %p:%o:%v\\n",
+    commitsTo: "$G-new",
+  },
+  {
+    line: "queue redrive dlq.$T",
+    setup: [
+      "topic create dlq.$T --replica-assignment 3:5 -c errors.deadletterqueue.group.enable=true",
+      "config set group $G errors.deadletterqueue.topic.name=dlq.$T",
+      "queue work $T false -g $G --from-beginning --until-empty --reject-code 1",
+    ],
+    effect: RECORDS,
+    varies: STATE,
+  },
+  {
+    line: "streams state own-app counts",
+    setup: [
+      `topic create own-app-counts-changelog ${LAYOUT}`,
+      "produce own-app-counts-changelog -k : --partitioner round-robin <<< a:1\nb:2\nc:3",
+    ],
+  },
+  {
+    line: "mirror status --topics orders,payroll",
+    setup: ["mirror start --topics orders,payroll &"],
+    // A recreated topic is rightly behind.
+    varies: ["secondsBehind", "bytesBehind", "recordsBehind"],
+  },
+  {
+    line: "mirror check --topics orders,payroll",
+    setup: ["mirror start --topics orders,payroll &"],
+  },
+  {
+    line: "mirror promote --topics $T -t $T --yes",
+    setup: ["mirror start --topics $T &"],
+    effect: "mirror status --topics $T -t $T",
+    effectText: "promoted",
+    // The source may be down: the command then says that more may be lost.
+    varies: ["lost", "mayLoseMore"],
+  },
+  {
+    line: "mirror return --topics $T -t $T --yes",
+    setup: [
+      "mirror start --topics $T &",
+      "mirror promote --topics $T -t $T --yes",
+    ],
+    effect: "mirror status --topics $T -t $T",
+    effectText: "promoted",
+  },
+  { line: "fault list" },
+  {
+    line: "fault add --client-id $G --drop",
+    effect: "fault list",
+    effectText: '"$G"',
+    varies: ["id"],
+  },
+  { line: "fault clear --dry-run" },
+  {
+    line: "fault move-leader $T:0 --to 2",
+    effect: "topic describe $T -o csv",
+    effectText: "$T,0,2,",
+  },
+  { line: "fault rebalance $G", alongside: "consume $T --group $G" },
+  { line: "fault stop 3 --for 1s" },
+  {
+    line: "zk watch /$G -n 1",
+    setup: ["zk create /$G a"],
+    later: "zk set /$G b",
+    varies: ["time"],
+  },
+  {
+    line: "zk secure --zookeeper=zk:2181/$G --auth a:b",
+    setup: ["zk create /$G/brokers --parents"],
+    effect: "zk acl /$G/brokers",
+  },
   { line: "zk ls /cluster" },
   { line: "zk tree /cluster" },
   { line: "zk get /cluster/id", varies: STATE },
@@ -236,7 +343,7 @@ export const CASES: readonly CommandCase[] = [
     setup: ["zk create /$G a"],
     effect: "zk get /$G -o table",
   },
-  { line: "kafka-topics.sh --list", isScoped: true },
+  { line: "kafka-topics.sh --list" },
   { line: "kafka-topics.sh --delete --topic $T", effect: "topic list $T" },
   {
     line:
@@ -248,10 +355,9 @@ export const CASES: readonly CommandCase[] = [
       "kafka-acls.sh --add --allow-principal User:$G --operation Read --topic $T",
     effect: "acl list $G",
   },
-  { line: "kafka-consumer-groups.sh --list", isScoped: true },
+  { line: "kafka-consumer-groups.sh --list" },
   {
     line: "kafka-consumer-groups.sh --describe --group billing",
-    isScoped: true,
   },
   {
     line: "kafka-consumer-groups.sh --delete --group $G",
@@ -288,15 +394,146 @@ export const CASES: readonly CommandCase[] = [
   { line: "kafka-share-groups.sh --list" },
   { line: "kafka-cluster.sh cluster-id" },
   { line: "kafka-broker-api-versions.sh", varies: STATE },
+  {
+    line:
+      "kafka-producer-perf-test.sh --topic $T --num-records 10 --record-size 10",
+    varies: STATE,
+  },
+  {
+    line:
+      "kafka-console-share-consumer.sh --topic $T --group $G-new --max-messages 9 --timeout-ms 5000",
+    setup: ["config set group $G-new share.auto.offset.reset=earliest"],
+    commitsTo: "$G-new",
+  },
+  {
+    line: "kafka-share-groups.sh --describe --group $G",
+    setup: ["consume $T --share --group $G --from-beginning --until-end"],
+  },
+  {
+    line:
+      "kafka-consumer-groups.sh --reset-offsets --group $G --all-topics --to-latest --execute",
+    effect: OFFSETS,
+  },
+  { line: "kafka-topics.sh --describe --topic orders", varies: STATE },
 ];
 
-/** Client commands that cannot run here, by the reason. */
+/** A command line that would not do what its user expects, and so must fail or warn. */
+export interface Slip extends Pick<CommandCase, "line" | "stdin" | "setup"> {
+  readonly exitCode: number;
+  readonly stderr: RegExp;
+}
+
+export const SLIPS: readonly Slip[] = [
+  {
+    line: "topic alter orders -p 6 -r 2",
+    exitCode: 2,
+    stderr: /--replication-factor 2/,
+  },
+  {
+    line: "backup create --to /backups/slip --key-file=",
+    exitCode: 2,
+    stderr: /--key-file is empty/,
+  },
+  {
+    line: "acl add eve read --topic secret* --deny",
+    exitCode: 2,
+    stderr: /can never match/,
+  },
+  {
+    line: "apply -",
+    stdin:
+      "acls: [{principal: 'user:eve', operations: read, topic: pay, permission: deny}]",
+    exitCode: 2,
+    stderr: /can never match/,
+  },
+  {
+    line: "acl remove eve read --topic orders --yes",
+    setup: ["acl add eve read --topic orders --deny"],
+    exitCode: 4,
+    stderr: /no allow ACL/,
+  },
+  {
+    line: "produce payroll -i ndjson",
+    stdin:
+      '{"partition": 0, "key": "k", "value": "a"}\n{"partition": 1, "key": "k", "value": "b"}',
+    exitCode: 0,
+    stderr: /^warning: .*--partitioner key/,
+  },
+  {
+    line: "reassign execute -",
+    stdin: '{"partitions": []}',
+    exitCode: 0,
+    stderr: /moves no partition/,
+  },
+  // A dry run fails where the change would.
+  {
+    line: "quota set --user eve connections=1 --dry-run",
+    exitCode: 1,
+    stderr: /connection_creation_rate/,
+  },
+  {
+    line: "schema compat orders-value --set FUL --dry-run",
+    exitCode: 2,
+    stderr: /must be one of/,
+  },
+  { line: "perf produce typo --dry-run", exitCode: 4, stderr: /typo/ },
+  { line: "zk create /cluster --dry-run", exitCode: 3, stderr: /cluster/ },
+  { line: "zk create /no/parent --dry-run", exitCode: 4, stderr: /\/no/ },
+  {
+    line: "zk acl /cluster --set world:anyone:r --version 9 --dry-run",
+    exitCode: 3,
+    stderr: /version/i,
+  },
+  {
+    line: "fault add --api Prodce --drop --dry-run",
+    exitCode: 1,
+    stderr: /unknown API/,
+  },
+  {
+    line: "fault move-leader orders:0 --to 4 --dry-run",
+    exitCode: 1,
+    stderr: /not in the ISR/,
+  },
+  {
+    line: "fault rebalance billing --dry-run",
+    exitCode: 4,
+    stderr: /no members/,
+  },
+];
+
+const ENSEMBLE = "zk get /zookeeper/config -o table";
+
+/** The cases of `QuorumCluster`. */
+export const QUORUM_CASES: readonly CommandCase[] = [
+  { line: "kraft status", varies: ["state"] },
+  { line: "kraft remove-voter 3", effect: "kraft status", effectText: "n3:" },
+  { line: "kafka-metadata-quorum.sh describe --status", varies: STATE },
+  { line: "kafka-features.sh describe", varies: STATE },
+  // An unreachable server has an `error` in its row.
+  {
+    line: "coordinator status",
+    varies: ["servers", "leader", "servingVoters"],
+  },
+  { line: "coordinator restart-order", varies: ["server", "what"] },
+  {
+    line: "coordinator grow --server 4=s4:2888:3888;s4:2181 --execute",
+    effect: ENSEMBLE,
+    effectText: "server.4",
+    varies: STATE,
+  },
+  {
+    line: "coordinator shrink --remove 3 --execute",
+    effect: ENSEMBLE,
+    effectText: "server.3",
+    varies: STATE,
+  },
+];
+
+/** The commands that have no case, by the reason. */
 export const EXEMPT: Readonly<Record<string, RegExp>> = {
-  "a server, or runs until it is stopped":
-    /^(console|registry start|sql server|streams run|zk watch)$/,
-  "starts processes": /^queue work$/,
-  "needs a test cluster": /^fault /,
-  "another name of kq perf": /-perf-test.sh$/,
-  "needs a state that this cluster lacks, and has tests of its own":
-    /^(txn abort|queue redrive|kafka-console-share-consumer.sh|streams state|zk secure|coordinator .*|kraft .*|cluster claim-store|kafka-metadata-quorum.sh|kafka-features.sh)$/,
+  "a server, which runs until it is stopped":
+    /^(.* (start|server)|console|run|streams run|.*-server-st(art|op).sh|zkServer.sh)(?<!^fault start)$/,
+  "runs only while all brokers are stopped": /^cluster recover$/,
+  "works on local files, and is no client":
+    /^(version|completion|certs .*|config defaults|log (dump|verify)|sql test|streams describe|kraft export|coordinator (backup|restore|verify)|kafka-(storage|dump-log|run-class).sh)$/,
 };

@@ -1,33 +1,38 @@
 // The faults under which commands/exit_codes_test.ts runs each command.
 
-import { CommandCluster, type RunOptions } from "./world.ts";
+import type { QuorumCluster } from "./quorum_world.ts";
+import type { RunOptions, Terminal } from "./terminal.ts";
+import type { CommandCluster } from "./world.ts";
 import { FakeProcess } from "../../fakes/fake_process.ts";
 
-export interface CommandFault {
+export interface CommandFault<C = Terminal> {
   readonly name: string;
   /** A command that fails must print this, on standard error or in its report. */
   readonly cause: RegExp;
   readonly user?: RunOptions["user"];
   /** Runs once before all commands, and `end` after them. */
-  readonly begin?: (cluster: CommandCluster) => Promise<void>;
-  readonly end?: (cluster: CommandCluster) => Promise<void>;
+  readonly begin?: (cluster: C) => Promise<void>;
+  readonly end?: (cluster: C) => Promise<void>;
   /** Runs while a command waits to send a request. `topic` is the one that it works on. */
   readonly meanwhile?: (
-    cluster: CommandCluster,
+    cluster: C,
     topic: string,
     process: FakeProcess,
   ) => Promise<void>;
   /** Undoes `meanwhile`. Such a fault runs only with commands that change nothing. */
-  readonly undo?: (cluster: CommandCluster) => Promise<void>;
+  readonly undo?: (cluster: C) => Promise<void>;
   /** Every write to standard output fails in this way. */
   readonly stdoutError?: "closed" | "noSpace";
 }
 
 const UNAVAILABLE =
-  /leader|offline|coordinator|not available|not running|timed? ?out|in time|initTransactions|replica|broker \d|unreachable|connect/i;
+  /leader|offline|coordinator|not available|not running|timed? ?out|in time|initTransactions|replica|broker \d|unreachable|connect|quorum|voter/i;
 const DENIED = /authoriz|permission/i;
 
-function brokersDown(name: string, ...ids: number[]): CommandFault {
+function down(
+  name: string,
+  ...ids: number[]
+): CommandFault<CommandCluster | QuorumCluster> {
   return {
     name,
     cause: UNAVAILABLE,
@@ -54,47 +59,8 @@ async function recreateOrders(
   await fillOrders(cluster, values);
 }
 
-export const FAULTS: readonly CommandFault[] = [
-  brokersDown("an offline partition", 3, 5),
-  brokersDown("a broker down", 2),
-  brokersDown("the group and transaction coordinator down", 4),
-  {
-    name: "the coordinator ensemble down",
-    // A client sees only that a broker does not respond, or no longer acts as leader.
-    cause:
-      /coordinator|controller|ensemble|zk:2181|timed? ?out|in time|did not (answer|respond|finish)|not the leader/i,
-    begin: (cluster) => {
-      cluster.brokers.zk.crash("kill");
-      cluster.brokers.zk.restart();
-      return cluster.sleep(8000);
-    },
-    end: async (cluster) => {
-      await cluster.startEnsemble();
-      await cluster.sleep(20_000);
-    },
-  },
+const COMMON_FAULTS: readonly CommandFault[] = [
   { name: "no permission", cause: DENIED, user: "stranger" },
-  {
-    name: "permission for some topics and groups",
-    cause: DENIED,
-    user: "tenant",
-  },
-  {
-    name: "permission for the cluster and some topics",
-    cause: DENIED,
-    user: "operator",
-  },
-  {
-    name: "a topic recreated meanwhile",
-    cause: /recreated|deleted|truncated|does not exist|offset/i,
-    meanwhile: (cluster) => recreateOrders(cluster, ["x", "y", "z"]),
-    undo: (cluster) => recreateOrders(cluster),
-  },
-  {
-    name: "a leader change meanwhile",
-    cause: /leader|reassign/i,
-    meanwhile: (cluster, topic) => cluster.changeLeader(topic),
-  },
   {
     name: "a closed standard output",
     cause: /standard output/,
@@ -112,4 +78,59 @@ export const FAULTS: readonly CommandFault[] = [
     meanwhile: (_cluster, _topic, process) =>
       Promise.resolve(process.signal("SIGINT")),
   },
+];
+
+export const FAULTS: readonly CommandFault<CommandCluster>[] = [
+  down("an offline partition", 3, 5),
+  down("a broker down", 2),
+  down("the group and transaction coordinator down", 4),
+  {
+    name: "the coordinator ensemble down",
+    // A client sees only that a broker does not respond, or no longer acts as leader.
+    cause:
+      /coordinator|controller|ensemble|zk:2181|timed? ?out|in time|did not (answer|respond|finish)|not the leader|has no members/i,
+    begin: (cluster) => {
+      cluster.brokers.zk.crash("kill");
+      cluster.brokers.zk.restart();
+      return cluster.sleep(8000);
+    },
+    end: async (cluster) => {
+      await cluster.startEnsemble();
+      await cluster.sleep(20_000);
+    },
+  },
+  {
+    name: "permission for some topics and groups",
+    cause: DENIED,
+    user: "tenant",
+  },
+  {
+    name: "permission for the cluster and some topics",
+    cause: DENIED,
+    user: "operator",
+  },
+  { name: "a deny ACL on one topic", cause: DENIED, user: "auditor" },
+  {
+    name: "a topic recreated meanwhile",
+    cause: /recreated|deleted|truncated|does not exist|offset/i,
+    meanwhile: (cluster) => recreateOrders(cluster, ["x", "y", "z"]),
+    undo: (cluster) => recreateOrders(cluster),
+  },
+  {
+    name: "a leader change meanwhile",
+    cause: /leader|reassign/i,
+    meanwhile: (cluster, topic) => cluster.changeLeader(topic),
+  },
+  ...COMMON_FAULTS,
+];
+
+export const QUORUM_FAULTS: readonly CommandFault<QuorumCluster>[] = [
+  down("a voter down", 1),
+  down("most voters down", 1, 2),
+  {
+    name: "a new quorum leader meanwhile",
+    cause: UNAVAILABLE,
+    meanwhile: (cluster) => cluster.changeLeader(),
+  },
+  ...COMMON_FAULTS,
 ];

@@ -4,7 +4,8 @@ import { HostError } from "../../../platform/host/host.ts";
 import { FakeProcess } from "../../fakes/fake_process.ts";
 import type { CommandResult } from "../../fixtures/command_world.ts";
 import { type CommandCase, FILES } from "./cases.ts";
-import { CommandCluster, commandOf } from "./world.ts";
+import { commandOf, type RunOptions, type Terminal } from "./terminal.ts";
+import { CommandCluster } from "./world.ts";
 import { type CommandFault, fillOrders } from "./faults.ts";
 
 export interface Outcome extends CommandResult {
@@ -18,9 +19,19 @@ export interface Outcome extends CommandResult {
   committedCount?: number;
 }
 
+/** Runs a test on a new cluster that has what the cases need. */
+export type Stage<C> = <T>(
+  cases: readonly CommandCase[],
+  test: (cluster: C) => Promise<T>,
+) => Promise<T>;
+
 /** Fields that depend on time, on chance, or on which replica leads. */
 const VOLATILE =
-  /^(topicId|leaderEpoch|isr|producerId|clusterId|.*(Ms|Seconds|PerSecond))$/;
+  /^(topicId|leaderEpoch|isr|producerId|clusterId|checksum|.*(Ms|Seconds|PerSecond))$/;
+
+/** How long a command in the background needs to catch up. */
+const SETTLE_MS = 3000;
+const STUCK_MS = 400_000;
 
 /** The cases with their own names filled in, and `-o json` where a command has it. */
 export async function prepareCases(
@@ -64,7 +75,13 @@ async function asJson(line: string): Promise<string> {
   return "output" in flags && !/ -[fo] /.test(line) ? `${line} -o json` : line;
 }
 
-export async function setUp(
+export const onBrokers: Stage<CommandCluster> = (cases, test) =>
+  CommandCluster.run(async (cluster) => {
+    await setUp(cluster, cases);
+    return await test(cluster);
+  });
+
+async function setUp(
   cluster: CommandCluster,
   cases: readonly CommandCase[],
 ): Promise<void> {
@@ -82,19 +99,25 @@ export async function setUp(
         `acl add ${user} all --topic orders --group billing`,
         `acl add ${user} all --topic own- --group own- --transactional-id own- --prefix`,
       ]),
+      "acl add auditor all --cluster --topic * --group * --transactional-id *",
+      "acl add auditor all --topic payroll --transactional-id payroll --deny",
       "quota set --user tenant produce=1GB/s",
       "user create someone",
     ]
   ) await cluster.kq(line);
+  if (cases.some(({ line }) => line.startsWith("mirror"))) {
+    await cluster.startMirrorTarget();
+  }
   for (const each of cases) {
     const text = JSON.stringify(each);
     const index = /own-[tg](\d+)/.exec(text)?.[1];
-    if (index === undefined) continue;
     const topic = `own-t${index}`;
     // Only `compact` needs a compacted topic, and `topic purge` rejects one.
     const policy = each.line.startsWith("compact") ? "compact" : "delete";
-    const needsGroup = /^(group|offset|wait|streams|kafka-consumer-groups)/
-      .test(each.line);
+    const needsGroup = index !== undefined &&
+      /^(group|offset|wait|streams (status|reset)|kafka-consumer-groups)/.test(
+        each.line,
+      );
     if (needsGroup || text.includes(topic)) {
       await cluster.fill(topic, undefined, ` -c cleanup.policy=${policy}`);
     }
@@ -106,25 +129,34 @@ export async function setUp(
         cluster.writeFile(`/${topic}-${name}`, content.replaceAll("$T", topic));
       }
     }
-    for (const line of each.setup ?? []) await cluster.kq(line);
+    if (each.line.startsWith("txn abort")) await cluster.leaveHanging(topic);
+    for (const line of each.setup ?? []) await runSetupLine(cluster, line);
   }
   await cluster.sleep(1000);
 }
 
+async function runSetupLine(cluster: Terminal, line: string): Promise<void> {
+  const [command, stdin] = line.split(" <<< ");
+  if (!line.endsWith(" &")) return void await cluster.kq(command, stdin);
+  const stop = cluster.startInBackground(line.slice(0, -2));
+  await cluster.sleep(SETTLE_MS);
+  await stop();
+}
+
 /** @param healthy The outcomes without a fault; they tell when a fault strikes in the middle of a command. */
-export function runCases(
-  cases: readonly CommandCase[],
-  fault?: CommandFault,
+export function runCases<C extends Terminal>(
+  stage: Stage<C>,
+  all: readonly CommandCase[],
+  fault?: CommandFault<C>,
   healthy?: ReadonlyMap<CommandCase, Outcome>,
 ): Promise<[CommandCase, Outcome][]> {
-  return CommandCluster.run(async (cluster) => {
-    await setUp(cluster, cases);
+  const cases = all.filter((each) =>
+    !fault?.undo || (!isChanging(each) && /orders|billing/.test(each.line))
+  );
+  return stage(cases, async (cluster) => {
     await fault?.begin?.(cluster);
     const outcomes: [CommandCase, Outcome][] = [];
     for (const each of cases) {
-      if (
-        fault?.undo && (isChanging(each) || !/orders|billing/.test(each.line))
-      ) continue;
       const writeCount = healthy?.get(each)?.writeCount ?? 0;
       // A command that changes nothing can be struck at several of its requests.
       const strikes = fault?.meanwhile && !isChanging(each)
@@ -154,10 +186,10 @@ export function runCases(
   });
 }
 
-async function runCase(
-  cluster: CommandCluster,
+async function runCase<C extends Terminal>(
+  cluster: C,
   each: CommandCase,
-  fault: CommandFault | undefined,
+  fault: CommandFault<C> | undefined,
   strikeAt: number,
 ): Promise<Outcome> {
   const { line, stdin, varies } = each;
@@ -177,7 +209,11 @@ async function runCase(
     }
     await striking;
   };
-  const ended = await cluster.attempt(line, { user, process, beforeWrite });
+  const ended = await attemptCase(cluster, each, {
+    user,
+    process,
+    beforeWrite,
+  });
   await striking;
   const outcome = {
     ...ended,
@@ -193,12 +229,39 @@ async function runCase(
   return { ...outcome, resultAfter };
 }
 
+/** Runs a case's command line, and what the case runs beside it. */
+export async function attemptCase(
+  cluster: Terminal,
+  { line, stdin, alongside, later }: CommandCase,
+  options: RunOptions = {},
+): Promise<CommandResult> {
+  const stop = alongside === undefined
+    ? null
+    : cluster.startInBackground(alongside);
+  if (stop !== null) await cluster.sleep(SETTLE_MS);
+  const stuck = Promise.withResolvers<never>();
+  const cancel = cluster.terminal.host.clock.after(
+    STUCK_MS,
+    () => stuck.reject(new Error(`kq ${line} does not end`)),
+  );
+  const [result] = await Promise.all([
+    Promise.race([cluster.attempt(line, { stdin, ...options }), stuck.promise]),
+    later && cluster.sleep(SETTLE_MS).then(() => cluster.attempt(later)),
+  ]);
+  cancel();
+  await stop?.();
+  return result;
+}
+
 export async function effectOf(
-  cluster: CommandCluster,
-  { effect, line }: CommandCase,
+  cluster: Terminal,
+  { effect, effectText, line }: CommandCase,
 ): Promise<string | undefined> {
   if (effect === undefined) return undefined;
   const { stdout, exitCode } = await cluster.attempt(effect);
+  if (effectText !== undefined) {
+    return `${exitCode} ${stdout.includes(effectText)}`;
+  }
   if (effect.startsWith("user list")) {
     return JSON.stringify(
       JSON.parse(stdout).filter(({ user }: { user: string }) =>
@@ -226,7 +289,7 @@ function comparable(stdout: string, varies: readonly string[] = []): string {
 /** What is wrong with an outcome under a fault; `null` if it keeps the rule. */
 export function violation(
   each: CommandCase,
-  fault: CommandFault,
+  fault: CommandFault<never>,
   outcome: Outcome,
   healthy: Outcome,
 ): string | null {
@@ -234,6 +297,12 @@ export function violation(
   const printedCount = stdout.split("\n").length - 1;
   if (committedCount > printedCount) {
     return `committed ${committedCount} records, but printed ${printedCount}`;
+  }
+  if (
+    /the brokers hide/.test(stderr) && /^\[?\s*\{/.test(stdout) &&
+    !each.isUnmarked && !stdout.includes('"isPartial"')
+  ) {
+    return "printed JSON without the mark of an incomplete result";
   }
   if (exitCode !== 0) {
     return fault.cause.test(`${exitCode} ${stderr}${stdout}`)
@@ -250,13 +319,14 @@ export function violation(
     fault.stdoutError === "closed" && !healthy.stdout.includes('"password"')
   ) return null;
   if (fault.stdoutError !== undefined) {
-    return healthy.stdout === ""
+    return healthy.stdout === "" || stdout !== ""
       ? null
       : "exited with 0, but its output was lost";
   }
   if (result === healthy.result || result === outcome.resultAfter) return null;
+  // Like Kafka's own, these scripts exit with 0 for a restricted user.
   if (
-    each.isScoped && /warning: .*not authorized to describe all/.test(stderr)
+    each.line.startsWith("kafka-") && /warning: .*the brokers hide/.test(stderr)
   ) return null;
   return `exited with 0, but printed ${difference(result, healthy.result)}`;
 }

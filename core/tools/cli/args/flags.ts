@@ -104,6 +104,16 @@ export const partialFlags = {
   },
 } as const satisfies FlagRows;
 
+/** The flags of commands whose result lacks what ACLs hide from the user. */
+export const listingFlags = {
+  ...partialFlags,
+  "allow-hidden": {
+    kind: "switch",
+    doc:
+      "Exit with 0 even if ACLs hide a part of the result (KQ_ALLOW_HIDDEN=1)",
+  },
+} as const satisfies FlagRows;
+
 /** How to reach a cluster: the flags of every client command. */
 export const connectionFlags = {
   "bootstrap-server": {

@@ -42,7 +42,8 @@ export async function printRows(
   format: OutputFormat,
   table: RowShape & { readonly rows: readonly Row[] },
 ): Promise<void> {
-  const { rows, columns } = table;
+  const { columns } = table;
+  const rows = table.rows.map((row) => marked(out, row));
   switch (format) {
     case "json":
       return await out.line(jsonText(rows, 2));
@@ -80,11 +81,11 @@ export async function printDocument(
   const fields = Object.keys(document);
   switch (format) {
     case "json":
-      return await out.line(jsonText(document, 2));
+      return await out.line(jsonText(marked(out, document), 2));
     case "ndjson":
-      return await out.line(jsonText(document));
+      return await out.line(jsonText(marked(out, document)));
     case "yaml":
-      return await out.text(await toYaml(document));
+      return await out.text(await toYaml(marked(out, document)));
     case "csv":
       return await printRows(out, format, {
         columns: fields.map((field) => ({ field })),
@@ -102,6 +103,10 @@ export async function printDocument(
       }
     }
   }
+}
+
+function marked({ isPartial }: Output, row: Row): Row {
+  return isPartial ? { ...row, isPartial } : row;
 }
 
 /** `partitionCount` as `PARTITION COUNT`. */
