@@ -1,5 +1,5 @@
 // The state that the parts of one broker share: the configuration, the cluster image,
-// the logs, and the partitions it serves. Handlers find everything here.
+// the logs, and the partitions it serves. A handler sees only a `BrokerView` of it.
 
 import type { Logger } from "../../platform/base/logger.ts";
 import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
@@ -133,6 +133,9 @@ export interface Broker {
   readonly log: ServerLog;
   readonly logger: Logger;
 }
+
+/** The basics of a broker, and the members that a handler names in `Uses`. */
+export type BrokerView<Uses extends keyof Broker = never> = Pick<Broker, "host" | "brokerId" | "config" | "cluster" | "logger" | Uses>;
 
 /** What a broker is made of; the rest follows from it. */
 export type BrokerParts = Omit<

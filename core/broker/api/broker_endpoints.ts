@@ -2,7 +2,7 @@
 // client connected through.
 
 import { endpointOf } from "../../replication/metadata/cluster_image.ts";
-import type { Broker } from "./broker.ts";
+import type { BrokerView } from "./broker.ts";
 
 /** A broker, as responses name it. */
 export interface NodeEndpoint {
@@ -14,7 +14,7 @@ export interface NodeEndpoint {
 
 /** The live brokers that have a listener of this name, by id. */
 export function brokersFor(
-  broker: Broker,
+  broker: BrokerView,
   listenerName: string,
 ): NodeEndpoint[] {
   const nodes: NodeEndpoint[] = [];

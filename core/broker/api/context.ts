@@ -17,7 +17,7 @@ import {
   type Operation,
   type ResourceType,
 } from "../../platform/security/acl/rule.ts";
-import type { Broker } from "./broker.ts";
+import type { Broker, BrokerView } from "./broker.ts";
 import { Failure } from "../common/error_response.ts";
 import type { SaslAuthenticator } from "../auth/sasl_authenticator.ts";
 import type { Authorizer } from "../auth/authorizer.ts";
@@ -53,9 +53,12 @@ export interface ClientConnection {
   holdUntil(settled: Promise<unknown>): void;
 }
 
-/** One request, without its body. */
-export interface RequestContext {
-  readonly broker: Broker;
+/** A request as the dispatcher sees it, with the whole broker. */
+export type RequestContext = HandlerContext<keyof Broker>;
+
+/** One request, without its body. `Uses` names the members of the broker that a handler needs. */
+export interface HandlerContext<Uses extends keyof Broker = never> {
+  readonly broker: BrokerView<Uses>;
   readonly connection: ClientConnection;
   /** Authorizes the sender's operations. */
   readonly authorizer: Authorizer;
@@ -86,7 +89,7 @@ type Requirement<Q extends MessageSchema> =
  *
  * A response of `null` sends nothing (Produce with acks=0).
  */
-interface ApiHandler<Q extends MessageSchema, R extends MessageSchema> {
+interface ApiHandler<Q extends MessageSchema, R extends MessageSchema, Uses extends keyof Broker = never> {
   /** The versions served and advertised, both inclusive; Kafka 3.9's if omitted. */
   readonly versions?: readonly [first: number, last: number];
   /**
@@ -102,7 +105,7 @@ interface ApiHandler<Q extends MessageSchema, R extends MessageSchema> {
    */
   readonly handle: (
     request: Infer<Q>,
-    context: RequestContext,
+    context: HandlerContext<Uses>,
   ) => InferInput<R> | null | Promise<InferInput<R> | null>;
   /**
    * The response that says an error, for the whole request; `null` if the response has
@@ -112,7 +115,7 @@ interface ApiHandler<Q extends MessageSchema, R extends MessageSchema> {
   readonly failure: (
     failure: Failure,
     request: Infer<Q> | null,
-    context: RequestContext,
+    context: HandlerContext<Uses>,
   ) => InferInput<R> | null;
   /**
    * True if the handler has done its work on the state before its first wait, so that
@@ -151,10 +154,10 @@ export interface ServedApi {
  *
  * @param request The schema of the request; its key is the row's key.
  */
-export function serve<Q extends MessageSchema, R extends MessageSchema>(
+export function serve<Q extends MessageSchema, R extends MessageSchema, Uses extends keyof Broker = never>(
   request: Q,
   response: R,
-  serving: ApiHandler<Q, R>,
+  serving: ApiHandler<Q, R, Uses>,
 ): ServedApi {
   const key = keyOf(request);
   const versions = serving.versions ?? apiByKey(key)?.versions39;

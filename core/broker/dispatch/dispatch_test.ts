@@ -102,7 +102,7 @@ function coordinator(
 ) {
   return serve(findCoordinatorRequest, findCoordinatorResponse, {
     requires: "nothing",
-    handle: (_request, context) => handle(context),
+    handle: (_request, context: RequestContext) => handle(context),
     failure: ({ errorCode, errorMessage }) => ({
       coordinators: [
         { key: "k", nodeId: -1, host: "", port: -1, errorCode, errorMessage },

@@ -17,7 +17,7 @@ import {
   TestBroker,
 } from "../../testing/fixtures/broker_fixture.ts";
 import { simHost } from "../../testing/sim/host.ts";
-import { serve, topLevelFailure } from "../api/context.ts";
+import { type HandlerContext, serve, topLevelFailure } from "../api/context.ts";
 import type { BrokerFeature } from "../api/feature.ts";
 import { brokerMbeans } from "../monitor/broker_mbeans.ts";
 import { builtInFeatures } from "./mod.ts";
@@ -34,7 +34,7 @@ function freezeFeature(events: string[]): BrokerFeature<Freezer> {
     // Brokers do not serve Envelope, so the sample can use its messages.
     apis: [serve(envelopeRequest, envelopeResponse, {
       requires: [["Alter", "Cluster"]],
-      handle: (_, { broker }) => {
+      handle: (_, { broker }: HandlerContext<"features">) => {
         broker.features.get(Freezer).isFrozen = true;
         return { errorCode: ErrorCode.NONE };
       },

@@ -5,17 +5,17 @@
 
 import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import { brokersFor, type NodeEndpoint } from "../api/broker_endpoints.ts";
-import type { RequestContext } from "../api/context.ts";
+import type { HandlerContext } from "../api/context.ts";
 import type { Partition } from "../../replication/replicas/partition.ts";
 
 /** Collects the leaders that one response names. */
 export class CurrentLeaders {
-  readonly #context: RequestContext;
+  readonly #context: HandlerContext;
   readonly #isWanted: boolean;
   #leaderIds: Set<number> | null = null;
 
   /** @param sinceVersion First version of the response that has a place for them. */
-  constructor(context: RequestContext, sinceVersion: number) {
+  constructor(context: HandlerContext, sinceVersion: number) {
     this.#context = context;
     this.#isWanted = context.apiVersion >= sinceVersion;
   }

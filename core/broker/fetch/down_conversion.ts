@@ -13,7 +13,7 @@ import { LONG_WORK_US } from "../../platform/host/worker_pool.ts";
 import type { Partition } from "../../replication/replicas/partition.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { RecordSource } from "../../platform/wire/writer.ts";
-import type { RequestContext } from "../api/context.ts";
+import type { HandlerContext } from "../api/context.ts";
 import type { WantedPartition } from "../common/consumer_session.ts";
 import {
   type Conversion,
@@ -27,6 +27,8 @@ import {
   recordJobs,
   type Rejection,
 } from "../workers/record_jobs.ts";
+
+type Uses = "responseBudgetBytes" | "workers";
 
 /** Per stored byte. Plain records take less, gzip more. */
 const BYTE_US = 0.05;
@@ -44,11 +46,11 @@ export class DownConversion {
   /** The partitions in the order in which to read them. */
   readonly wanted: readonly WantedPartition[];
   readonly maxBytes: number;
-  readonly #context: RequestContext;
+  readonly #context: HandlerContext<Uses>;
   /** The request's index of the first of `wanted`. */
   readonly #start: number;
 
-  constructor(wanted: readonly WantedPartition[], context: RequestContext) {
+  constructor(wanted: readonly WantedPartition[], context: HandlerContext<Uses>) {
     const { host, workers, responseBudgetBytes } = context.broker;
     this.#context = context;
     let largestBytes = RESPONSE_BYTES_MAX;

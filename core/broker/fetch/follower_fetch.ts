@@ -21,7 +21,7 @@ import type {
   fetchResponse,
 } from "../../platform/wire/kafka/messages/fetch.ts";
 import type { InferInput } from "../../platform/wire/kafka/schema.ts";
-import type { RequestContext } from "../api/context.ts";
+import type { HandlerContext } from "../api/context.ts";
 import { CurrentLeaders } from "./current_leaders.ts";
 import { rejectionOf } from "../common/error_response.ts";
 import { INITIAL_EPOCH } from "../../platform/wire/kafka/fetch_session_epoch.ts";
@@ -31,6 +31,8 @@ import type {
 } from "../../replication/replicas/leader/follower_reads.ts";
 import type { Partition } from "../../replication/replicas/partition.ts";
 import { type PartitionRead, readPartition } from "./read_partition.ts";
+
+type Uses = "followerReads" | "metrics" | "purgatory" | "responseBudgetBytes" | "tiered";
 
 type Response = InferInput<typeof fetchResponse>;
 type TopicResponse = Response["responses"][number];
@@ -66,7 +68,7 @@ interface Found {
 export function respondToFollower(
   follower: FollowerId,
   request: FetchRequest,
-  context: RequestContext,
+  context: HandlerContext<Uses>,
 ): Response | Promise<Response> {
   const { followerReads } = context.broker;
   const open = followerReads.open(follower, request, context.apiVersion);
@@ -80,7 +82,7 @@ class FollowerFetch {
   readonly #open: OpenSession;
   readonly #follower: FollowerId;
   readonly #request: FetchRequest;
-  readonly #context: RequestContext;
+  readonly #context: HandlerContext<Uses>;
   readonly #maxBytes: number;
   readonly #isFull: boolean;
   #found: Found[] = [];
@@ -95,7 +97,7 @@ class FollowerFetch {
     open: OpenSession,
     follower: FollowerId,
     request: FetchRequest,
-    context: RequestContext,
+    context: HandlerContext<Uses>,
   ) {
     this.#open = open;
     this.#follower = follower;

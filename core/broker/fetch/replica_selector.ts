@@ -5,7 +5,7 @@
 
 import { endpointOf } from "../../replication/metadata/cluster_image.ts";
 import { preferredReplica } from "../../replication/replicas/leader/preferred_replica.ts";
-import type { RequestContext } from "../api/context.ts";
+import type { HandlerContext } from "../api/context.ts";
 import type { Partition } from "../../replication/replicas/partition.ts";
 
 /** Value of `replica.selector.class` that has racks looked at. */
@@ -18,7 +18,7 @@ export const ANY_REPLICA_SINCE = 11;
 export function placeOfReader(
   partition: Partition,
   reader: { readonly rack: string; readonly fetchOffset: number },
-  { broker, connection, apiVersion }: RequestContext,
+  { broker, connection, apiVersion }: HandlerContext,
 ): number | null {
   const { leaderState } = partition;
   if (leaderState === null || reader.rack === "") return null;

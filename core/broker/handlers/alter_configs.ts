@@ -12,11 +12,13 @@ import {
   alterResources,
   valueOf,
 } from "./configs/alter_resources.ts";
-import { serve } from "../api/context.ts";
+import { type HandlerContext, serve } from "../api/context.ts";
+
+type Uses = "configLayers" | "groups" | "listenerTls" | "log" | "producer" | "tiered";
 
 export const alterConfigs = serve(alterConfigsRequest, alterConfigsResponse, {
   requires: "each",
-  handle: (request, context) =>
+  handle: (request, context: HandlerContext<Uses>) =>
     alterResources(
       request,
       context,

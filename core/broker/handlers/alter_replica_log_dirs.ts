@@ -10,9 +10,11 @@ import {
   alterReplicaLogDirsRequest,
   alterReplicaLogDirsResponse,
 } from "../../platform/wire/kafka/messages/alter_replica_log_dirs.ts";
-import type { Broker } from "../api/broker.ts";
-import { serve } from "../api/context.ts";
+import type { BrokerView } from "../api/broker.ts";
+import { type HandlerContext, serve } from "../api/context.ts";
 import { failureOf, rejectionOf } from "../common/error_response.ts";
+
+type Uses = "logDirs" | "partitions";
 
 interface Wanted {
   readonly topic: string;
@@ -25,7 +27,7 @@ export const alterReplicaLogDirs = serve(
   alterReplicaLogDirsResponse,
   {
     requires: [["Alter", "Cluster"]],
-    handle: (request, { broker }) =>
+    handle: (request, { broker }: HandlerContext<Uses>) =>
       respond(request, (wanted) => codeOf(broker, wanted)),
     failure: ({ errorCode }, request) =>
       request === null ? null : respond(request, () => errorCode),
@@ -60,7 +62,7 @@ function respond(
   };
 }
 
-function codeOf(broker: Broker, wanted: Wanted): number {
+function codeOf(broker: BrokerView<Uses>, wanted: Wanted): number {
   const { topic, partition } = wanted;
   try {
     move(broker, wanted);
@@ -74,7 +76,7 @@ function codeOf(broker: Broker, wanted: Wanted): number {
 }
 
 /** @throws {KafkaError} LOG_DIR_NOT_FOUND, KAFKA_STORAGE_ERROR, REPLICA_NOT_AVAILABLE, UNKNOWN_TOPIC_OR_PARTITION. */
-function move(broker: Broker, { topic, partition, path }: Wanted): void {
+function move(broker: BrokerView<Uses>, { topic, partition, path }: Wanted): void {
   const { logDirs, partitions } = broker;
   logDirs.moves.move({ topic, partition }, path);
   if (logDirs.isOffline(topic, partition)) {

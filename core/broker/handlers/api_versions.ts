@@ -16,7 +16,7 @@ import {
   checkApiVersionsRequest,
   SOFTWARE_NAME_SINCE,
 } from "../api/api_negotiation.ts";
-import { serve, type ServedApi } from "../api/context.ts";
+import { type HandlerContext, serve, type ServedApi } from "../api/context.ts";
 import { featureFields, FEATURES_EPOCH } from "../common/feature_levels.ts";
 import { shareApis } from "./share_groups/apis.ts";
 
@@ -37,7 +37,7 @@ export function apiVersions(served: () => readonly ServedApi[]): ServedApi {
   return serve(apiVersionsRequest, apiVersionsResponse, {
     versions: [0, 5],
     requires: "nothing",
-    handle: (request, { apiVersion, connection, broker }) => {
+    handle: (request, { apiVersion, connection, broker }: HandlerContext<"clusterId">) => {
       const { brokerId: nodeId, clusterId, cluster: { isMixed } } = broker;
       checkApiVersionsRequest(request, apiVersion, { nodeId, clusterId });
       if (apiVersion >= SOFTWARE_NAME_SINCE) {

@@ -9,9 +9,11 @@ import {
   compactPartitionsResponse,
 } from "../../platform/wire/kafka/messages/compact_partitions.ts";
 import type { InferInput } from "../../platform/wire/kafka/schema.ts";
-import { type RequestContext, serve } from "../api/context.ts";
+import { type HandlerContext, serve } from "../api/context.ts";
 import { rejectionOf } from "../common/error_response.ts";
 import { eachPartition, replicaLog } from "./each_partition.ts";
+
+type Uses = "logDirs" | "partitions";
 
 type PartitionResponse = InferInput<
   typeof compactPartitionsResponse
@@ -23,7 +25,7 @@ export const compactPartitions = serve(
   {
     versions: [0, 0],
     requires: "each",
-    handle: (request, context) =>
+    handle: (request, context: HandlerContext<Uses>) =>
       eachPartition(
         request.topics,
         (topic, index) => compactOne(topic, index, context),
@@ -43,7 +45,7 @@ export const compactPartitions = serve(
 function compactOne(
   topic: string,
   partitionIndex: number,
-  context: RequestContext,
+  context: HandlerContext<Uses>,
 ): PartitionResponse {
   const { broker } = context;
   try {

@@ -10,10 +10,12 @@ import {
 } from "../../platform/wire/kafka/messages/create_partitions.ts";
 import type { InferInput } from "../../platform/wire/kafka/schema.ts";
 import { repeated } from "./configs/config_changes.ts";
-import { type RequestContext, serve } from "../api/context.ts";
+import { type HandlerContext, serve } from "../api/context.ts";
 import { countMutations } from "../quotas/client_throttle.ts";
 import { rejectionOf } from "../common/error_response.ts";
 import { PARTITION_COUNT_MAX } from "./create_topics.ts";
+
+type Uses = "partitions" | "quotas";
 
 /** First version whose clients know THROTTLING_QUOTA_EXCEEDED. */
 const QUOTA_KNOWN_SINCE = 3;
@@ -27,7 +29,7 @@ export const createPartitions = serve(
   createPartitionsResponse,
   {
     requires: "each",
-    handle: async (request, context) => {
+    handle: async (request, context: HandlerContext<Uses>) => {
       const twice = repeated(request.topics.map(({ name }) => name));
       const wanted = new Map(request.topics.map((each) => [each.name, each]));
       const results = await Promise.all(
@@ -49,7 +51,7 @@ export const createPartitions = serve(
 
 interface Call {
   readonly request: CreatePartitionsRequest;
-  readonly context: RequestContext;
+  readonly context: HandlerContext<Uses>;
   readonly isRepeated: boolean;
 }
 

@@ -22,13 +22,15 @@ import {
   createTopicsResponse,
 } from "../../platform/wire/kafka/messages/create_topics.ts";
 import type { InferInput } from "../../platform/wire/kafka/schema.ts";
-import type { Broker } from "../api/broker.ts";
+import type { BrokerView } from "../api/broker.ts";
 import { checkTopicConfig, repeated } from "./configs/config_changes.ts";
-import { type RequestContext, serve } from "../api/context.ts";
+import { type HandlerContext, serve } from "../api/context.ts";
 import { countMutations } from "../quotas/client_throttle.ts";
 import { type Failure } from "../common/error_response.ts";
 import { rejectionOf } from "../common/error_response.ts";
 import { mayCreateTopic } from "../auth/topic_creation.ts";
+
+type Uses = "configLayers" | "listenerTls" | "log" | "logDirs" | "partitions" | "quotas" | "tiered";
 
 type TopicRequest = CreateTopicsRequest["topics"][number];
 type TopicResponse = InferInput<typeof createTopicsResponse>["topics"][number];
@@ -43,7 +45,7 @@ const DETAILS_SINCE = 5;
 
 export const createTopics = serve(createTopicsRequest, createTopicsResponse, {
   requires: "each",
-  handle: async (request, context) => {
+  handle: async (request, context: HandlerContext<Uses>) => {
     const twice = repeated(request.topics.map(({ name }) => name));
     // Names that this request takes, so that two of them cannot collide.
     const taken = new Set<string>();
@@ -73,7 +75,7 @@ function distinctTopics({ topics }: CreateTopicsRequest): TopicRequest[] {
 
 interface Call {
   readonly request: CreateTopicsRequest;
-  readonly context: RequestContext;
+  readonly context: HandlerContext<Uses>;
   readonly taken: Set<string>;
 }
 
@@ -153,7 +155,7 @@ async function createOne(
  */
 function checkName(
   name: string,
-  { broker }: RequestContext,
+  { broker }: HandlerContext<Uses>,
   taken: Set<string>,
 ): void {
   const { ignoresCase } = broker.logDirs;
@@ -171,7 +173,7 @@ function checkName(
 /** @throws {KafkaError} INVALID_CONFIG. */
 function configOf(
   { name: topic, configs }: TopicRequest,
-  broker: Broker,
+  broker: BrokerView<Uses>,
 ): Map<string, string> {
   const config = new Map<string, string>();
   for (const { name, value } of configs) {
@@ -198,7 +200,7 @@ type Shape = Pick<
  * @throws {KafkaError} INVALID_PARTITIONS, INVALID_REPLICATION_FACTOR,
  * INVALID_REPLICA_ASSIGNMENT, INVALID_REQUEST.
  */
-function shapeOf(topic: TopicRequest, { broker }: RequestContext): Shape {
+function shapeOf(topic: TopicRequest, { broker }: HandlerContext<Uses>): Shape {
   if (topic.assignments.length > 0) return { assignments: assigned(topic) };
   const { config } = broker;
   const partitionCount = topic.numPartitions === DEFAULT

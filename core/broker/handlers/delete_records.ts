@@ -11,9 +11,11 @@ import {
   deleteRecordsResponse,
 } from "../../platform/wire/kafka/messages/delete_records.ts";
 import type { InferInput } from "../../platform/wire/kafka/schema.ts";
-import { type RequestContext, serve } from "../api/context.ts";
+import { type HandlerContext, serve } from "../api/context.ts";
 import { deleteOnReplicas } from "../../replication/replicas/leader/delete_records.ts";
 import { rejectionOf } from "../common/error_response.ts";
+
+type Uses = "partitions" | "purgatory";
 
 type PartitionRequest =
   DeleteRecordsRequest["topics"][number]["partitions"][number];
@@ -29,7 +31,7 @@ export const deleteRecords = serve(
   deleteRecordsResponse,
   {
     requires: "each",
-    handle: async ({ topics, timeoutMs }, context) => ({
+    handle: async ({ topics, timeoutMs }, context: HandlerContext<Uses>) => ({
       throttleTimeMs: 0,
       topics: await Promise.all(topics.map(async ({ name, partitions }) => ({
         name,
@@ -59,7 +61,7 @@ async function deleteOne(
   topic: string,
   { partitionIndex, offset }: PartitionRequest,
   timeoutMs: number,
-  { broker, authorizer }: RequestContext,
+  { broker, authorizer }: HandlerContext<Uses>,
 ): Promise<PartitionResponse> {
   try {
     authorizer.need("Delete", "Topic", topic);

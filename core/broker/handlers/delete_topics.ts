@@ -15,7 +15,7 @@ import {
   ZERO_UUID,
 } from "../../platform/wire/kafka/schema.ts";
 import { repeated } from "./configs/config_changes.ts";
-import { type RequestContext, serve } from "../api/context.ts";
+import { type HandlerContext, serve } from "../api/context.ts";
 import { countMutations } from "../quotas/client_throttle.ts";
 import { type Failure } from "../common/error_response.ts";
 import { rejectionOf } from "../common/error_response.ts";
@@ -37,7 +37,7 @@ const DELETION_DISABLED_SINCE = 3;
 
 export const deleteTopics = serve(deleteTopicsRequest, deleteTopicsResponse, {
   requires: "each",
-  handle: async (request, context) => {
+  handle: async (request, context: HandlerContext<"quotas">) => {
     rejectWhereDisabled(context);
     const all = wantedOf(request, context.apiVersion);
     const names = all.map((each) => nameOf(each, context));
@@ -59,7 +59,7 @@ export const deleteTopics = serve(deleteTopicsRequest, deleteTopicsResponse, {
 });
 
 /** @throws {KafkaError} TOPIC_DELETION_DISABLED, or INVALID_REQUEST for older clients. */
-function rejectWhereDisabled({ broker, apiVersion }: RequestContext): void {
+function rejectWhereDisabled({ broker, apiVersion }: HandlerContext<"quotas">): void {
   if (broker.config["delete.topic.enable"]) return;
   throw new KafkaError(
     apiVersion < DELETION_DISABLED_SINCE
@@ -82,7 +82,7 @@ function distinct(all: readonly Wanted[]): Wanted[] {
 }
 
 /** The name of what is wanted, where it is known. */
-function nameOf({ name, topicId }: Wanted, { broker }: RequestContext) {
+function nameOf({ name, topicId }: Wanted, { broker }: HandlerContext<"quotas">) {
   return name ?? broker.cluster.image.topicsById.get(topicId)?.name ?? null;
 }
 
@@ -91,7 +91,7 @@ function rejected({ name, topicId }: Wanted, failure: Failure): TopicResponse {
 }
 
 interface Call {
-  readonly context: RequestContext;
+  readonly context: HandlerContext<"quotas">;
   readonly twice: ReadonlySet<string>;
   readonly timeoutMs: number;
 }

@@ -13,7 +13,7 @@ import {
   operationsOnCluster,
 } from "../auth/authorized_operations.ts";
 import { brokersFor } from "../api/broker_endpoints.ts";
-import { serve } from "../api/context.ts";
+import { type HandlerContext, serve } from "../api/context.ts";
 import type { Failure } from "../common/error_response.ts";
 
 export const EndpointType = { brokers: 1, controllers: 2 } as const;
@@ -24,7 +24,7 @@ export const describeCluster = serve(
   {
     versions: [0, 2],
     requires: "nothing",
-    handle: async (request, context) => {
+    handle: async (request, context: HandlerContext<"fencedBrokers">) => {
       const { broker, connection: { listenerName }, authorizer } = context;
       checkEndpointType(
         request.endpointType,

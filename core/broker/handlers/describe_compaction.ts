@@ -10,10 +10,12 @@ import {
   describeCompactionResponse,
 } from "../../platform/wire/kafka/messages/describe_compaction.ts";
 import type { InferInput } from "../../platform/wire/kafka/schema.ts";
-import { type RequestContext, serve } from "../api/context.ts";
+import { type HandlerContext, serve } from "../api/context.ts";
 import { type Failure } from "../common/error_response.ts";
 import { rejectionOf } from "../common/error_response.ts";
 import { eachPartition, replicaLog } from "./each_partition.ts";
+
+type Uses = "logDirs" | "partitions";
 
 type PartitionResponse = InferInput<
   typeof describeCompactionResponse
@@ -25,7 +27,7 @@ export const describeCompaction = serve(
   {
     versions: [0, 0],
     requires: "each",
-    handle: (request, context) =>
+    handle: (request, context: HandlerContext<Uses>) =>
       eachPartition(
         request.topics,
         (topic, index) => describeOne(topic, index, context),
@@ -41,7 +43,7 @@ export const describeCompaction = serve(
 function describeOne(
   topic: string,
   partitionIndex: number,
-  context: RequestContext,
+  context: HandlerContext<Uses>,
 ): PartitionResponse {
   const { broker } = context;
   try {

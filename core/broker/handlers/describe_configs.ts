@@ -20,17 +20,19 @@ import {
   describeConfigsResponse,
 } from "../../platform/wire/kafka/messages/describe_configs.ts";
 import type { InferInput } from "../../platform/wire/kafka/schema.ts";
-import type { Broker } from "../api/broker.ts";
+import type { BrokerView } from "../api/broker.ts";
 import {
   configTarget,
   isOfLoggers,
   needConfigRight,
   overridesOf,
 } from "./configs/config_changes.ts";
-import { type RequestContext, serve } from "../api/context.ts";
+import { type HandlerContext, serve } from "../api/context.ts";
 import { type Failure } from "../common/error_response.ts";
 import { rejectionOf } from "../common/error_response.ts";
 import { describeLoggers } from "../monitor/loggers.ts";
+
+type Uses = "configLayers" | "listenerTls" | "log" | "tiered";
 
 type ResourceRequest = DescribeConfigsRequest["resources"][number];
 type Response = InferInput<typeof describeConfigsResponse>;
@@ -45,7 +47,7 @@ export const describeConfigs = serve(
   describeConfigsResponse,
   {
     requires: "each",
-    handle: (request, context) => ({
+    handle: (request, context: HandlerContext<Uses>) => ({
       throttleTimeMs: 0,
       results: request.resources.map((resource) =>
         describeOne(resource, request, context)
@@ -69,7 +71,7 @@ function rejected(
 function describeOne(
   resource: ResourceRequest,
   request: DescribeConfigsRequest,
-  { broker, authorizer, apiVersion }: RequestContext,
+  { broker, authorizer, apiVersion }: HandlerContext<Uses>,
 ): ResourceResponse {
   const { resourceType, resourceName, configurationKeys } = resource;
   try {
@@ -94,7 +96,7 @@ function describeOne(
 
 /** @throws {KafkaError} If there is no such resource. */
 function entriesOf(
-  broker: Broker,
+  broker: BrokerView<Uses>,
   resource: ResourceRequest,
   isWanted: (name: string) => boolean,
 ): ConfigEntry[] {

@@ -4,7 +4,7 @@ import {
   describeConnectionsRequest,
   describeConnectionsResponse,
 } from "../../platform/wire/kafka/messages/describe_connections.ts";
-import { serve } from "../api/context.ts";
+import { type HandlerContext, serve } from "../api/context.ts";
 import type { BrokerConnection } from "../dispatch/broker_connection.ts";
 
 export const describeConnections = serve(
@@ -13,7 +13,7 @@ export const describeConnections = serve(
   {
     versions: [0, 0],
     requires: [["Describe", "Cluster"]],
-    handle: (_request, { broker, connection: caller }) => {
+    handle: (_request, { broker, connection: caller }: HandlerContext<"monitoring">) => {
       const nowMs = broker.host.clock.monotonicMs();
       const connections = [...broker.monitoring.parts.connections()]
         .map(({ attachment }) => attachment as BrokerConnection | null)

@@ -14,8 +14,8 @@ import {
   describeLogDirsResponse,
 } from "../../platform/wire/kafka/messages/describe_log_dirs.ts";
 import type { InferInput } from "../../platform/wire/kafka/schema.ts";
-import type { Broker } from "../api/broker.ts";
-import { serve } from "../api/context.ts";
+import type { BrokerView } from "../api/broker.ts";
+import { type HandlerContext, serve } from "../api/context.ts";
 
 type Response = InferInput<typeof describeLogDirsResponse>;
 type DirectoryResponse = Response["results"][number];
@@ -30,7 +30,7 @@ export const describeLogDirs = serve(
   {
     versions: [0, 5],
     requires: [["Describe", "Cluster"]],
-    handle: (request, { broker }) => {
+    handle: (request, { broker }: HandlerContext<"logDirs">) => {
       const isWanted = filterOf(request);
       return {
         throttleTimeMs: 0,
@@ -61,7 +61,7 @@ function filterOf({ topics }: DescribeLogDirsRequest): Filter {
 function describe(
   directory: LogDirectory,
   isWanted: Filter,
-  { host, logDirs }: Broker,
+  { host, logDirs }: BrokerView<"logDirs">,
 ): DirectoryResponse {
   const { path, state, writer } = directory;
   if (!state.isOnline || writer?.isStalled) {

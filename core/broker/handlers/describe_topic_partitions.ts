@@ -28,9 +28,9 @@ import {
   OPERATIONS_NOT_ASKED,
   operationsOn,
 } from "../auth/authorized_operations.ts";
-import type { Broker } from "../api/broker.ts";
+import type { BrokerView } from "../api/broker.ts";
 import { brokersFor } from "../api/broker_endpoints.ts";
-import { type RequestContext, serve } from "../api/context.ts";
+import { type HandlerContext, serve } from "../api/context.ts";
 import { offlineReplicas } from "./offline_replicas.ts";
 import { describeElr } from "../../replication/metadata/eligible_replicas.ts";
 
@@ -43,7 +43,7 @@ export const describeTopicPartitions = serve(
   describeTopicPartitionsResponse,
   {
     requires: "each",
-    handle: (request, context) => {
+    handle: (request, context: HandlerContext<"logDirs">) => {
       const { cursor } = request;
       const { authorizer } = context;
       const sees = (name: string) => authorizer.sees("Describe", "Topic", name);
@@ -93,7 +93,7 @@ export const describeTopicPartitions = serve(
  */
 function wantedNames(
   { topics, cursor }: DescribeTopicPartitionsRequest,
-  broker: Broker,
+  broker: BrokerView<"logDirs">,
 ): string[] {
   const isAll = topics.length === 0;
   const all = isAll
@@ -121,7 +121,7 @@ interface PageOptions {
   readonly startIndex: number;
   /** Of partitions. */
   readonly limit: number;
-  readonly context: RequestContext;
+  readonly context: HandlerContext<"logDirs">;
 }
 
 function page(
@@ -180,7 +180,7 @@ function missing(name: string, errorCode: number): TopicResponse {
 }
 
 interface View {
-  readonly broker: Broker;
+  readonly broker: BrokerView<"logDirs">;
   readonly authorizer: Authorizer;
   /** Brokers that have the client's listener. */
   readonly reachable: ReadonlySet<number>;

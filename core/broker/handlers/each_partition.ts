@@ -6,7 +6,7 @@ import { topicNameProblem } from "../../replication/metadata/topic_name.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
 import type { Partition } from "../../replication/replicas/partition.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
-import type { RequestContext } from "../api/context.ts";
+import type { HandlerContext } from "../api/context.ts";
 
 interface NamedPartitions {
   readonly name: string;
@@ -36,7 +36,7 @@ export function eachPartition<P>(
 export function replicaLog(
   topic: string,
   partitionIndex: number,
-  context: RequestContext,
+  context: HandlerContext<"partitions">,
   operation: Operation,
 ): PartitionLog {
   return authorizedPartition(topic, partitionIndex, context, operation)
@@ -51,7 +51,7 @@ export function replicaLog(
 export function authorizedPartition(
   topic: string,
   partitionIndex: number,
-  { broker, authorizer }: RequestContext,
+  { broker, authorizer }: HandlerContext<"partitions">,
   operation: Operation,
 ): Partition {
   const problem = topicNameProblem(topic);

@@ -28,8 +28,8 @@ import {
   fetchResponse,
 } from "../../platform/wire/kafka/messages/fetch.ts";
 import type { InferInput } from "../../platform/wire/kafka/schema.ts";
-import type { Broker } from "../api/broker.ts";
-import { type RequestContext, serve } from "../api/context.ts";
+import type { BrokerView } from "../api/broker.ts";
+import { type HandlerContext, serve } from "../api/context.ts";
 import { countRead } from "../monitor/traffic.ts";
 import { quotaUserOf, waitBeforeFetch } from "../quotas/client_throttle.ts";
 import { CurrentLeaders } from "../fetch/current_leaders.ts";
@@ -48,6 +48,8 @@ import {
   WHOLE_BATCH_SINCE,
 } from "../fetch/read_partition.ts";
 import { DownConversion, freedAfterUse } from "../fetch/down_conversion.ts";
+
+type Uses = "fetchSessions" | "followerReads" | "metrics" | "partitions" | "purgatory" | "quotas" | "responseBudgetBytes" | "tiered" | "workers";
 
 type Response = InferInput<typeof fetchResponse>;
 type TopicResponse = Response["responses"][number];
@@ -71,7 +73,7 @@ export const fetch = serve(fetchRequest, fetchResponse, {
   letsNextStart: true,
   versions: [0, 18],
   requires: "each",
-  handle: (request, context) => {
+  handle: (request, context: HandlerContext<Uses>) => {
     const { broker, apiVersion } = context;
     const follower = followerOf(request, apiVersion);
     if (follower !== null) {
@@ -112,7 +114,7 @@ function followerOf(
 /** One request, which may look several times. */
 class Fetch {
   readonly #request: FetchRequest;
-  readonly #context: RequestContext;
+  readonly #context: HandlerContext<Uses>;
   readonly #plan: FetchPlan;
   /** `null` if the client reads the stored format. */
   readonly #conversion: DownConversion | null;
@@ -120,7 +122,7 @@ class Fetch {
   readonly #minBytes: number;
   #found: Found[] = [];
 
-  constructor(request: FetchRequest, context: RequestContext, plan: FetchPlan) {
+  constructor(request: FetchRequest, context: HandlerContext<Uses>, plan: FetchPlan) {
     this.#request = request;
     this.#context = context;
     this.#plan = plan;
@@ -364,7 +366,7 @@ function rejectFollower({ sessionEpoch, topics }: FetchRequest): Response {
 
 /** @throws {KafkaError} UNKNOWN_TOPIC_ID: ids are no secret, names are. */
 function topicNameOf(
-  { partitions, cluster }: Broker,
+  { partitions, cluster }: BrokerView<Uses>,
   { topicKey, knownAs }: WantedPartition,
   apiVersion: number,
 ): string {
@@ -386,7 +388,7 @@ interface TopicBuilder {
  * @throws {KafkaError} UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_OR_PARTITION,
  *   INCONSISTENT_TOPIC_ID where the topic was deleted and recreated.
  */
-function findById({ partitions }: Broker, wanted: WantedPartition): Partition {
+function findById({ partitions }: BrokerView<Uses>, wanted: WantedPartition): Partition {
   const { topicKey, partition, knownAs } = wanted;
   if (knownAs !== undefined) {
     const topicId = partitions.topicId(knownAs);

@@ -17,11 +17,13 @@ import {
   findCoordinatorResponse,
 } from "../../platform/wire/kafka/messages/find_coordinator.ts";
 import type { InferInput } from "../../platform/wire/kafka/schema.ts";
-import type { Broker } from "../api/broker.ts";
+import type { BrokerView } from "../api/broker.ts";
 import { brokersFor } from "../api/broker_endpoints.ts";
-import { type RequestContext, serve } from "../api/context.ts";
+import { type HandlerContext, serve } from "../api/context.ts";
 import { type Failure } from "../common/error_response.ts";
 import { rejectionOf } from "../common/error_response.ts";
+
+type Uses = "groups" | "offsetsTopic" | "shares" | "transactions" | "transactionsTopic";
 
 type Response = InferInput<typeof findCoordinatorResponse>;
 
@@ -43,7 +45,7 @@ export const findCoordinator = serve(
   findCoordinatorResponse,
   {
     requires: "each",
-    handle: async (request, context) => {
+    handle: async (request, context: HandlerContext<Uses>) => {
       const { apiVersion, broker, authorizer } = context;
       if (request.keyType === GROUP) await broker.offsetsTopic.ensure();
       if (request.keyType === TRANSACTION) {
@@ -91,7 +93,7 @@ export const findCoordinator = serve(
 function coordinatorOf(
   keyType: number,
   key: string,
-  { broker, connection, apiVersion }: RequestContext,
+  { broker, connection, apiVersion }: HandlerContext<Uses>,
 ) {
   const [topic, coordinator] = coordinatorsOf(keyType, broker, apiVersion);
   if (keyType === SHARE && !SHARE_KEY.test(key)) {
@@ -111,7 +113,7 @@ function coordinatorOf(
 /** The internal topic of a key type, and what maps keys to its partitions. */
 function coordinatorsOf(
   keyType: number,
-  broker: Broker,
+  broker: BrokerView<Uses>,
   apiVersion: number,
 ): [string, { partitionOf(key: string): number }] {
   if (keyType === GROUP) return [OFFSETS_TOPIC, broker.groups];

@@ -22,7 +22,9 @@ import {
   valueOf,
 } from "./configs/alter_resources.ts";
 import { ResourceType } from "./configs/config_changes.ts";
-import { serve } from "../api/context.ts";
+import { type HandlerContext, serve } from "../api/context.ts";
+
+type Uses = "configLayers" | "groups" | "listenerTls" | "log" | "producer" | "tiered";
 
 type ResourceRequest = IncrementalAlterConfigsRequest["resources"][number];
 type Operation = ResourceRequest["configs"][number];
@@ -37,7 +39,7 @@ export const incrementalAlterConfigs = serve(
   incrementalAlterConfigsResponse,
   {
     requires: "each",
-    handle: (request, context) =>
+    handle: (request, context: HandlerContext<Uses>) =>
       alterResources(request, context, applyOperations),
     failure: alterFailure,
   },

@@ -17,7 +17,7 @@ import { inspectProduced } from "../../platform/record/validate.ts";
 import type { ValidateOptions } from "../../platform/record/validate_options.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { ProduceRequest } from "../../platform/wire/kafka/messages/produce.ts";
-import type { RequestContext } from "../api/context.ts";
+import type { HandlerContext } from "../api/context.ts";
 import {
   compressionIdOf,
   costUsMax,
@@ -25,6 +25,8 @@ import {
   inspectionCost,
 } from "../workers/inspection_cost.ts";
 import { errorOf } from "../workers/record_jobs.ts";
+
+type Uses = "partitions" | "workers";
 
 /** By the records of a partition. The append validates those that are missing. */
 export type Inspections = ReadonlyMap<Uint8Array, InspectedAppend>;
@@ -45,7 +47,7 @@ interface Candidate {
 /** @returns `null` if all is left to the append. The promise never rejects. */
 export function inspectRequest(
   request: ProduceRequest,
-  context: RequestContext,
+  context: HandlerContext<Uses>,
 ): Inspections | Promise<Inspections> | null {
   const { workers } = context.broker;
   const { costUsMin } = workers;
@@ -81,7 +83,7 @@ export function inspectRequest(
 /** All that most uncompressed requests pay for. Only large ones look up their topics. */
 function isCheap(
   { topicData }: ProduceRequest,
-  { broker: { partitions } }: RequestContext,
+  { broker: { partitions } }: HandlerContext<Uses>,
   costUsMin: number,
 ): boolean {
   let totalUs = 0;
@@ -106,7 +108,7 @@ function isCheap(
 /** Leaves out what the append is going to reject unread. */
 function candidatesOf(
   { topicData }: ProduceRequest,
-  { broker, authorizer, apiVersion }: RequestContext,
+  { broker, authorizer, apiVersion }: HandlerContext<Uses>,
 ): Candidate[] {
   const append = {
     leaderEpoch: 0,
@@ -153,7 +155,7 @@ function inspectWithin(
 function inspectOnThread(
   { records, config, options }: Candidate,
   costUs: number,
-  context: RequestContext,
+  context: HandlerContext<Uses>,
   inspections: Map<Uint8Array, InspectedAppend>,
 ): Promise<void> {
   const note = (outcome: InspectedAppend["outcome"]) =>

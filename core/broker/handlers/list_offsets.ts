@@ -25,11 +25,13 @@ import {
   listOffsetsResponse,
 } from "../../platform/wire/kafka/messages/list_offsets.ts";
 import type { InferInput } from "../../platform/wire/kafka/schema.ts";
-import { type RequestContext, serve } from "../api/context.ts";
+import { type HandlerContext, serve } from "../api/context.ts";
 import { rejectionOf } from "../common/error_response.ts";
 import { isTiered } from "../common/remote_logs.ts";
-import type { Broker } from "../api/broker.ts";
+import type { BrokerView } from "../api/broker.ts";
 import type { Partition } from "../../replication/replicas/partition.ts";
+
+type Uses = "partitions" | "tiered";
 
 type TopicRequest = ListOffsetsRequest["topics"][number];
 type PartitionRequest = TopicRequest["partitions"][number];
@@ -62,7 +64,7 @@ const ANY_REPLICA = -2;
 export const listOffsets = serve(listOffsetsRequest, listOffsetsResponse, {
   versions: [0, 11],
   requires: "each",
-  handle: (request, context) => {
+  handle: (request, context: HandlerContext<Uses>) => {
     const repeated = context.apiVersion === 0
       ? NONE_REPEATED
       : repeatedPartitions(request.topics);
@@ -113,7 +115,7 @@ function isSearch({ timestamp }: PartitionRequest): boolean {
 /** Looks up one partition after another, each once its data is in the page cache. */
 async function addInTurns(
   { topics }: ListOffsetsRequest,
-  { broker, authorizer }: RequestContext,
+  { broker, authorizer }: HandlerContext<Uses>,
   add: (topicAt: number, wanted: PartitionRequest) => void,
 ): Promise<void> {
   const turn = new JobTurn(broker.host.clock);
@@ -141,7 +143,7 @@ function ignoreKafkaError(error: unknown): void {
 function awaitRemote(
   lookups: readonly Promise<unknown>[],
   { timeoutMs }: ListOffsetsRequest,
-  { host, config }: Broker,
+  { host, config }: BrokerView<Uses>,
 ): Promise<unknown> {
   return new Promise((done, fail) => {
     const cancel = host.clock.after(
@@ -180,7 +182,7 @@ function respondToOne(
   request: ListOffsetsRequest,
   topic: string,
   wanted: PartitionRequest,
-  { broker, authorizer, apiVersion }: RequestContext,
+  { broker, authorizer, apiVersion }: HandlerContext<Uses>,
 ): PartitionResponse | Promise<PartitionResponse> {
   const { partitionIndex } = wanted;
   const respond = (found: Found): PartitionResponse => ({
@@ -265,7 +267,7 @@ function checkEpochIsVisible(
 
 /** @throws {KafkaError} As `leaderLog` and the log's look-ups do. */
 function lookUp(
-  { tiered }: Broker,
+  { tiered }: BrokerView<Uses>,
   partition: Partition,
   wanted: PartitionRequest,
   reader: {

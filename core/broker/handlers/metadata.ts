@@ -33,10 +33,12 @@ import {
   operationsOnCluster,
 } from "../auth/authorized_operations.ts";
 import { brokersFor } from "../api/broker_endpoints.ts";
-import { type RequestContext, serve } from "../api/context.ts";
+import { type HandlerContext, serve } from "../api/context.ts";
 import { offlineReplicas } from "./offline_replicas.ts";
 import { mayCreateTopic } from "../auth/topic_creation.ts";
 import { actorOf } from "../auth/authorizer.ts";
+
+type Uses = "autoCreation" | "logDirs";
 
 type Response = InferInput<typeof metadataResponse>;
 type TopicResponse = Response["topics"][number];
@@ -52,7 +54,7 @@ const TOPIC_IDS_SINCE = 12;
 export const metadata = serve(metadataRequest, metadataResponse, {
   versions: [0, 13],
   requires: "each",
-  handle: (request, context) => {
+  handle: (request, context: HandlerContext<Uses>) => {
     checkTopicIds(request, context.apiVersion);
     const { broker, connection, apiVersion } = context;
     const { image } = broker.cluster;
@@ -96,7 +98,7 @@ export const metadata = serve(metadataRequest, metadataResponse, {
 /** What the response for each topic needs. */
 interface View {
   readonly request: MetadataRequest;
-  readonly context: RequestContext;
+  readonly context: HandlerContext<Uses>;
   /** Brokers that have the client's listener. */
   readonly reachable: ReadonlySet<number>;
 }

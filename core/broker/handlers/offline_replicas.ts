@@ -2,11 +2,11 @@
 // its log directory has failed. (It knows nothing about other brokers' directories.)
 
 import type { PartitionImage } from "../../replication/metadata/cluster_image.ts";
-import type { Broker } from "../api/broker.ts";
+import type { BrokerView } from "../api/broker.ts";
 
 /** Ids of brokers, in the order of the replicas. */
 export function offlineReplicas(
-  { cluster, logDirs, brokerId }: Broker,
+  { cluster, logDirs, brokerId }: BrokerView<"logDirs">,
   topic: string,
   { index, replicas }: PartitionImage,
 ): number[] {

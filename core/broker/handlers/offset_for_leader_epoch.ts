@@ -11,7 +11,7 @@ import {
   offsetForLeaderEpochResponse,
 } from "../../platform/wire/kafka/messages/offset_for_leader_epoch.ts";
 import type { InferInput } from "../../platform/wire/kafka/schema.ts";
-import { type RequestContext, serve } from "../api/context.ts";
+import { type HandlerContext, serve } from "../api/context.ts";
 import { rejectionOf } from "../common/error_response.ts";
 
 type PartitionRequest =
@@ -25,7 +25,7 @@ export const offsetForLeaderEpoch = serve(
   offsetForLeaderEpochResponse,
   {
     requires: "each",
-    handle: (request, context) => ({
+    handle: (request, context: HandlerContext<"partitions">) => ({
       topics: request.topics.map(({ topic, partitions }) => ({
         topic,
         partitions: partitions.map((wanted) =>
@@ -49,7 +49,7 @@ export const offsetForLeaderEpoch = serve(
 function respondToOne(
   topic: string,
   wanted: PartitionRequest,
-  { broker, authorizer }: RequestContext,
+  { broker, authorizer }: HandlerContext<"partitions">,
 ): PartitionResponse {
   const { partition, currentLeaderEpoch, leaderEpoch } = wanted;
   try {

@@ -23,7 +23,7 @@ import {
   produceResponse,
 } from "../../platform/wire/kafka/messages/produce.ts";
 import type { InferInput } from "../../platform/wire/kafka/schema.ts";
-import { type RequestContext, serve } from "../api/context.ts";
+import { type HandlerContext, serve } from "../api/context.ts";
 import { dropDuplicatePartitions } from "./produce_duplicates.ts";
 import { CurrentLeaders } from "../fetch/current_leaders.ts";
 import { failureOf, rejectionOf } from "../common/error_response.ts";
@@ -43,6 +43,8 @@ import {
 import { produceOrder } from "../api/request_order.ts";
 import { type Inspections, inspectRequest } from "./inspect_request.ts";
 import type { AppendSource, Reviews } from "../append/admission.ts";
+
+type Uses = "admission" | "metrics" | "partitions" | "producerIds" | "purgatory" | "remoteCoordinators" | "transactions" | "workers";
 
 type Response = InferInput<typeof produceResponse>;
 type PartitionData =
@@ -85,7 +87,7 @@ export const produce = serve(produceRequest, produceResponse, {
   versions: [0, 13],
   letsNextStart: true,
   requires: "each",
-  handle: (request, context) => {
+  handle: (request, context: HandlerContext<Uses>) => {
     dropDuplicatePartitions(request);
     const isValid = areAcksValid(request);
     // It starts at once, while earlier requests of the connection still wait.
@@ -118,7 +120,7 @@ const UNCHECKED: Checks = {
 
 function prepare(
   request: ProduceRequest,
-  context: RequestContext,
+  context: HandlerContext<Uses>,
   inspections: Inspections | Promise<Inspections> | null,
 ): Checks | Promise<Checks> {
   if (inspections instanceof Promise) {
@@ -137,7 +139,7 @@ function prepare(
 
 function verify(
   request: ProduceRequest,
-  context: RequestContext,
+  context: HandlerContext<Uses>,
   inspections: Inspections | null,
   reviews: Reviews | null,
 ): Checks | Promise<Checks> {
@@ -160,7 +162,7 @@ function areAcksValid({ acks }: ProduceRequest): boolean {
 
 function appendAndRespond(
   request: ProduceRequest,
-  context: RequestContext,
+  context: HandlerContext<Uses>,
   checks: Checks,
 ): Response | null | Promise<Response | null> {
   const results = appendAll(request, context, checks);
@@ -177,7 +179,7 @@ function markRejected(result: PartitionResult, error: unknown): void {
 /** Waits for the writes, the fsyncs and the replicas, no longer than the request says. */
 function respondWhenReplicated(
   { timeoutMs }: ProduceRequest,
-  context: RequestContext,
+  context: HandlerContext<Uses>,
   results: readonly PartitionResult[],
 ): Response | Promise<Response> {
   let wait: ReplicationWait<PartitionResult> | null = null;
@@ -198,7 +200,7 @@ function respondWhenReplicated(
 
 /** Waits for the writes and the fsyncs of this broker. */
 function respondWhenDurable(
-  context: RequestContext,
+  context: HandlerContext<Uses>,
   results: readonly PartitionResult[],
 ): Response | Promise<Response> {
   let waiting: Promise<void>[] | null = null;
@@ -223,7 +225,7 @@ function respondWhenDurable(
 
 function appendAll(
   request: ProduceRequest,
-  context: RequestContext,
+  context: HandlerContext<Uses>,
   checks: Checks,
 ): PartitionResult[] {
   if (!areAcksValid(request)) {
@@ -250,7 +252,7 @@ function appendAll(
 }
 
 interface AppendOptions extends Checks, AppendSource {
-  readonly context: RequestContext;
+  readonly context: HandlerContext<Uses>;
   readonly nowMs: number;
   readonly produceVersion: number;
   readonly needsAll: boolean;
@@ -262,7 +264,7 @@ interface AppendOptions extends Checks, AppendSource {
 
 function appendOptions(
   { acks }: ProduceRequest,
-  context: RequestContext,
+  context: HandlerContext<Uses>,
   { transaction, reviews, inspections }: Checks,
 ): AppendOptions {
   const { host, producerIds } = context.broker;
@@ -347,7 +349,7 @@ function endWithoutResponse(results: readonly PartitionResult[]): null {
 
 /** Topics come once each, however often they were named. */
 function respond(
-  context: RequestContext,
+  context: HandlerContext<Uses>,
   results: readonly PartitionResult[],
 ): Response {
   const leaders = new CurrentLeaders(context, LEADERS_SINCE);
@@ -372,7 +374,7 @@ function respond(
 }
 
 function responseOf(
-  context: RequestContext,
+  context: HandlerContext<Uses>,
   { topic, index, outcome }: PartitionResult,
   leaders: CurrentLeaders,
 ): PartitionResponse {
@@ -385,7 +387,7 @@ function responseOf(
 }
 
 function rejection(
-  context: RequestContext,
+  context: HandlerContext<Uses>,
   rejected: {
     readonly topic: string;
     readonly index: number;

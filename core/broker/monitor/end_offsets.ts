@@ -9,7 +9,7 @@ import {
 import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import { HostError } from "../../platform/host/host.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
-import type { Broker } from "../api/broker.ts";
+import type { BrokerView } from "../api/broker.ts";
 import type { PeerBrokers } from "../../replication/replicas/peer_brokers.ts";
 
 const LIST_OFFSETS = exchange(listOffsetsRequest, listOffsetsResponse);
@@ -25,12 +25,12 @@ type WantedEnds = ReadonlyMap<string, { keys(): Iterable<number> }>;
 
 /** Fetches and caches the end offsets of partitions that other brokers lead. */
 export class EndOffsets {
-  readonly #broker: Broker;
+  readonly #broker: BrokerView<"partitions">;
   readonly #peers: PeerBrokers;
   #ends = new Map<string, number>();
   #askedMs = -Infinity;
 
-  constructor(broker: Broker, peers: PeerBrokers) {
+  constructor(broker: BrokerView<"partitions">, peers: PeerBrokers) {
     this.#broker = broker;
     this.#peers = peers;
   }

@@ -11,7 +11,7 @@ import type {
 import { CLUSTER_NAME } from "../../platform/security/acl/rule.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { FetchRequest } from "../../platform/wire/kafka/messages/fetch.ts";
-import type { RequestContext, ServedApi } from "../api/context.ts";
+import type { HandlerContext, ServedApi } from "../api/context.ts";
 
 /** The longest wait for time that was used on the broker, as in Kafka. */
 const REQUEST_WAIT_MAX_MS = 1000;
@@ -71,7 +71,7 @@ export function isLimited(api: ServedApi, quotas: ClientQuotas): boolean {
 export function isThrottled(
   api: ServedApi,
   body: unknown,
-  { isFromBroker, authorizer }: RequestContext,
+  { isFromBroker, authorizer }: HandlerContext<"quotas">,
 ): boolean {
   if (isFromBroker) return false;
   return !(api.isBetweenBrokers ||
@@ -89,7 +89,7 @@ export function isOfFollower({ key }: ServedApi, body: unknown): boolean {
 /** Counts a request. @returns How long its client has to wait, in milliseconds. */
 export function waitAfter(
   api: ServedApi,
-  context: RequestContext,
+  context: HandlerContext<"quotas">,
   cost: RequestCost,
 ): number {
   const { quotas } = context.broker;
@@ -122,7 +122,7 @@ function requestWaitMs(
 
 /** The throttle time that a consumer gets instead of these bytes; 0 if it gets them. */
 export function waitBeforeFetch(
-  context: RequestContext,
+  context: HandlerContext<"quotas">,
   byteCount: number,
 ): number {
   if (context.isFromBroker) return 0;
@@ -145,7 +145,7 @@ export function waitBeforeFetch(
  * @throws {KafkaError} THROTTLING_QUOTA_EXCEEDED
  */
 export function countMutations(
-  context: RequestContext,
+  context: HandlerContext<"quotas">,
   partitionCount: number,
   rejectsSince: number,
 ): void {

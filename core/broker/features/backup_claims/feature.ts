@@ -8,7 +8,7 @@ import {
   describeBackupClaimsRequest,
   describeBackupClaimsResponse,
 } from "../../../platform/wire/kafka/messages/store_claims.ts";
-import { serve } from "../../api/context.ts";
+import { type HandlerContext, serve } from "../../api/context.ts";
 import type { BrokerFeature } from "../../api/feature.ts";
 import { PeerEnrollment } from "./peer_enrollment.ts";
 import { ZnodeClaimRegistry } from "../../common/claim_registry.ts";
@@ -56,7 +56,7 @@ const alterBackupClaims = serve(
   {
     versions: [0, 0],
     requires: [["Alter", "Cluster"]],
-    handle: async (request, { broker }) => {
+    handle: async (request, { broker }: HandlerContext<"features">) => {
       if (JSON.stringify(request.records).length > RECORDS_MAX_BYTES) {
         throw new KafkaError("INVALID_REQUEST", "The claims are too large.");
       }

@@ -2,12 +2,8 @@
 // `fault.injection.enable` uses the plain table and never loads this file.
 
 import { encodeHex } from "../../../platform/base/bytes.ts";
-import type { Broker } from "../../api/broker.ts";
-import type {
-  ClientConnection,
-  RequestContext,
-  ServedApi,
-} from "../../api/context.ts";
+import type { BrokerView } from "../../api/broker.ts";
+import type { HandlerContext, ClientConnection, ServedApi } from "../../api/context.ts";
 import type { BrokerConnection } from "../../dispatch/broker_connection.ts";
 import { isOfFollower } from "../../quotas/client_throttle.ts";
 import { ClassicGroup } from "../../../coordinators/groups/classic/classic_group.ts";

@@ -7,8 +7,10 @@ import {
   mirrorPartitionsRequest,
   mirrorPartitionsResponse,
 } from "../../../platform/wire/kafka/messages/mirror_partitions.ts";
-import { serve } from "../../api/context.ts";
+import { type HandlerContext, serve } from "../../api/context.ts";
 import { rejectionOf } from "../../common/error_response.ts";
+
+type Uses = "admission" | "metrics" | "partitions" | "purgatory";
 
 let loaded: typeof import("./mirrored_partition.ts") | undefined;
 
@@ -18,7 +20,7 @@ export const mirrorPartitions = serve(
   {
     versions: [0, 0],
     requires: "each",
-    handle: async (request, context) => {
+    handle: async (request, context: HandlerContext<Uses>) => {
       const { serveMirror } = loaded ??= await import(
         "./mirrored_partition.ts"
       );

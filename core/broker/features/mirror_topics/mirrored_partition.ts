@@ -29,13 +29,15 @@ import {
   MirrorAction,
   type MirrorPartitionsRequest,
 } from "../../../platform/wire/kafka/messages/mirror_partitions.ts";
-import type { Broker } from "../../api/broker.ts";
-import type { RequestContext } from "../../api/context.ts";
+import type { BrokerView } from "../../api/broker.ts";
+import type { HandlerContext } from "../../api/context.ts";
 import { countAppended } from "../../monitor/traffic.ts";
 import type { Partition } from "../../../replication/replicas/partition.ts";
 import { reachAllReplicas } from "../../../replication/replicas/leader/await_replication.ts";
 import { assert } from "../../../platform/base/assert.ts";
 import { keepTruncated } from "../../../replication/replicas/truncate_replica.ts";
+
+type Uses = "admission" | "metrics" | "partitions" | "purgatory";
 
 type AskedTopic = MirrorPartitionsRequest["topics"][number];
 type Asked = AskedTopic["partitions"][number];
@@ -47,7 +49,7 @@ const SEGMENT_SPAN_MAX = 2 ** 31 - 1;
 const CUT_LOOK_MS = 20;
 
 interface Work {
-  readonly broker: Broker;
+  readonly broker: BrokerView<Uses>;
   readonly partition: Partition;
   readonly log: PartitionLog;
   readonly asked: Asked;
@@ -91,7 +93,7 @@ export async function serveMirror(
   request: MirrorPartitionsRequest,
   topic: AskedTopic,
   asked: Asked,
-  context: RequestContext,
+  context: HandlerContext<Uses>,
 ) {
   const { broker, authorizer } = context;
   const action = ACTIONS.get(request.action);

@@ -10,12 +10,14 @@ import {
   reportBadReplicaResponse,
 } from "../../../platform/wire/kafka/messages/replica_checks.ts";
 import { FAULT_KINDS } from "../../../replication/replicas/compare/check_replicas.ts";
-import { type RequestContext, serve } from "../../api/context.ts";
+import { type HandlerContext, serve } from "../../api/context.ts";
 import { BadReplicas } from "./bad_replicas.ts";
+
+type Uses = "features" | "partitions";
 
 const OK = { throttleTimeMs: 0, errorCode: ErrorCode.NONE, errorMessage: null };
 
-function isBroker({ authorizer }: RequestContext): boolean {
+function isBroker({ authorizer }: HandlerContext<Uses>): boolean {
   return authorizer.sees("ClusterAction", "Cluster", CLUSTER_NAME);
 }
 
@@ -25,7 +27,7 @@ export const readBatchChecksums = serve(
   {
     versions: [0, 0],
     requires: "each",
-    handle: async (request, context) => {
+    handle: async (request, context: HandlerContext<Uses>) => {
       const { topic, partitionIndex, currentLeaderEpoch } = request;
       if (!isBroker(context)) context.authorizer.need("Read", "Topic", topic);
       const log = context.broker.partitions.get(topic, partitionIndex)
@@ -53,7 +55,7 @@ export const reportBadReplica = serve(
   {
     versions: [0, 0],
     requires: "each",
-    handle: (request, context) => {
+    handle: (request, context: HandlerContext<Uses>) => {
       const {
         topic,
         partitionIndex,

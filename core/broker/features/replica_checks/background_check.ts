@@ -12,7 +12,7 @@ import {
   reportFaults,
 } from "../../../replication/replicas/compare/requests.ts";
 import type { Partition } from "../../../replication/replicas/partition.ts";
-import type { Broker } from "../../api/broker.ts";
+import type { BrokerView } from "../../api/broker.ts";
 
 /** Also the delay after a start, and before the retry of a partition that could not be checked. */
 const POLL_MAX_MS = 10 * MINUTE_MS;
@@ -25,14 +25,14 @@ export class BackgroundCheck {
   /** Both count from the broker's start. */
   checkedBytes = 0;
   checkedPartitionCount = 0;
-  readonly #broker: Broker;
+  readonly #broker: BrokerView<"partitions">;
   readonly #peers: BrokerCalls;
   /** When each partition was last found to be good, or beyond repair. */
   readonly #checkedMs = new WeakMap<Partition, number>();
   #cancelTimer: () => void = () => {};
   #isStopped = false;
 
-  constructor(broker: Broker, peers: BrokerCalls) {
+  constructor(broker: BrokerView<"partitions">, peers: BrokerCalls) {
     this.#broker = broker;
     this.#peers = peers;
     void this.#run();

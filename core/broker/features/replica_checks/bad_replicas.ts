@@ -8,7 +8,9 @@ import {
   type ReplicaFault,
 } from "../../../replication/replicas/compare/check_replicas.ts";
 import type { Partition } from "../../../replication/replicas/partition.ts";
-import type { Broker } from "../../api/broker.ts";
+import type { BrokerView } from "../../api/broker.ts";
+
+type Uses = "metrics" | "replicas";
 
 export interface BadReplica {
   readonly topic: string;
@@ -21,10 +23,10 @@ export class BadReplicas {
   /** Both count from the broker's start. */
   faultCount = 0;
   rebuildCount = 0;
-  readonly #broker: Broker;
+  readonly #broker: BrokerView<Uses>;
   readonly #remaining = new Map<PartitionLog, BadReplica>();
 
-  constructor(broker: Broker) {
+  constructor(broker: BrokerView<Uses>) {
     this.#broker = broker;
   }
 

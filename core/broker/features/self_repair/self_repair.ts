@@ -12,7 +12,7 @@ import type {
 } from "../../../replication/metadata/cluster_image.ts";
 import { placesOf } from "../../../replication/metadata/failure_domains.ts";
 import type { PeerBrokers } from "../../../replication/replicas/peer_brokers.ts";
-import type { Broker } from "../../api/broker.ts";
+import type { BrokerView } from "../../api/broker.ts";
 import {
   decideRepair,
   type OfflineBroker,
@@ -21,6 +21,8 @@ import {
 } from "./decide_repair.ts";
 import { surveyBrokers, surveyQuorum } from "./survey.ts";
 
+type Uses = "fencedBrokers" | "quorum";
+
 const INTERVAL_MAX_MS = 10_000;
 
 export class SelfRepair {
@@ -28,7 +30,7 @@ export class SelfRepair {
   status = "";
   /** Since the broker's start. */
   stepCount = 0;
-  readonly #broker: Broker;
+  readonly #broker: BrokerView<Uses>;
   readonly #peers: Pick<PeerBrokers, "ask">;
   /** The last registration of each broker that has gone, and when it went. */
   readonly #gone = new Map<
@@ -43,7 +45,7 @@ export class SelfRepair {
   #cancelTimer: () => void = () => {};
   #isStopped = false;
 
-  constructor(broker: Broker, peers: Pick<PeerBrokers, "ask">) {
+  constructor(broker: BrokerView<Uses>, peers: Pick<PeerBrokers, "ask">) {
     this.#broker = broker;
     this.#peers = peers;
     this.#epochStartMs = this.#changedMs = broker.host.clock.monotonicMs();

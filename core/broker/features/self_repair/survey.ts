@@ -22,7 +22,7 @@ import {
   onlineVoters,
 } from "../../../replication/metadata/quorum_voters.ts";
 import type { PeerBrokers } from "../../../replication/replicas/peer_brokers.ts";
-import type { Broker } from "../../api/broker.ts";
+import type { BrokerView } from "../../api/broker.ts";
 import type { LiveBroker, RepairInput } from "./decide_repair.ts";
 
 const DESCRIBE_LOG_DIRS = exchange(
@@ -90,7 +90,7 @@ export async function surveyBrokers(
 }
 
 export async function surveyQuorum(
-  { cluster, quorum }: Broker,
+  { cluster, quorum }: BrokerView<"quorum">,
 ): Promise<Pick<RepairInput, "quorumProblem" | "offlineVoters">> {
   if (cluster.isCutOff || cluster.isFenced) {
     return {

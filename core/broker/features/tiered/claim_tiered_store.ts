@@ -6,7 +6,7 @@ import {
   claimTieredStoreRequest,
   claimTieredStoreResponse,
 } from "../../../platform/wire/kafka/messages/store_claims.ts";
-import { serve } from "../../api/context.ts";
+import { type HandlerContext, serve } from "../../api/context.ts";
 import { RemoteLogManager } from "./remote_log_manager.ts";
 
 export const claimTieredStore = serve(
@@ -15,7 +15,7 @@ export const claimTieredStore = serve(
   {
     versions: [0, 0],
     requires: [["Alter", "Cluster"]],
-    handle: async ({ validateOnly }, { broker }) => {
+    handle: async ({ validateOnly }, { broker }: HandlerContext<"features">) => {
       const { ownership } = broker.features.get(RemoteLogManager);
       if (ownership === null) {
         throw new KafkaError(

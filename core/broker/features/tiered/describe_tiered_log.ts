@@ -8,7 +8,7 @@ import {
   describeTieredLogRequest,
   describeTieredLogResponse,
 } from "../../../platform/wire/kafka/messages/describe_tiered_log.ts";
-import { serve } from "../../api/context.ts";
+import { type HandlerContext, serve } from "../../api/context.ts";
 
 export const describeTieredLog = serve(
   describeTieredLogRequest,
@@ -16,7 +16,7 @@ export const describeTieredLog = serve(
   {
     versions: [0, 0],
     requires: [["ClusterAction", "Cluster"]],
-    handle: (request, { broker: { partitions, tiered } }) => {
+    handle: (request, { broker: { partitions, tiered } }: HandlerContext<"partitions" | "tiered">) => {
       const partition = partitions.getById(request.topicId, request.partition);
       const log = partition.leaderLog(request.currentLeaderEpoch);
       const { producers, ...history } = log.remote.seedAt(

@@ -10,7 +10,7 @@ import {
   sumOf,
 } from "../../../platform/monitor/mbean.ts";
 import type { TieredStatus } from "./tiered_partition.ts";
-import type { Broker } from "../../api/broker.ts";
+import type { BrokerView } from "../../api/broker.ts";
 import { PARTITION_TAGS } from "../../monitor/replica_mbeans.ts";
 import type { RemoteLogManager } from "./remote_log_manager.ts";
 
@@ -19,7 +19,7 @@ const TOPICS = "kafka.server:type=BrokerTopicMetrics";
 type Status = TieredStatus & { topic: string; partition: number };
 
 export function tieredRows(
-  { partitions, metrics }: Broker,
+  { partitions, metrics }: BrokerView<"metrics" | "partitions">,
   tiered: RemoteLogManager,
 ): MbeanRow[] {
   const all = (): Status[] =>

@@ -11,12 +11,14 @@ import {
   undeleteTopicResponse,
 } from "../../../platform/wire/kafka/messages/trash.ts";
 import { ZERO_UUID } from "../../../platform/wire/kafka/schema.ts";
-import { serve } from "../../api/context.ts";
+import { type HandlerContext, serve } from "../../api/context.ts";
 import { TrashAdmin } from "./trash_admin.ts";
 import { mayCreateTopic } from "../../auth/topic_creation.ts";
 import { countMutations } from "../../quotas/client_throttle.ts";
 import { isInternalTopic } from "../../../replication/metadata/topic_name.ts";
 import type { Authorizer } from "../../auth/authorizer.ts";
+
+type Uses = "features" | "quotas";
 
 const OK = { throttleTimeMs: 0, errorCode: 0 };
 
@@ -28,7 +30,7 @@ export const listDeletedTopics = serve(
     requires: "each",
     handle: async (
       { isLocal },
-      { broker, authorizer },
+      { broker, authorizer }: HandlerContext<Uses>,
     ) => {
       const trashAdmin = broker.features.get(TrashAdmin);
       if (isLocal) {
@@ -66,7 +68,7 @@ export const undeleteTopic = serve(
   {
     versions: [0, 0],
     requires: "each",
-    handle: async (request, context) => {
+    handle: async (request, context: HandlerContext<Uses>) => {
       const { broker, authorizer } = context;
       const trashAdmin = broker.features.get(TrashAdmin);
       const { name, newName, allowPartial } = request;
@@ -129,7 +131,7 @@ export const purgeDeletedTopics = serve(
   {
     versions: [0, 0],
     requires: "each",
-    handle: async ({ names }, { broker, authorizer }) => {
+    handle: async ({ names }, { broker, authorizer }: HandlerContext<Uses>) => {
       for (const name of names) authorizer.need("Delete", "Topic", name);
       return {
         ...OK,

@@ -14,7 +14,7 @@ import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import { SCHEMAS_TOPIC } from "../../../processing/schemas/registry/registry.ts";
 import { RegistryError } from "../../../processing/schemas/registry/registry_rules.ts";
 import type { RegistryUser } from "../../../processing/schemas/registry/registry_server.ts";
-import type { Broker } from "../../api/broker.ts";
+import type { BrokerView } from "../../api/broker.ts";
 import type { AppendClient } from "../../append/admission.ts";
 import {
   actorOf,
@@ -22,6 +22,8 @@ import {
   type ClientIdentity,
 } from "../../auth/authorizer.ts";
 import { quotaUserOf } from "../../quotas/client_throttle.ts";
+
+type Uses = "access" | "quotas";
 
 /** For quotas and the audit log. */
 const CLIENT_ID = "kq-registry";
@@ -43,7 +45,7 @@ function writerDenial(
 
 /** An authenticated user of the broker's REST API. */
 export function registryUser(
-  broker: Broker,
+  broker: BrokerView<Uses>,
   principal: string,
   peerHost: string,
 ): RegistryUser {
@@ -79,7 +81,7 @@ export function registryUser(
  * @throws {KafkaError} TOPIC_AUTHORIZATION_FAILED.
  */
 export function admitSchemaRecords(
-  broker: Broker,
+  broker: BrokerView<Uses>,
   { connection, clientId }: AppendClient,
   records: Uint8Array,
 ): void {

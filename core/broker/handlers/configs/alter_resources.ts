@@ -14,10 +14,12 @@ import {
   resourceKey,
   ResourceType,
 } from "./config_changes.ts";
-import type { RequestContext } from "../../api/context.ts";
+import type { HandlerContext } from "../../api/context.ts";
 import type { Failure } from "../../common/error_response.ts";
 import { rejectionOf } from "../../common/error_response.ts";
 import { deadLetterCheck, withDeadLetterOwner } from "./dead_letter_access.ts";
+
+type Uses = "configLayers" | "groups" | "listenerTls" | "log" | "producer" | "tiered";
 
 /** A resource, and keys to change of it. */
 interface ResourceChange extends ConfigResource {
@@ -42,7 +44,7 @@ type Decide<R> = (
 /** Serves a request to change resources. */
 export async function alterResources<R extends ResourceChange>(
   request: AlterRequest<R>,
-  context: RequestContext,
+  context: HandlerContext<Uses>,
   decide: Decide<R>,
 ) {
   const twice = repeatedResources(request.resources);
@@ -67,7 +69,7 @@ export function alterFailure<R extends ResourceChange>(
 
 interface Call<R extends ResourceChange> {
   readonly request: AlterRequest<R>;
-  readonly context: RequestContext;
+  readonly context: HandlerContext<Uses>;
   readonly decide: Decide<R>;
   readonly isRepeated: boolean;
 }

@@ -24,12 +24,14 @@ import type { ConfigOverrides } from "../../../replication/metadata/cluster_imag
 import { topicNameProblem } from "../../../replication/metadata/topic_name.ts";
 import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import { withOwner } from "../../share_partitions/dead_letter_owner.ts";
-import type { Broker } from "../../api/broker.ts";
+import type { BrokerView } from "../../api/broker.ts";
 import { isOfListenerStore } from "../../../platform/config/broker/listener_keys.ts";
 import {
   listenerTexts,
   withSealedPasswords,
 } from "../../config/listener_overrides.ts";
+
+type Uses = "configLayers" | "listenerTls" | "log" | "tiered";
 
 /** Kinds of resources, by the protocol's numbers. */
 export const ResourceType = {
@@ -63,7 +65,7 @@ const NO_OVERRIDES: ConfigOverrides = new Map();
  * INVALID_REQUEST.
  */
 export function configTarget(
-  broker: Broker,
+  broker: BrokerView<Uses>,
   { resourceType, resourceName }: ConfigResource,
 ): ConfigTarget {
   switch (resourceType) {
@@ -107,7 +109,7 @@ export function needConfigRight(
 
 /** @throws {KafkaError} INVALID_REQUEST where it is of loggers, but not of this broker's. */
 export function isOfLoggers(
-  broker: Broker,
+  broker: BrokerView<Uses>,
   { resourceType, resourceName }: ConfigResource,
 ): boolean {
   if (resourceType !== ResourceType.BROKER_LOGGER) return false;
@@ -118,7 +120,7 @@ export function isOfLoggers(
   );
 }
 
-function topicTarget(broker: Broker, name: string): ConfigTarget {
+function topicTarget(broker: BrokerView<Uses>, name: string): ConfigTarget {
   if (broker.cluster.image.topics.has(name)) return { kind: "topic", name };
   const problem = topicNameProblem(name);
   if (problem !== null) {
@@ -142,7 +144,7 @@ function unknownTopic(name: string): KafkaError {
   );
 }
 
-function brokerTarget(broker: Broker, name: string): ConfigTarget {
+function brokerTarget(broker: BrokerView<Uses>, name: string): ConfigTarget {
   if (name === "") return { kind: "allBrokers" };
   if (!INT32.test(name)) {
     throw new KafkaError(
@@ -161,7 +163,7 @@ function brokerTarget(broker: Broker, name: string): ConfigTarget {
 
 /** What is set of a target itself. */
 export function overridesOf(
-  broker: Broker,
+  broker: BrokerView<Uses>,
   target: ConfigTarget,
 ): ConfigOverrides {
   const { image } = broker.cluster;
@@ -179,7 +181,7 @@ export function overridesOf(
 
 /** As `configTarget`; a topic that cannot be is just not there. */
 function targetOfChange(
-  broker: Broker,
+  broker: BrokerView<Uses>,
   resource: ConfigResource,
 ): ConfigTarget {
   const { resourceType, resourceName } = resource;
@@ -217,7 +219,7 @@ export interface ConfigChange {
  * @throws {KafkaError} INVALID_CONFIG, INVALID_REQUEST, and what `configTarget` throws.
  */
 export async function changeConfig(
-  broker: Broker,
+  broker: BrokerView<Uses>,
   resource: ConfigResource,
   { decide, keys, validateOnly }: ConfigChange,
 ): Promise<void> {
@@ -239,7 +241,7 @@ export async function changeConfig(
 
 /** @throws {KafkaError} INVALID_REQUEST where a password cannot be kept. */
 function sealed(
-  broker: Broker,
+  broker: BrokerView<Uses>,
   wanted: ConfigOverrides,
   current: ConfigOverrides,
 ) {
@@ -255,7 +257,7 @@ function sealed(
  * @throws {KafkaError} INVALID_REQUEST where they cannot be used.
  */
 async function checkStores(
-  { configLayers, config, listenerTls }: Broker,
+  { configLayers, config, listenerTls }: BrokerView<Uses>,
   thisBroker: ConfigOverrides,
   named: readonly string[],
 ): Promise<boolean> {
@@ -275,7 +277,7 @@ async function checkStores(
 
 /** @throws {KafkaError} INVALID_CONFIG for a topic or group, INVALID_REQUEST for a broker. */
 function checkOverrides(
-  broker: Broker,
+  broker: BrokerView<Uses>,
   target: ConfigTarget,
   wanted: ConfigOverrides,
   current: ConfigOverrides,
@@ -316,7 +318,7 @@ function checkOverrides(
  * @throws {KafkaError} INVALID_CONFIG.
  */
 export function checkTopicConfig(
-  { config, tiered }: Broker,
+  { config, tiered }: BrokerView<Uses>,
   name: string,
   wanted: ConfigOverrides,
   current: ConfigOverrides = new Map(),
@@ -351,7 +353,7 @@ function rejection(
 }
 
 function store(
-  { cluster, brokerId }: Broker,
+  { cluster, brokerId }: BrokerView<Uses>,
   target: ConfigTarget,
   change: ConfigChange["decide"],
 ): Promise<void> {

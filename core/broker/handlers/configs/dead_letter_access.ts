@@ -16,12 +16,14 @@ import {
   type ConfigOverrides,
   partitionOf,
 } from "../../../replication/metadata/cluster_image.ts";
-import type { Broker } from "../../api/broker.ts";
+import type { BrokerView } from "../../api/broker.ts";
 import type { Authorizer, ClientIdentity } from "../../auth/authorizer.ts";
 import {
   ownerOf,
   withOwner,
 } from "../../share_partitions/dead_letter_owner.ts";
+
+type Uses = "groups" | "producer";
 
 const TOPIC_KEY = "errors.deadletterqueue.topic.name";
 const COPY_KEYS = [
@@ -41,7 +43,7 @@ type Check = (current: ConfigOverrides, wanted: ConfigOverrides) => void;
  * none is needed. Keeping a setting or turning it off needs no further permission.
  */
 export async function deadLetterCheck(
-  broker: Broker,
+  broker: BrokerView<Uses>,
   authorizer: Authorizer,
   groupId: string,
   keys: readonly string[],
@@ -125,7 +127,7 @@ function isOn(config: ConfigOverrides, key: string): boolean {
 }
 
 /** The existing topics for which a share group has state. A subscription creates that state. */
-async function topicsOf(broker: Broker, groupId: string): Promise<string[]> {
+async function topicsOf(broker: BrokerView<Uses>, groupId: string): Promise<string[]> {
   const { image } = broker.cluster;
   if (!image.topics.has(OFFSETS_TOPIC)) return [];
   const index = broker.groups.partitionOf(groupId);

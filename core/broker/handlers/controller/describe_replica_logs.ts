@@ -8,7 +8,7 @@ import {
   describeReplicaLogsRequest,
   describeReplicaLogsResponse,
 } from "../../../platform/wire/kafka/messages/describe_replica_logs.ts";
-import { serve } from "../../api/context.ts";
+import { type HandlerContext, serve } from "../../api/context.ts";
 import { rejectionOf } from "../../common/error_response.ts";
 
 const NO_LOG = { logEndOffset: -1, highWatermark: -1, epochs: [] } as const;
@@ -19,7 +19,7 @@ export const describeReplicaLogs = serve(
   {
     versions: [0, 0],
     requires: "each",
-    handle: (request, { broker, authorizer }) => {
+    handle: (request, { broker, authorizer }: HandlerContext<"partitions">) => {
       const isBroker = authorizer.sees(
         "ClusterAction",
         "Cluster",

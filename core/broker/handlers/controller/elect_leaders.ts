@@ -11,7 +11,7 @@ import {
   electLeadersRequest,
   electLeadersResponse,
 } from "../../../platform/wire/kafka/messages/elect_leaders.ts";
-import type { Broker } from "../../api/broker.ts";
+import type { BrokerView, Broker } from "../../api/broker.ts";
 import { serve } from "../../api/context.ts";
 import { type Failure } from "../../common/error_response.ts";
 import { rejectionOf } from "../../common/error_response.ts";
@@ -44,7 +44,7 @@ export const electLeaders = serve(electLeadersRequest, electLeadersResponse, {
   }),
 });
 
-async function electAll(request: ElectLeadersRequest, broker: Broker) {
+async function electAll(request: ElectLeadersRequest, broker: BrokerView) {
   const { electionType, timeoutMs } = request;
   if (electionType !== PREFERRED && electionType !== UNCLEAN) {
     throw new KafkaError(
@@ -80,7 +80,7 @@ async function electAll(request: ElectLeadersRequest, broker: Broker) {
   })).filter(({ partitionResult }) => partitionResult.length > 0);
 }
 
-function everyPartition({ cluster }: Broker) {
+function everyPartition({ cluster }: BrokerView) {
   return [...cluster.image.topics.values()].map(({ name, partitions }) => ({
     topic: name,
     partitions: partitions.map(({ index }) => index),
@@ -88,7 +88,7 @@ function everyPartition({ cluster }: Broker) {
 }
 
 async function electOne(
-  broker: Broker,
+  broker: BrokerView,
   options: Parameters<Broker["cluster"]["electLeader"]>[0],
 ): Promise<Failure | { errorCode: 0; errorMessage: null }> {
   try {

@@ -16,8 +16,10 @@ import {
   leaderAndIsrResponse,
 } from "../../../platform/wire/kafka/messages/leader_and_isr.ts";
 import type { InferInput } from "../../../platform/wire/kafka/schema.ts";
-import type { Broker } from "../../api/broker.ts";
-import { serve } from "../../api/context.ts";
+import type { BrokerView } from "../../api/broker.ts";
+import { type HandlerContext, serve } from "../../api/context.ts";
+
+type Uses = "logDirs" | "partitions";
 
 type PartitionState = LeaderAndIsrRequest["ungroupedPartitionStates"][number];
 
@@ -32,7 +34,7 @@ interface TopicStates {
 
 export const leaderAndIsr = serve(leaderAndIsrRequest, leaderAndIsrResponse, {
   requires: [["ClusterAction", "Cluster"]],
-  handle: async (request, { broker, apiVersion }) => {
+  handle: async (request, { broker, apiVersion }: HandlerContext<Uses>) => {
     const topics = topicsOf(request, apiVersion);
     await broker.cluster.hear({
       controllerEpoch: request.controllerEpoch,
@@ -97,7 +99,7 @@ function newsOf({ name, topicId, states }: TopicStates): TopicUpdate {
 }
 
 function codeOf(
-  { partitions, logDirs, brokerId }: Broker,
+  { partitions, logDirs, brokerId }: BrokerView<Uses>,
   { name, topicId }: TopicStates,
   { partitionIndex, leaderEpoch }: PartitionState,
 ): number {

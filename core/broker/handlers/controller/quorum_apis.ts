@@ -35,9 +35,9 @@ import type {
   InferInput,
   MessageSchema,
 } from "../../../platform/wire/kafka/schema.ts";
-import type { Broker } from "../../api/broker.ts";
+import type { BrokerView } from "../../api/broker.ts";
 import { brokersFor } from "../../api/broker_endpoints.ts";
-import { serve, type ServedApi } from "../../api/context.ts";
+import { type HandlerContext, serve, type ServedApi } from "../../api/context.ts";
 import {
   updateFeatures,
   updateFeaturesFailure,
@@ -53,7 +53,7 @@ const DESCRIBE_QUORUM = exchange(describeQuorumRequest, describeQuorumResponse);
 
 const describeQuorum = serve(describeQuorumRequest, describeQuorumResponse, {
   requires: [["Describe", "Cluster"]],
-  handle: (request, { broker, apiVersion, connection: { listenerName } }) => {
+  handle: (request, { broker, apiVersion, connection: { listenerName } }: HandlerContext<"quorum">) => {
     if (broker.quorum?.kind !== "embedded") {
       return controllersOf(broker).forward(
         DESCRIBE_QUORUM,
@@ -81,7 +81,7 @@ const describeQuorum = serve(describeQuorumRequest, describeQuorumResponse, {
 const describeVoters = serve(describeVotersRequest, describeVotersResponse, {
   versions: [0, 0],
   requires: [["Describe", "Cluster"]],
-  handle: async ({ compare }, { broker }) => ({
+  handle: async ({ compare }, { broker }: HandlerContext<"quorum">) => ({
     throttleTimeMs: 0,
     errorCode: ErrorCode.NONE,
     ...await controllersOf(broker).describeVoters(compare),
@@ -92,7 +92,7 @@ const describeVoters = serve(describeVotersRequest, describeVotersResponse, {
 const features = serve(updateFeaturesRequest, updateFeaturesResponse, {
   versions: [0, 2],
   requires: [["Alter", "Cluster"]],
-  handle: (request, { broker }) => {
+  handle: (request, { broker }: HandlerContext<"quorum">) => {
     if (!broker.cluster.isMixed) return updateFeatures(request, broker.config);
     throw new KafkaError(
       "FEATURE_UPDATE_FAILED",
@@ -108,13 +108,13 @@ function forwarded(request: MessageSchema, response: MessageSchema): ServedApi {
   return serve(request, response, {
     versions: request.versions,
     requires: [["Alter", "Cluster"]],
-    handle: (body, { broker, apiVersion }) =>
+    handle: (body, { broker, apiVersion }: HandlerContext<"quorum">) =>
       controllersOf(broker).forward(api, apiVersion, body),
     failure: (failure) => adminFailure(failure) as InferInput<MessageSchema>,
   });
 }
 
-function controllersOf({ quorum }: Broker): ControllerQuorum {
+function controllersOf({ quorum }: BrokerView<"quorum">): ControllerQuorum {
   if (quorum?.kind === "controllers") return quorum;
   throw new KafkaError(
     "UNSUPPORTED_VERSION",

@@ -6,7 +6,7 @@
 
 import type { PartitionImage } from "../../../replication/metadata/cluster_image.ts";
 import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
-import type { Broker } from "../../api/broker.ts";
+import type { BrokerView } from "../../api/broker.ts";
 import { rejectionOf } from "../../common/error_response.ts";
 
 interface RequestTopic {
@@ -26,7 +26,7 @@ interface RequestTopic {
 export async function moveTopics(
   topics: readonly RequestTopic[],
   bytesPerSecond: number | null,
-  broker: Broker,
+  broker: BrokerView,
   { allowReplicationFactorChange } = { allowReplicationFactorChange: true },
 ) {
   const wanted = new Map<string, Map<number, readonly number[] | null>>();

@@ -10,8 +10,10 @@ import {
   stopReplicaRequest,
   stopReplicaResponse,
 } from "../../../platform/wire/kafka/messages/stop_replica.ts";
-import type { Broker } from "../../api/broker.ts";
-import { serve } from "../../api/context.ts";
+import type { BrokerView } from "../../api/broker.ts";
+import { type HandlerContext, serve } from "../../api/context.ts";
+
+type Uses = "logDirs" | "partitions" | "replicas";
 
 interface Stop {
   readonly topicName: string;
@@ -25,7 +27,7 @@ const NOT_SAID = -1;
 
 export const stopReplica = serve(stopReplicaRequest, stopReplicaResponse, {
   requires: [["ClusterAction", "Cluster"]],
-  handle: async (request, { broker, apiVersion }) => {
+  handle: async (request, { broker, apiVersion }: HandlerContext<Uses>) => {
     const { controllerEpoch, brokerEpoch } = request;
     await broker.cluster.hear({ controllerEpoch, brokerEpoch, topics: [] });
     const partitionErrors = [];
@@ -75,7 +77,7 @@ function stopsIn(request: StopReplicaRequest, apiVersion: number): Stop[] {
 }
 
 async function stopOne(
-  broker: Broker,
+  broker: BrokerView<Uses>,
   { topicName, partitionIndex, leaderEpoch, isDeleted }: Stop,
 ): Promise<number> {
   const { partitions, logDirs, replicas, cluster, logger } = broker;

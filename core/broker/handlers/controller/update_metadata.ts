@@ -11,7 +11,7 @@ import {
   updateMetadataRequest,
   updateMetadataResponse,
 } from "../../../platform/wire/kafka/messages/update_metadata.ts";
-import type { Broker } from "../../api/broker.ts";
+import type { BrokerView } from "../../api/broker.ts";
 import { serve, topLevelFailure } from "../../api/context.ts";
 
 type PartitionState = UpdateMetadataRequest["ungroupedPartitionStates"][number];
@@ -42,7 +42,7 @@ export const updateMetadata = serve(
 function newsIn(
   request: UpdateMetadataRequest,
   apiVersion: number,
-  broker: Broker,
+  broker: BrokerView,
 ): TopicUpdate[] {
   if (apiVersion >= TOPICS_SINCE) {
     return request.topicStates.map(({ topicName, topicId, partitionStates }) =>
@@ -65,7 +65,7 @@ function newsIn(
 }
 
 function newsOf(
-  { cluster: { image } }: Broker,
+  { cluster: { image } }: BrokerView,
   name: string,
   topicId: string | null,
   states: readonly PartitionState[],

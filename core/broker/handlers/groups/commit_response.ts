@@ -1,7 +1,7 @@
 // Shared code of OffsetCommit and TxnOffsetCommit: offsets are stored only for existing
 // partitions, and the response has an error code for each requested partition.
 
-import type { RequestContext } from "../../api/context.ts";
+import type { HandlerContext } from "../../api/context.ts";
 import type { Authorizer } from "../../auth/authorizer.ts";
 import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
 
@@ -17,7 +17,7 @@ interface CommittedPartition {
 
 /** Those partitions that there are and that the client may read, by topic; the very list where there are all. */
 export function knownPartitions<P extends CommittedPartition>(
-  { broker: { cluster }, authorizer }: RequestContext,
+  { broker: { cluster }, authorizer }: HandlerContext,
   topics: readonly CommittedTopic<P>[],
 ): readonly (readonly P[])[] {
   return topics.map(({ name, partitions }) => {

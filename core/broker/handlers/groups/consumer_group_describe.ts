@@ -16,7 +16,7 @@ import {
   OPERATIONS_NOT_ASKED,
   operationsOn,
 } from "../../auth/authorized_operations.ts";
-import { serve } from "../../api/context.ts";
+import { type HandlerContext, serve } from "../../api/context.ts";
 import { rejectionOf } from "../../common/error_response.ts";
 
 export const consumerGroupDescribe = serve(
@@ -26,7 +26,7 @@ export const consumerGroupDescribe = serve(
     // Kafka 4's: the type of members came with version 1.
     versions: [0, 1],
     requires: "each",
-    handle: async (request, { broker, authorizer }) => {
+    handle: async (request, { broker, authorizer }: HandlerContext<"groups">) => {
       const groups = await Promise.all(request.groupIds.map(async (groupId) => {
         try {
           authorizer.need("Describe", "Group", groupId);

@@ -8,7 +8,7 @@ import {
   consumerGroupHeartbeatRequest,
   consumerGroupHeartbeatResponse,
 } from "../../../platform/wire/kafka/messages/consumer_group_heartbeat.ts";
-import { serve } from "../../api/context.ts";
+import { type HandlerContext, serve } from "../../api/context.ts";
 import { callerOf } from "./group_caller.ts";
 
 export const consumerGroupHeartbeat = serve(
@@ -18,7 +18,7 @@ export const consumerGroupHeartbeat = serve(
     // Kafka 4's: a pattern to subscribe by came with version 1.
     versions: [0, 1],
     requires: [["Read", "Group", ({ groupId }) => groupId]],
-    handle: (request, context) => {
+    handle: (request, context: HandlerContext<"groups">) => {
       const { groups, config } = context.broker;
       for (const topic of request.subscribedTopicNames ?? []) {
         context.authorizer.need("Describe", "Topic", topic);

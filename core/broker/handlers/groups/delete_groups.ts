@@ -6,13 +6,13 @@ import {
   deleteGroupsRequest,
   deleteGroupsResponse,
 } from "../../../platform/wire/kafka/messages/delete_groups.ts";
-import { serve } from "../../api/context.ts";
+import { type HandlerContext, serve } from "../../api/context.ts";
 import { rejectionOf } from "../../common/error_response.ts";
 
 export const deleteGroups = serve(deleteGroupsRequest, deleteGroupsResponse, {
   versions: [0, 3],
   requires: "each",
-  handle: async ({ groupsNames }, { broker, authorizer }) => {
+  handle: async ({ groupsNames }, { broker, authorizer }: HandlerContext<"groups">) => {
     const remove = async (groupId: string) => {
       try {
         authorizer.need("Delete", "Group", groupId);

@@ -11,7 +11,7 @@ import {
   OPERATIONS_NOT_ASKED,
   operationsOn,
 } from "../../auth/authorized_operations.ts";
-import { serve } from "../../api/context.ts";
+import { type HandlerContext, serve } from "../../api/context.ts";
 import { rejectionOf } from "../../common/error_response.ts";
 
 /** First version in which a group that is not there is an error. */
@@ -23,7 +23,7 @@ export const describeGroups = serve(
   {
     versions: [0, 6],
     requires: "each",
-    handle: async (request, { broker, authorizer, apiVersion }) => {
+    handle: async (request, { broker, authorizer, apiVersion }: HandlerContext<"groups">) => {
       const groups = await Promise.all(request.groups.map(async (groupId) => {
         try {
           authorizer.need("Describe", "Group", groupId);

@@ -6,7 +6,7 @@ import {
   joinGroupRequest,
   joinGroupResponse,
 } from "../../../platform/wire/kafka/messages/join_group.ts";
-import { type RequestContext, serve } from "../../api/context.ts";
+import { type HandlerContext, serve } from "../../api/context.ts";
 import { callerOf } from "./group_caller.ts";
 
 /** First version that may leave the protocol's name out. */
@@ -14,7 +14,7 @@ const NO_PROTOCOL_NAME_SINCE = 7;
 
 export const joinGroup = serve(joinGroupRequest, joinGroupResponse, {
   requires: [["Read", "Group", ({ groupId }) => groupId]],
-  handle: async (request, context) =>
+  handle: async (request, context: HandlerContext<"groups">) =>
     named(
       await join(context.broker.groups, request, callerOf(context)),
       context,
@@ -26,7 +26,7 @@ export const joinGroup = serve(joinGroupRequest, joinGroupResponse, {
 /** Old versions say `""` for no name. */
 function named<T extends { readonly protocolName: string | null }>(
   response: T,
-  { apiVersion }: RequestContext,
+  { apiVersion }: HandlerContext<"groups">,
 ): T {
   return response.protocolName === null && apiVersion < NO_PROTOCOL_NAME_SINCE
     ? { ...response, protocolName: "" }

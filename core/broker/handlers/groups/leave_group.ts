@@ -7,13 +7,13 @@ import {
   leaveGroupRequest,
   leaveGroupResponse,
 } from "../../../platform/wire/kafka/messages/leave_group.ts";
-import { serve, topLevelFailure } from "../../api/context.ts";
+import { type HandlerContext, serve, topLevelFailure } from "../../api/context.ts";
 
 const BATCHED_SINCE = 3;
 
 export const leaveGroup = serve(leaveGroupRequest, leaveGroupResponse, {
   requires: [["Read", "Group", ({ groupId }) => groupId]],
-  handle: (request, { broker, apiVersion }) => {
+  handle: (request, { broker, apiVersion }: HandlerContext<"groups">) => {
     const { groupId, memberId, members } = request;
     if (apiVersion < BATCHED_SINCE) {
       const leaving = [{ memberId, groupInstanceId: null }];

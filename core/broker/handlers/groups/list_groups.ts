@@ -6,11 +6,11 @@ import {
   listGroupsRequest,
   listGroupsResponse,
 } from "../../../platform/wire/kafka/messages/list_groups.ts";
-import { serve } from "../../api/context.ts";
+import { type HandlerContext, serve } from "../../api/context.ts";
 
 export const listGroups = serve(listGroupsRequest, listGroupsResponse, {
   requires: "each",
-  handle: ({ statesFilter, typesFilter }, { broker, authorizer }) => {
+  handle: ({ statesFilter, typesFilter }, { broker, authorizer }: HandlerContext<"groups">) => {
     const states = filterOf(statesFilter);
     const types = filterOf(typesFilter);
     const seesAll = authorizer.sees("Describe", "Cluster", CLUSTER_NAME);

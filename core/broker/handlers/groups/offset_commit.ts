@@ -11,12 +11,12 @@ import {
   respondToEach,
   respondToKnown,
 } from "./commit_response.ts";
-import { type RequestContext, serve } from "../../api/context.ts";
+import { type HandlerContext, serve } from "../../api/context.ts";
 
 export const offsetCommit = serve(offsetCommitRequest, offsetCommitResponse, {
   versions: [0, 10],
   requires: [["Read", "Group", ({ groupId }) => groupId]],
-  handle: (request, context) => {
+  handle: (request, context: HandlerContext<"groups">) => {
     const { topics } = request;
     const known = knownPartitions(context, topics);
     const codes = commit(request, known, context);
@@ -35,7 +35,7 @@ type Partition = OffsetCommitRequest["topics"][number]["partitions"][number];
 function commit(
   request: OffsetCommitRequest,
   known: readonly (readonly Partition[])[],
-  { broker, apiVersion }: RequestContext,
+  { broker, apiVersion }: HandlerContext<"groups">,
 ) {
   const { groupId, memberId, groupInstanceId, generationIdOrMemberEpoch } =
     request;

@@ -15,7 +15,7 @@ import {
   offsetFetchResponse,
 } from "../../../platform/wire/kafka/messages/offset_fetch.ts";
 import type { InferInput } from "../../../platform/wire/kafka/schema.ts";
-import { type RequestContext, serve } from "../../api/context.ts";
+import { type HandlerContext, type RequestContext, serve } from "../../api/context.ts";
 import { rejectionOf } from "../../common/error_response.ts";
 
 type Response = InferInput<typeof offsetFetchResponse>;
@@ -37,7 +37,7 @@ interface GroupResult {
 export const offsetFetch = serve(offsetFetchRequest, offsetFetchResponse, {
   versions: [0, 10],
   requires: "each",
-  handle: async (request, context) => {
+  handle: async (request, context: HandlerContext<"groups">) => {
     const { apiVersion } = context;
     const results = await Promise.all(
       queriesOf(request, apiVersion).map((query) => fetch(query, context)),
@@ -71,7 +71,7 @@ function queriesOf(
 
 async function fetch(
   query: OffsetQuery,
-  { broker, authorizer }: RequestContext,
+  { broker, authorizer }: HandlerContext<"groups">,
 ): Promise<GroupResult> {
   try {
     authorizer.need("Describe", "Group", query.groupId);

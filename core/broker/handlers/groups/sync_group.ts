@@ -7,14 +7,14 @@ import {
   syncGroupResponse,
 } from "../../../platform/wire/kafka/messages/sync_group.ts";
 import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
-import { type RequestContext, serve } from "../../api/context.ts";
+import { type HandlerContext, serve } from "../../api/context.ts";
 
 /** First version whose request names the group's protocol; it is then required. */
 const PROTOCOL_SINCE = 5;
 
 export const syncGroup = serve(syncGroupRequest, syncGroupResponse, {
   requires: [["Read", "Group", ({ groupId }) => groupId]],
-  handle: (request, context) =>
+  handle: (request, context: HandlerContext<"groups">) =>
     lacksProtocol(request, context)
       ? rejectedSync(ErrorCode.INCONSISTENT_GROUP_PROTOCOL)
       : sync(context.broker.groups, request),
@@ -26,7 +26,7 @@ function lacksProtocol(
     readonly protocolType: string | null;
     readonly protocolName: string | null;
   },
-  { apiVersion }: RequestContext,
+  { apiVersion }: HandlerContext<"groups">,
 ): boolean {
   return apiVersion >= PROTOCOL_SINCE &&
     (request.protocolType === null || request.protocolName === null);

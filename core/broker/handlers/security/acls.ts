@@ -35,10 +35,12 @@ import {
 } from "../../../platform/wire/kafka/messages/describe_acls.ts";
 import type { InferInput } from "../../../platform/wire/kafka/schema.ts";
 import { type NewRule, newRule, ruleFilter } from "../../auth/acl_requests.ts";
-import type { Broker } from "../../api/broker.ts";
-import { serve } from "../../api/context.ts";
+import type { BrokerView } from "../../api/broker.ts";
+import { type HandlerContext, serve } from "../../api/context.ts";
 import { type Failure, rejectionOf } from "../../common/error_response.ts";
 import type { Access } from "../../auth/authorizer.ts";
+
+type Uses = "access" | "quorum";
 
 type FilterResult = InferInput<
   typeof deleteAclsResponse
@@ -57,7 +59,7 @@ const CHANGES_IN_FLIGHT_MAX = 32;
 
 export const describeAcls = serve(describeAclsRequest, describeAclsResponse, {
   requires: [["Describe", "Cluster"]],
-  handle: (request, { broker: { access } }) => {
+  handle: (request, { broker: { access } }: HandlerContext<Uses>) => {
     if (access === null) {
       return { throttleTimeMs: 0, ...NO_AUTHORIZER, resources: [] };
     }
@@ -80,7 +82,7 @@ export const describeAcls = serve(describeAclsRequest, describeAclsResponse, {
 
 export const createAcls = serve(createAclsRequest, createAclsResponse, {
   requires: [["Alter", "Cluster"]],
-  handle: async ({ creations }, { broker }) => {
+  handle: async ({ creations }, { broker }: HandlerContext<Uses>) => {
     const { access } = broker;
     const results = creations.map((): Failure | typeof DONE =>
       access === null ? NO_AUTHORIZER : DONE
@@ -139,7 +141,7 @@ function withNew(
 
 export const deleteAcls = serve(deleteAclsRequest, deleteAclsResponse, {
   requires: [["Alter", "Cluster"]],
-  handle: async ({ filters }, { broker }) => {
+  handle: async ({ filters }, { broker }: HandlerContext<Uses>) => {
     const { access } = broker;
     const filterResults: FilterResult[] = [];
     const turn = new JobTurn(broker.host.clock);
@@ -166,7 +168,7 @@ export const deleteAcls = serve(deleteAclsRequest, deleteAclsResponse, {
 async function deleteMatching(
   request: Parameters<typeof ruleFilter>[0],
   { store }: Access,
-  broker: Broker,
+  broker: BrokerView<Uses>,
 ): Promise<FilterResult> {
   try {
     const filter = ruleFilter(request);

@@ -11,7 +11,7 @@ import {
   alterClientQuotasRequest,
   alterClientQuotasResponse,
 } from "../../../platform/wire/kafka/messages/alter_client_quotas.ts";
-import type { Broker } from "../../api/broker.ts";
+import type { BrokerView } from "../../api/broker.ts";
 import {
   checkQuotaKey,
   clientEntityOf,
@@ -41,7 +41,7 @@ export const alterClientQuotas = serve(
   },
 );
 
-async function alterOne(broker: Broker, entry: Entry, validateOnly: boolean) {
+async function alterOne(broker: BrokerView, entry: Entry, validateOnly: boolean) {
   try {
     const entity = clientEntityOf(entry.entity);
     const change = (now: ConfigOverrides) => changed(now, entity, entry.ops);

@@ -9,7 +9,7 @@ import {
   alterUserScramCredentialsRequest,
   alterUserScramCredentialsResponse,
 } from "../../../platform/wire/kafka/messages/alter_user_scram_credentials.ts";
-import type { Broker } from "../../api/broker.ts";
+import type { BrokerView } from "../../api/broker.ts";
 import { serve } from "../../api/context.ts";
 import { rejectionOf } from "../../common/error_response.ts";
 import {
@@ -54,7 +54,7 @@ function usersOf(
 }
 
 async function alterOne(
-  broker: Broker,
+  broker: BrokerView,
   user: string,
   request: AlterUserScramCredentialsRequest,
 ) {

@@ -22,10 +22,12 @@ import {
   renewDelegationTokenRequest,
   renewDelegationTokenResponse,
 } from "../../../platform/wire/kafka/messages/renew_delegation_token.ts";
-import { type ClientConnection, serve } from "../../api/context.ts";
+import { type HandlerContext, type ClientConnection, serve } from "../../api/context.ts";
 import type { DelegationToken } from "../../../replication/metadata/token_znodes.ts";
 import type { Failure } from "../../common/error_response.ts";
 import { ANONYMOUS } from "../../auth/sasl_authenticator.ts";
+
+type Uses = "delegationTokens";
 
 interface Principal {
   readonly principalType: string;
@@ -66,7 +68,7 @@ export const createDelegationToken = serve(
     requires: "each",
     handle: async (
       request,
-      { broker, connection, authorizer, apiVersion },
+      { broker, connection, authorizer, apiVersion }: HandlerContext<Uses>,
     ) => {
       requireProof(connection);
       const { principal: requester } = connection;
@@ -134,7 +136,7 @@ export const renewDelegationToken = serve(
   renewDelegationTokenResponse,
   {
     requires: "each",
-    handle: async ({ hmac, renewPeriodMs }, { broker, connection }) => {
+    handle: async ({ hmac, renewPeriodMs }, { broker, connection }: HandlerContext<Uses>) => {
       requireProof(connection);
       const expiryTimestampMs = await broker.delegationTokens.renew(
         connection.principal,
@@ -156,7 +158,7 @@ export const expireDelegationToken = serve(
   expireDelegationTokenResponse,
   {
     requires: "each",
-    handle: async ({ hmac, expiryTimePeriodMs }, { broker, connection }) => {
+    handle: async ({ hmac, expiryTimePeriodMs }, { broker, connection }: HandlerContext<Uses>) => {
       requireProof(connection);
       const expiryTimestampMs = await broker.delegationTokens.change(
         connection.principal,
@@ -180,7 +182,7 @@ export const describeDelegationToken = serve(
     requires: "each",
     handle: async (
       { owners },
-      { broker, connection, authorizer, apiVersion },
+      { broker, connection, authorizer, apiVersion }: HandlerContext<Uses>,
     ) => {
       requireProof(connection);
       const { delegationTokens } = broker;

@@ -9,7 +9,7 @@ import {
   describeUserScramCredentialsRequest,
   describeUserScramCredentialsResponse,
 } from "../../../platform/wire/kafka/messages/describe_user_scram_credentials.ts";
-import type { Broker } from "../../api/broker.ts";
+import type { BrokerView } from "../../api/broker.ts";
 import { repeated } from "../configs/config_changes.ts";
 import { serve } from "../../api/context.ts";
 import {
@@ -50,7 +50,7 @@ export const describeUserScramCredentials = serve(
   },
 );
 
-async function describeAll({ cluster }: Broker) {
+async function describeAll({ cluster }: BrokerView) {
   const all = await cluster.clientEntities();
   return all.flatMap(({ entity: { user, clientId }, config }) => {
     if (typeof user !== "string" || clientId !== undefined) return [];
@@ -60,7 +60,7 @@ async function describeAll({ cluster }: Broker) {
 }
 
 async function describeOne(
-  { cluster }: Broker,
+  { cluster }: BrokerView,
   user: string,
   isRepeated: boolean,
 ) {

@@ -15,8 +15,10 @@ import {
   deleteShareGroupOffsetsResponse,
 } from "../../../platform/wire/kafka/messages/delete_share_group_offsets.ts";
 import { ZERO_UUID } from "../../../platform/wire/kafka/schema.ts";
-import { type RequestContext, serve } from "../../api/context.ts";
+import { type HandlerContext, serve } from "../../api/context.ts";
 import { type Failure, failureOf } from "../../common/error_response.ts";
+
+type Uses = "groups" | "shares";
 
 const SUCCESS = { errorCode: ErrorCode.NONE, errorMessage: null };
 
@@ -26,7 +28,7 @@ export const alterShareGroupOffsets = serve(
   {
     versions: [0, 0],
     requires: [["Read", "Group", ({ groupId }) => groupId]],
-    handle: async ({ groupId, topics }, context) => {
+    handle: async ({ groupId, topics }, context: HandlerContext<Uses>) => {
       checkGroup(groupId, context);
       const starts: PartitionStart[] = [];
       const planned = topics.map(({ topicName, partitions }) => {
@@ -82,7 +84,7 @@ export const deleteShareGroupOffsets = serve(
   {
     versions: [0, 0],
     requires: [["Delete", "Group", ({ groupId }) => groupId]],
-    handle: async ({ groupId, topics }, context) => {
+    handle: async ({ groupId, topics }, context: HandlerContext<Uses>) => {
       checkGroup(groupId, context);
       const found = topics.map(({ topicName }) => topicOf(topicName, context));
       const topicIds = found.flatMap((topic) =>
@@ -107,7 +109,7 @@ export const deleteShareGroupOffsets = serve(
   },
 );
 
-function checkGroup(groupId: string, { broker }: RequestContext): void {
+function checkGroup(groupId: string, { broker }: HandlerContext<Uses>): void {
   broker.shares.checkEnabled();
   if (groupId === "") {
     throw new KafkaError("INVALID_GROUP_ID", "The group id is empty.");
@@ -116,7 +118,7 @@ function checkGroup(groupId: string, { broker }: RequestContext): void {
 
 function topicOf(
   name: string,
-  { broker, authorizer }: RequestContext,
+  { broker, authorizer }: HandlerContext<Uses>,
 ): TopicImage | KafkaError {
   if (!authorizer.may("Read", "Topic", name)) {
     return new KafkaError("TOPIC_AUTHORIZATION_FAILED");

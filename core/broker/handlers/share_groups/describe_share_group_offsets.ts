@@ -12,9 +12,11 @@ import {
   describeShareGroupOffsetsResponse,
 } from "../../../platform/wire/kafka/messages/describe_share_group_offsets.ts";
 import { ZERO_UUID } from "../../../platform/wire/kafka/schema.ts";
-import { type RequestContext, serve } from "../../api/context.ts";
+import { type HandlerContext, serve } from "../../api/context.ts";
 import { rejectionOf } from "../../common/error_response.ts";
 import { EndOffsets } from "../../monitor/end_offsets.ts";
+
+type Uses = "groups" | "partitions" | "shares";
 
 type GroupRequest = DescribeShareGroupOffsetsRequest["groups"][number];
 type Topics = NonNullable<GroupRequest["topics"]>;
@@ -34,7 +36,7 @@ export const describeShareGroupOffsets = serve(
   {
     versions: [0, 1],
     requires: "each",
-    handle: async (request, context) => {
+    handle: async (request, context: HandlerContext<Uses>) => {
       const { broker } = context;
       broker.shares.checkEnabled();
       const groups = await Promise.all(request.groups.map(async (group) => {
@@ -73,7 +75,7 @@ export const describeShareGroupOffsets = serve(
 async function describeGroup(
   { groupId, topics: named }: GroupRequest,
   wantsCounts: boolean,
-  context: RequestContext,
+  context: HandlerContext<Uses>,
 ) {
   const { broker, authorizer, apiVersion } = context;
   authorizer.need("Describe", "Group", groupId);

@@ -8,8 +8,9 @@ import {
   shareAcknowledgeRequest,
   shareAcknowledgeResponse,
 } from "../../../platform/wire/kafka/messages/share_acknowledge.ts";
-import { serve } from "../../api/context.ts";
-import { shareFailure, ShareRequest } from "./share_request.ts";
+import { type HandlerContext, serve } from "../../api/context.ts";
+import { shareFailure, ShareRequest, type ShareUses } from "./share_request.ts";
+
 
 export const shareAcknowledge = serve(
   shareAcknowledgeRequest,
@@ -18,7 +19,7 @@ export const shareAcknowledge = serve(
     versions: [1, 2],
     requires: "each",
     letsNextStart: true,
-    handle: (request, context) => {
+    handle: (request, context: HandlerContext<ShareUses>) => {
       const { shares } = context.broker;
       const share = new ShareRequest(request, context);
       const session = shares.sessions.resume(

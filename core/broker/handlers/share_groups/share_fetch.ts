@@ -16,13 +16,14 @@ import {
   shareFetchRequest,
   shareFetchResponse,
 } from "../../../platform/wire/kafka/messages/share_fetch.ts";
-import { serve } from "../../api/context.ts";
+import { type HandlerContext, serve } from "../../api/context.ts";
 import { SessionFetch } from "./session_fetch.ts";
 import {
   type PartitionResult,
   shareFailure,
-  ShareRequest,
+  ShareRequest, type ShareUses,
 } from "./share_request.ts";
+
 
 /** Bounds the memory of a session, whose partitions need not exist. */
 const SESSION_PARTITIONS_MAX = 100_000;
@@ -33,7 +34,7 @@ export const shareFetch = serve(shareFetchRequest, shareFetchResponse, {
   versions: [1, 2],
   requires: "each",
   letsNextStart: true,
-  handle: (request, context) => {
+  handle: (request, context: HandlerContext<ShareUses>) => {
     const { broker: { shares, config, host, metrics }, connection } = context;
     const share = new ShareRequest(request, context);
     checkRequest(request);

@@ -13,7 +13,7 @@ import {
   OPERATIONS_NOT_ASKED,
   operationsOn,
 } from "../../auth/authorized_operations.ts";
-import { serve } from "../../api/context.ts";
+import { type HandlerContext, serve } from "../../api/context.ts";
 import { type Failure, rejectionOf } from "../../common/error_response.ts";
 
 export const shareGroupDescribe = serve(
@@ -22,7 +22,7 @@ export const shareGroupDescribe = serve(
   {
     versions: [1, 1],
     requires: "each",
-    handle: async (request, { broker, authorizer }) => {
+    handle: async (request, { broker, authorizer }: HandlerContext<"groups" | "shares">) => {
       broker.shares.checkEnabled();
       const groups = await Promise.all(request.groupIds.map(async (groupId) => {
         try {

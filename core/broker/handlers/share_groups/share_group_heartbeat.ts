@@ -7,7 +7,7 @@ import {
   shareGroupHeartbeatRequest,
   shareGroupHeartbeatResponse,
 } from "../../../platform/wire/kafka/messages/share_group_heartbeat.ts";
-import { serve } from "../../api/context.ts";
+import { type HandlerContext, serve } from "../../api/context.ts";
 import { callerOf } from "../groups/group_caller.ts";
 
 export const shareGroupHeartbeat = serve(
@@ -16,7 +16,7 @@ export const shareGroupHeartbeat = serve(
   {
     versions: [1, 1],
     requires: [["Read", "Group", ({ groupId }) => groupId]],
-    handle: (request, context) => {
+    handle: (request, context: HandlerContext<"groups" | "shares">) => {
       const { broker, authorizer } = context;
       broker.shares.checkEnabled();
       for (const topic of request.subscribedTopicNames ?? []) {

@@ -29,11 +29,7 @@ import {
   writeShareGroupStateRequest,
   writeShareGroupStateResponse,
 } from "../../../platform/wire/kafka/messages/write_share_group_state.ts";
-import {
-  type RequestContext,
-  serve,
-  type ServedApi,
-} from "../../api/context.ts";
+import { type HandlerContext, serve, type ServedApi } from "../../api/context.ts";
 import { type Failure, rejectionOf } from "../../common/error_response.ts";
 
 interface StateRequest<P> {
@@ -62,7 +58,7 @@ export const shareGroupStateApis: readonly ServedApi[] = [
   serve(initializeShareGroupStateRequest, initializeShareGroupStateResponse, {
     ...COMMON,
     versions: [0, 0],
-    handle: (request, context) =>
+    handle: (request, context: HandlerContext<"shares">) =>
       eachPartition(
         request,
         context,
@@ -72,7 +68,7 @@ export const shareGroupStateApis: readonly ServedApi[] = [
   serve(readShareGroupStateRequest, readShareGroupStateResponse, {
     ...COMMON,
     versions: [0, 0],
-    handle: (request, context) =>
+    handle: (request, context: HandlerContext<"shares">) =>
       eachPartition(
         request,
         context,
@@ -83,7 +79,7 @@ export const shareGroupStateApis: readonly ServedApi[] = [
   serve(writeShareGroupStateRequest, writeShareGroupStateResponse, {
     ...COMMON,
     versions: [0, 1],
-    handle: (request, context) =>
+    handle: (request, context: HandlerContext<"shares">) =>
       eachPartition(
         request,
         context,
@@ -93,7 +89,7 @@ export const shareGroupStateApis: readonly ServedApi[] = [
   serve(deleteShareGroupStateRequest, deleteShareGroupStateResponse, {
     ...COMMON,
     versions: [0, 0],
-    handle: (request, context) =>
+    handle: (request, context: HandlerContext<"shares">) =>
       eachPartition(
         request,
         context,
@@ -103,7 +99,7 @@ export const shareGroupStateApis: readonly ServedApi[] = [
   serve(readShareGroupStateSummaryRequest, readShareGroupStateSummaryResponse, {
     ...COMMON,
     versions: [0, 1],
-    handle: (request, context) =>
+    handle: (request, context: HandlerContext<"shares">) =>
       eachPartition(
         request,
         context,
@@ -114,7 +110,7 @@ export const shareGroupStateApis: readonly ServedApi[] = [
 
 async function eachPartition<P extends { readonly partition: number }>(
   { groupId, topics }: StateRequest<P>,
-  { broker }: RequestContext,
+  { broker }: HandlerContext<"shares">,
   run: (
     coordinator: ShareCoordinator,
     key: SharePartitionKey,

@@ -15,11 +15,13 @@ import {
 } from "../../../coordinators/share/share_sessions.ts";
 import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import type { RecordSource } from "../../../platform/wire/writer.ts";
-import type { RequestContext } from "../../api/context.ts";
+import type { HandlerContext } from "../../api/context.ts";
 import { type Failure, rejectionOf } from "../../common/error_response.ts";
 import { CurrentLeaders } from "../../fetch/current_leaders.ts";
 import { isFenced } from "../../share_partitions/share_partition_leader.ts";
 import type { StateWriter } from "../../share_partitions/state_writer.ts";
+
+export type ShareUses = "metrics" | "partitions" | "shares" | "purgatory" | "quotas" | "responseBudgetBytes";
 
 /** The fields that both requests have. */
 interface MemberRequest {
@@ -51,7 +53,7 @@ export interface PartitionResult {
 const NO_LEADER = { leaderId: -1, leaderEpoch: -1 };
 
 export class ShareRequest {
-  readonly context: RequestContext;
+  readonly context: HandlerContext<ShareUses>;
   readonly caller: SessionCaller;
   readonly rules: DeliveryRules;
   readonly #request: MemberRequest;
@@ -64,7 +66,7 @@ export class ShareRequest {
   readonly #confirmations: Promise<void>[] = [];
 
   /** @throws {KafkaError} UNSUPPORTED_VERSION, INVALID_REQUEST, GROUP_AUTHORIZATION_FAILED. */
-  constructor(request: MemberRequest, context: RequestContext) {
+  constructor(request: MemberRequest, context: HandlerContext<ShareUses>) {
     const { groupId, memberId } = request;
     const { broker: { shares }, authorizer, connection } = context;
     shares.checkEnabled();

@@ -9,7 +9,7 @@ import {
   addOffsetsToTxnRequest,
   addOffsetsToTxnResponse,
 } from "../../../platform/wire/kafka/messages/add_offsets_to_txn.ts";
-import { serve } from "../../api/context.ts";
+import { type HandlerContext, serve } from "../../api/context.ts";
 import { fencingCode } from "../../transactions/producer_fencing.ts";
 
 const DONE = { throttleTimeMs: 0, errorCode: ErrorCode.NONE } as const;
@@ -23,7 +23,7 @@ export const addOffsetsToTxn = serve(
       "TransactionalId",
       ({ transactionalId }) => transactionalId,
     ], ["Read", "Group", ({ groupId }) => groupId]],
-    handle: ({ groupId, ...producer }, { broker }) => {
+    handle: ({ groupId, ...producer }, { broker }: HandlerContext<"groups" | "transactions">) => {
       const partition = broker.groups.partitionOf(groupId);
       const added = broker.transactions.addPartitions({
         ...producer,

@@ -17,9 +17,11 @@ import {
   addPartitionsToTxnResponse,
 } from "../../../platform/wire/kafka/messages/add_partitions_to_txn.ts";
 import type { InferInput } from "../../../platform/wire/kafka/schema.ts";
-import { type RequestContext, serve } from "../../api/context.ts";
+import { type HandlerContext, serve } from "../../api/context.ts";
 import { rejectionOf } from "../../common/error_response.ts";
 import { fencingCode } from "../../transactions/producer_fencing.ts";
+
+type Uses = "transactions";
 
 type Response = InferInput<typeof addPartitionsToTxnResponse>;
 type Transaction = AddPartitionsToTxnRequest["transactions"][number];
@@ -37,7 +39,7 @@ export const addPartitionsToTxn = serve(
     // Brokers ask about many transactions without waiting; each is decided at once.
     letsNextStart: true,
     requires: "each",
-    handle: (request, context) => {
+    handle: (request, context: HandlerContext<Uses>) => {
       if (context.apiVersion >= BATCHED_SINCE) {
         context.authorizer.needCluster("ClusterAction");
       }
@@ -85,7 +87,7 @@ function partitionsOf({ topics }: Transaction) {
 /** Adds the partitions of one transaction, or verifies them. */
 function addAll(
   transaction: Transaction,
-  context: RequestContext,
+  context: HandlerContext<Uses>,
 ): Codes | Promise<Codes> {
   const { broker } = context;
   const { transactionalId, producerId, producerEpoch } = transaction;
@@ -127,7 +129,7 @@ function action({ transactionalId, verifyOnly }: Transaction): string {
 /** Whether a partition may be part of a transaction: an error code. */
 function admit(
   { topic, partition }: TopicPartition,
-  { broker, authorizer, apiVersion }: RequestContext,
+  { broker, authorizer, apiVersion }: HandlerContext<Uses>,
 ): number {
   // Clients name groups where they mean their partitions (AddOffsetsToTxn).
   if (
@@ -145,7 +147,7 @@ function admit(
 function respond(
   transactions: readonly Transaction[],
   codes: readonly Codes[],
-  { apiVersion }: RequestContext,
+  { apiVersion }: HandlerContext<Uses>,
 ): Response {
   const results = transactions.map((transaction, index) => ({
     transactionalId: transaction.transactionalId,

@@ -8,7 +8,7 @@ import {
   pauseCommitsRequest,
   pauseCommitsResponse,
 } from "../../../platform/wire/kafka/messages/backup.ts";
-import type { Broker } from "../../api/broker.ts";
+import type { BrokerView } from "../../api/broker.ts";
 import { serve } from "../../api/context.ts";
 
 /** Bounds the delay if the client dies, or keeps asking. */
@@ -19,10 +19,10 @@ interface Pause {
   end(): void;
 }
 
-const pauses = new WeakMap<Broker, Pause>();
+const pauses = new WeakMap<BrokerView, Pause>();
 
 /** Resolves when commits may continue; `undefined` if they are not paused. */
-export function commitPause(broker: Broker): Promise<void> | undefined {
+export function commitPause(broker: BrokerView): Promise<void> | undefined {
   return pauses.get(broker)?.ended;
 }
 
@@ -38,7 +38,7 @@ export const pauseCommits = serve(pauseCommitsRequest, pauseCommitsResponse, {
   failure: (failure) => ({ throttleTimeMs: 0, ...failure }),
 });
 
-function begin(broker: Broker, durationMs: number): void {
+function begin(broker: BrokerView, durationMs: number): void {
   let release = () => {};
   const ended = new Promise<void>((resolve) => release = resolve);
   const end = () => {

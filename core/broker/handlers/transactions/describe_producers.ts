@@ -9,7 +9,7 @@ import {
   describeProducersResponse,
 } from "../../../platform/wire/kafka/messages/describe_producers.ts";
 import type { InferInput } from "../../../platform/wire/kafka/schema.ts";
-import { type RequestContext, serve } from "../../api/context.ts";
+import { type HandlerContext, serve } from "../../api/context.ts";
 import { rejectionOf } from "../../common/error_response.ts";
 import { authorizedPartition, eachPartition } from "../each_partition.ts";
 
@@ -22,7 +22,7 @@ export const describeProducers = serve(
   describeProducersResponse,
   {
     requires: "each",
-    handle: (request, context) =>
+    handle: (request, context: HandlerContext<"partitions">) =>
       eachPartition(
         request.topics,
         (topic, index) => describeOne(topic, index, context),
@@ -43,7 +43,7 @@ export const describeProducers = serve(
 function describeOne(
   topic: string,
   partitionIndex: number,
-  context: RequestContext,
+  context: HandlerContext<"partitions">,
 ): PartitionResponse {
   const { broker } = context;
   try {

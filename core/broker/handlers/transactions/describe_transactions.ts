@@ -10,8 +10,10 @@ import {
   describeTransactionsResponse,
 } from "../../../platform/wire/kafka/messages/describe_transactions.ts";
 import type { InferInput } from "../../../platform/wire/kafka/schema.ts";
-import { type RequestContext, serve } from "../../api/context.ts";
+import { type HandlerContext, serve } from "../../api/context.ts";
 import { rejectionOf } from "../../common/error_response.ts";
+
+type Uses = "transactions";
 
 type State = InferInput<
   typeof describeTransactionsResponse
@@ -22,7 +24,7 @@ export const describeTransactions = serve(
   describeTransactionsResponse,
   {
     requires: "each",
-    handle: ({ transactionalIds }, context) => ({
+    handle: ({ transactionalIds }, context: HandlerContext<Uses>) => ({
       throttleTimeMs: 0,
       transactionStates: transactionalIds.map((id) => describeOne(id, context)),
     }),
@@ -38,7 +40,7 @@ export const describeTransactions = serve(
 
 function describeOne(
   transactionalId: string,
-  { broker, authorizer }: RequestContext,
+  { broker, authorizer }: HandlerContext<Uses>,
 ): State {
   try {
     authorizer.need("Describe", "TransactionalId", transactionalId);

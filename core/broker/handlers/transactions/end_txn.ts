@@ -9,7 +9,7 @@ import {
   endTxnRequest,
   endTxnResponse,
 } from "../../../platform/wire/kafka/messages/end_txn.ts";
-import { serve } from "../../api/context.ts";
+import { type HandlerContext, serve } from "../../api/context.ts";
 import { commitPause } from "./commit_pause.ts";
 import { fencingCode } from "../../transactions/producer_fencing.ts";
 
@@ -23,7 +23,7 @@ export const endTxn = serve(endTxnRequest, endTxnResponse, {
     "TransactionalId",
     ({ transactionalId }) => transactionalId,
   ]],
-  handle: ({ committed, ...producer }, { broker, apiVersion }) => {
+  handle: ({ committed, ...producer }, { broker, apiVersion }: HandlerContext<"transactions">) => {
     const isNewer = apiVersion >= NEW_EPOCH_SINCE;
     const end = () =>
       broker.transactions.endTransaction({

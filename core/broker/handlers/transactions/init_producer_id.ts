@@ -11,7 +11,7 @@ import {
   initProducerIdRequest,
   initProducerIdResponse,
 } from "../../../platform/wire/kafka/messages/init_producer_id.ts";
-import { serve } from "../../api/context.ts";
+import { type HandlerContext, serve } from "../../api/context.ts";
 import { fencingCode } from "../../transactions/producer_fencing.ts";
 
 export const initProducerId = serve(
@@ -21,7 +21,7 @@ export const initProducerId = serve(
     requires: "each",
     handle: async (
       { transactionalId, transactionTimeoutMs, producerId, producerEpoch },
-      { broker, authorizer },
+      { broker, authorizer }: HandlerContext<"producerIds" | "transactions">,
     ) => {
       if (transactionalId !== null) {
         authorizer.need("Write", "TransactionalId", transactionalId);

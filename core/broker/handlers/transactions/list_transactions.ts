@@ -11,7 +11,7 @@ import {
   listTransactionsResponse,
 } from "../../../platform/wire/kafka/messages/list_transactions.ts";
 import { transactionStatuses } from "../../../coordinators/transactions/transaction_state.ts";
-import { serve } from "../../api/context.ts";
+import { type HandlerContext, serve } from "../../api/context.ts";
 
 /** What transactions may be filtered by, where none is in such a state, too. */
 const STATE_NAMES: ReadonlySet<string> = new Set(transactionStatuses);
@@ -22,7 +22,7 @@ export const listTransactions = serve(
   {
     versions: [0, 2],
     requires: "each",
-    handle: (request, { broker, authorizer }) => {
+    handle: (request, { broker, authorizer }: HandlerContext<"transactions">) => {
       const { stateFilters, producerIdFilters, durationFilter } = request;
       const listed = broker.transactions.list({
         states: stateFilters,

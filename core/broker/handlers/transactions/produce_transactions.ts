@@ -18,8 +18,10 @@ import {
 } from "../../../platform/record/batch_header.ts";
 import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import type { ProduceRequest } from "../../../platform/wire/kafka/messages/produce.ts";
-import type { RequestContext } from "../../api/context.ts";
+import type { HandlerContext } from "../../api/context.ts";
 import { type Verdict, verifyTransaction } from "./verify_transaction.ts";
+
+type Uses = "partitions" | "remoteCoordinators" | "transactions";
 
 /** First version whose clients know TRANSACTION_ABORTABLE. */
 const ABORTABLE_SINCE = 11;
@@ -79,7 +81,7 @@ export class ProducedTransaction {
  */
 export function verifyProduced(
   request: ProduceRequest,
-  { broker, authorizer, apiVersion }: RequestContext,
+  { broker, authorizer, apiVersion }: HandlerContext<Uses>,
 ): ProducedTransaction | null | Promise<ProducedTransaction> {
   if (!hasTransaction(request)) return null;
   const { transactionalId } = request;

@@ -5,7 +5,7 @@ import {
   reconcileLogsRequest,
   reconcileLogsResponse,
 } from "../../../platform/wire/kafka/messages/reconcile_logs.ts";
-import { serve } from "../../api/context.ts";
+import { type HandlerContext, serve } from "../../api/context.ts";
 import { searchCoordinators } from "../../transactions/search_coordinators.ts";
 
 export const reconcileLogs = serve(
@@ -14,7 +14,7 @@ export const reconcileLogs = serve(
   {
     versions: [0, 0],
     requires: [["ClusterAction", "Cluster"]],
-    handle: (request, { broker }) => searchCoordinators(broker, request),
+    handle: (request, { broker }: HandlerContext<"groups" | "transactions">) => searchCoordinators(broker, request),
     failure: ({ errorCode }) => ({
       errorCode,
       transactionPartitions: [],

@@ -21,8 +21,10 @@ import {
   respondToEach,
   respondToKnown,
 } from "../groups/commit_response.ts";
-import { type RequestContext, serve } from "../../api/context.ts";
+import { type HandlerContext, serve } from "../../api/context.ts";
 import { type Verdict, verifyTransaction } from "./verify_transaction.ts";
+
+type Uses = "groups" | "partitions" | "remoteCoordinators" | "transactions";
 
 /** First version whose clients know COORDINATOR_LOAD_IN_PROGRESS here. */
 const LOADING_SINCE = 2;
@@ -43,7 +45,7 @@ export const txnOffsetCommit = serve(
       "TransactionalId",
       ({ transactionalId }) => transactionalId,
     ], ["Read", "Group", ({ groupId }) => groupId]],
-    handle: (request, context) => {
+    handle: (request, context: HandlerContext<Uses>) => {
       const { topics } = request;
       const known = knownPartitions(context, topics);
       const codes = known.some(({ length }) => length > 0)
@@ -70,7 +72,7 @@ type Partition = TxnOffsetCommitRequest["topics"][number]["partitions"][number];
 function commit(
   request: TxnOffsetCommitRequest,
   known: readonly (readonly Partition[])[],
-  context: RequestContext,
+  context: HandlerContext<Uses>,
 ): Codes | Promise<Codes> {
   const { groups } = context.broker;
   const { groupId } = request;
@@ -92,7 +94,7 @@ function commit(
 function verify(
   { transactionalId, producerId, producerEpoch, groupId }:
     TxnOffsetCommitRequest,
-  { broker, apiVersion }: RequestContext,
+  { broker, apiVersion }: HandlerContext<Uses>,
 ): InTransaction | Promise<InTransaction> {
   const verdicts = verifyTransaction(broker, {
     transactionalId,
@@ -118,7 +120,7 @@ function commitOf(
   request: TxnOffsetCommitRequest,
   known: readonly (readonly Partition[])[],
   transaction: InTransaction,
-  { broker, apiVersion }: RequestContext,
+  { broker, apiVersion }: HandlerContext<Uses>,
 ) {
   const { groupId, memberId, groupInstanceId, generationIdOrMemberEpoch } =
     request;

@@ -14,8 +14,10 @@ import { sleep } from "../../../platform/host/host.ts";
 import type { VerificationGuard } from "../../../log/producers/verifications.ts";
 import type { TopicPartition } from "../../../coordinators/transactions/marker_writer.ts";
 import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
-import type { Broker } from "../../api/broker.ts";
+import type { BrokerView } from "../../api/broker.ts";
 import { BUSY_BACKOFF_MS } from "../../../platform/base/backoff.ts";
+
+type Uses = "partitions" | "remoteCoordinators" | "transactions";
 
 /** What a request is about to append to a partition. */
 interface PartitionToVerify extends TopicPartition {
@@ -63,7 +65,7 @@ const RETRIABLE: ReadonlySet<number> = new Set([
  * is.
  */
 export function verifyTransaction(
-  broker: Broker,
+  broker: BrokerView<Uses>,
   request: TransactionToVerify,
 ): readonly Verdict[] | Promise<readonly Verdict[]> {
   const { partitions, addsPartitions } = request;
@@ -85,7 +87,7 @@ export function verifyTransaction(
  * the question comes to the coordinator after it; then the question is asked again.
  */
 async function verifyPatiently(
-  broker: Broker,
+  broker: BrokerView<Uses>,
   request: TransactionToVerify,
   first: readonly Verdict[] | Promise<readonly Verdict[]>,
 ): Promise<readonly Verdict[]> {
@@ -103,7 +105,7 @@ async function verifyPatiently(
 }
 
 function verifyOnce(
-  broker: Broker,
+  broker: BrokerView<Uses>,
   request: TransactionToVerify,
 ): readonly Verdict[] | Promise<readonly Verdict[]> {
   const { partitions, addsPartitions } = request;
@@ -135,7 +137,7 @@ function verifyOnce(
 
 /** Whether the transaction is open in the partition, or what an append will have to show. */
 function begin(
-  broker: Broker,
+  broker: BrokerView<Uses>,
   { producerId, producerEpoch, addsPartitions }: TransactionToVerify,
   { topic, partition, baseSequence }: PartitionToVerify,
 ): Verdict {
@@ -157,12 +159,12 @@ function isAsked(
   return verdict.kind === "verified" && verdict.guard != null;
 }
 
-function logOf({ partitions }: Broker, { topic, partition }: TopicPartition) {
+function logOf({ partitions }: BrokerView<Uses>, { topic, partition }: TopicPartition) {
   return partitions.find(topic, partition)?.log;
 }
 
 function cancel(
-  broker: Broker,
+  broker: BrokerView<Uses>,
   partition: TopicPartition,
   guard: VerificationGuard,
   rejected: { readonly producerEpoch: number; readonly isMissing: boolean },
@@ -175,7 +177,7 @@ type Rejections = readonly unknown[];
 
 /** Asks whether they are part of the transaction. */
 function verify(
-  broker: Broker,
+  broker: BrokerView<Uses>,
   { transactionalId, producerId, producerEpoch }: TransactionToVerify,
   partitions: readonly TopicPartition[],
 ): Rejections | Promise<Rejections> {
@@ -204,7 +206,7 @@ function verify(
 
 /** Makes them part of the transaction, all or none. */
 function add(
-  broker: Broker,
+  broker: BrokerView<Uses>,
   { transactionalId, producerId, producerEpoch }: TransactionToVerify,
   partitions: readonly TopicPartition[],
 ): Rejections | Promise<Rejections> {

@@ -14,7 +14,7 @@ import {
 } from "../../../platform/wire/kafka/messages/write_txn_markers.ts";
 import type { InferInput } from "../../../platform/wire/kafka/schema.ts";
 import type { TopicPartition } from "../../../coordinators/transactions/marker_writer.ts";
-import { type RequestContext, serve } from "../../api/context.ts";
+import { type HandlerContext, serve } from "../../api/context.ts";
 
 type Marker = WriteTxnMarkersRequest["markers"][number];
 type Response = InferInput<typeof writeTxnMarkersResponse>;
@@ -31,7 +31,7 @@ export const writeTxnMarkers = serve(
     // Coordinators send many without waiting; all markers are appended at once.
     letsNextStart: true,
     requires: "each",
-    handle: ({ markers }, context) => {
+    handle: ({ markers }, context: HandlerContext<"markers">) => {
       if (!context.authorizer.sees("Alter", "Cluster", CLUSTER_NAME)) {
         context.authorizer.needCluster("ClusterAction");
       }
@@ -59,7 +59,7 @@ function partitionsOf({ topics }: Marker): TopicPartition[] {
 
 function writeOne(
   marker: Marker,
-  { broker }: RequestContext,
+  { broker }: HandlerContext<"markers">,
 ): Codes | Promise<Codes> {
   const { producerId, producerEpoch, coordinatorEpoch, transactionVersion } =
     marker;
