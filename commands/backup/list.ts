@@ -11,7 +11,7 @@ import {
 } from "../../core/tools/backup/format/manifest.ts";
 import { withLocation } from "../../core/tools/backup/location.ts";
 import { noBackups } from "../../core/tools/backup/open_snapshot.ts";
-import { inTurns } from "../../core/platform/base/in_turns.ts";
+import { mapConcurrently } from "../../core/platform/base/concurrency.ts";
 import { outputFlags } from "../../core/tools/cli/args/flags.ts";
 import { command } from "../../core/tools/cli/command.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
@@ -71,18 +71,22 @@ export default command({
           );
         }
         const ids = all.slice(-flags.limit);
-        const results = await inTurns(ids, READS_AT_ONCE, async (id) => {
-          try {
-            return {
-              name: id,
-              error: null,
-              row: backupRow(id, await read(id)),
-            };
-          } catch (error) {
-            if (!(error instanceof CorruptBackupError)) throw error;
-            return { name: id, error, row: { id, ...errorField(error) } };
-          }
-        });
+        const results = await mapConcurrently(
+          ids,
+          READS_AT_ONCE,
+          async (id) => {
+            try {
+              return {
+                name: id,
+                error: null,
+                row: backupRow(id, await read(id)),
+              };
+            } catch (error) {
+              if (!(error instanceof CorruptBackupError)) throw error;
+              return { name: id, error, row: { id, ...errorField(error) } };
+            }
+          },
+        );
         await printRows(context.out, flags.output, {
           columns: [...BACKUP_COLUMNS, { field: "warnings", wide: true }],
           nameField: "id",

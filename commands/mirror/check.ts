@@ -10,7 +10,6 @@ import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import { asError } from "../../core/client/client_error.ts";
 import { checkPartition, type Verdict } from "../../core/tools/mirror/check.ts";
-import { inSlices } from "../../core/tools/mirror/link.ts";
 import type { Mirrored } from "../../core/tools/mirror/flow_status.ts";
 import { errorField, reportItems } from "../../core/tools/admin/connect.ts";
 import {
@@ -21,6 +20,7 @@ import {
   withSurveys,
 } from "./_mirror.ts";
 import { resolveOffsets } from "../../core/tools/admin/offsets.ts";
+import { inParts } from "../../core/platform/base/concurrency.ts";
 
 const TOPICS_AT_ONCE = 8;
 
@@ -70,7 +70,7 @@ export default command({
           { original },
         ) => original !== null);
         checkSources(surveys, topics);
-        const results = (await inSlices(topics, TOPICS_AT_ONCE, (slice) =>
+        const results = (await inParts(topics, TOPICS_AT_ONCE, (slice) =>
           Promise.all(slice.map((each) =>
             checkTopic(each, range)
           )))).flat();

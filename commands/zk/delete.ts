@@ -1,6 +1,6 @@
 // kq zk delete
 
-import { inTurns } from "../../core/platform/base/in_turns.ts";
+import { mapConcurrently } from "../../core/platform/base/concurrency.ts";
 import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import { outputFlags } from "../../core/tools/cli/args/flags.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
@@ -135,7 +135,7 @@ async function deleteAll(
   items: readonly Item[],
   version: number,
 ): Promise<void> {
-  await inTurns(items, IN_FLIGHT_MAX, async (item) => {
+  await mapConcurrently(items, IN_FLIGHT_MAX, async (item) => {
     try {
       await client.delete(item.name, version);
     } catch (error) {

@@ -1,6 +1,6 @@
 // kq zk ls
 
-import { inTurns } from "../../core/platform/base/in_turns.ts";
+import { mapConcurrently } from "../../core/platform/base/concurrency.ts";
 import { isZkError } from "../../core/platform/wire/zookeeper/errors.ts";
 import { command } from "../../core/tools/cli/command.ts";
 import { outputFlags } from "../../core/tools/cli/args/flags.ts";
@@ -54,7 +54,7 @@ async function describedRows(
   path: string,
   names: readonly string[],
 ) {
-  const rows = await inTurns(names, IN_FLIGHT_MAX, async (name) => {
+  const rows = await mapConcurrently(names, IN_FLIGHT_MAX, async (name) => {
     const child = childOf(path, name);
     try {
       const stat = await client.exists(child);

@@ -3,7 +3,7 @@
 //
 // Source: Kafka protocol guide, "FindCoordinator"; KIP-699 (several at once).
 
-import { inParts } from "../platform/base/in_turns.ts";
+import { inParts } from "../platform/base/concurrency.ts";
 import { exchange } from "../platform/rpc/exchange.ts";
 import { tooOld } from "../platform/rpc/too_old.ts";
 import { KafkaError } from "../platform/wire/kafka/errors.ts";

@@ -8,7 +8,7 @@
 //
 // short: KQ_BENCH_GB=0.1 scripts/bench backup
 
-import { inTurns } from "../../core/platform/base/in_turns.ts";
+import { mapConcurrently } from "../../core/platform/base/concurrency.ts";
 import { MIB } from "../../core/platform/base/units.ts";
 import { freePorts } from "../../core/testing/free_ports.ts";
 import { pause } from "../../core/testing/wait_until.ts";
@@ -105,7 +105,7 @@ async function plainTransfers(minio: ObjectServer, work: string, data: string) {
     return await response.bytes();
   };
   const upload = await measurePlain(() =>
-    inTurns(pieces, REQUESTS_AT_ONCE, async ([index, piece]) => {
+    mapConcurrently(pieces, REQUESTS_AT_ONCE, async ([index, piece]) => {
       using file = await Deno.open(piece.path);
       await file.seek(piece.position, Deno.SeekMode.Start);
       const bytes = new Uint8Array(piece.sizeBytes);
@@ -117,7 +117,7 @@ async function plainTransfers(minio: ObjectServer, work: string, data: string) {
   );
   await Deno.mkdir(`${work}/plain`);
   const download = await measurePlain(() =>
-    inTurns(
+    mapConcurrently(
       pieces,
       REQUESTS_AT_ONCE,
       async ([index]) =>
@@ -128,7 +128,7 @@ async function plainTransfers(minio: ObjectServer, work: string, data: string) {
     )
   );
   await Deno.remove(`${work}/plain`, { recursive: true });
-  await inTurns(
+  await mapConcurrently(
     pieces,
     REQUESTS_AT_ONCE,
     ([index]) => request("DELETE", index),
@@ -205,7 +205,7 @@ async function measureSize(work: string, sizeGb: number): Promise<void> {
         await run(`backup restore --from ${location}`),
         download,
       );
-      await inTurns(
+      await mapConcurrently(
         await listAll(),
         REQUESTS_AT_ONCE,
         ({ key }) => store.delete(key),

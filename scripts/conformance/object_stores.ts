@@ -3,7 +3,7 @@
 // usage: scripts/deno run -A scripts/conformance/object_stores.ts [minio] [garage]
 
 import assert from "node:assert/strict";
-import { inTurns } from "../../core/platform/base/in_turns.ts";
+import { mapConcurrently } from "../../core/platform/base/concurrency.ts";
 import { denoHost } from "../../core/platform/host/deno_host.ts";
 import { S3Store } from "../../core/platform/objects/s3_store.ts";
 import { checkObjectStore } from "../../core/testing/object_store_suite.ts";
@@ -24,7 +24,11 @@ const MANY = 1010;
 async function checkPaging(server: ObjectServer): Promise<void> {
   const store = await server.open("paged");
   const names = Array.from({ length: MANY }, (_, i) => `${10_000 + i}`);
-  await inTurns(names, 8, (name) => store.put(`${name}/x`, new Uint8Array(1)));
+  await mapConcurrently(
+    names,
+    8,
+    (name) => store.put(`${name}/x`, new Uint8Array(1)),
+  );
   assert.deepEqual(await store.listFolders(""), names);
   assert.equal((await Array.fromAsync(store.list(""))).length, MANY);
   store.close();

@@ -135,7 +135,10 @@ export interface Broker {
 }
 
 /** The basics of a broker, and the members that a handler names in `Uses`. */
-export type BrokerView<Uses extends keyof Broker = never> = Pick<Broker, "host" | "brokerId" | "config" | "cluster" | "logger" | Uses>;
+export type BrokerView<Uses extends keyof Broker = never> = Pick<
+  Broker,
+  "host" | "brokerId" | "config" | "cluster" | "logger" | Uses
+>;
 
 /** What a broker is made of; the rest follows from it. */
 export type BrokerParts = Omit<

@@ -89,7 +89,11 @@ type Requirement<Q extends MessageSchema> =
  *
  * A response of `null` sends nothing (Produce with acks=0).
  */
-interface ApiHandler<Q extends MessageSchema, R extends MessageSchema, Uses extends keyof Broker = never> {
+interface ApiHandler<
+  Q extends MessageSchema,
+  R extends MessageSchema,
+  Uses extends keyof Broker = never,
+> {
   /** The versions served and advertised, both inclusive; Kafka 3.9's if omitted. */
   readonly versions?: readonly [first: number, last: number];
   /**
@@ -154,7 +158,11 @@ export interface ServedApi {
  *
  * @param request The schema of the request; its key is the row's key.
  */
-export function serve<Q extends MessageSchema, R extends MessageSchema, Uses extends keyof Broker = never>(
+export function serve<
+  Q extends MessageSchema,
+  R extends MessageSchema,
+  Uses extends keyof Broker = never,
+>(
   request: Q,
   response: R,
   serving: ApiHandler<Q, R, Uses>,

@@ -50,7 +50,10 @@ export class DownConversion {
   /** The request's index of the first of `wanted`. */
   readonly #start: number;
 
-  constructor(wanted: readonly WantedPartition[], context: HandlerContext<Uses>) {
+  constructor(
+    wanted: readonly WantedPartition[],
+    context: HandlerContext<Uses>,
+  ) {
     const { host, workers, responseBudgetBytes } = context.broker;
     this.#context = context;
     let largestBytes = RESPONSE_BYTES_MAX;

@@ -32,7 +32,12 @@ import type {
 import type { Partition } from "../../replication/replicas/partition.ts";
 import { type PartitionRead, readPartition } from "./read_partition.ts";
 
-type Uses = "followerReads" | "metrics" | "purgatory" | "responseBudgetBytes" | "tiered";
+type Uses =
+  | "followerReads"
+  | "metrics"
+  | "purgatory"
+  | "responseBudgetBytes"
+  | "tiered";
 
 type Response = InferInput<typeof fetchResponse>;
 type TopicResponse = Response["responses"][number];

@@ -14,7 +14,13 @@ import {
 } from "./configs/alter_resources.ts";
 import { type HandlerContext, serve } from "../api/context.ts";
 
-type Uses = "configLayers" | "groups" | "listenerTls" | "log" | "producer" | "tiered";
+type Uses =
+  | "configLayers"
+  | "groups"
+  | "listenerTls"
+  | "log"
+  | "producer"
+  | "tiered";
 
 export const alterConfigs = serve(alterConfigsRequest, alterConfigsResponse, {
   requires: "each",

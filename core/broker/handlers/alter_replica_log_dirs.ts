@@ -76,7 +76,10 @@ function codeOf(broker: BrokerView<Uses>, wanted: Wanted): number {
 }
 
 /** @throws {KafkaError} LOG_DIR_NOT_FOUND, KAFKA_STORAGE_ERROR, REPLICA_NOT_AVAILABLE, UNKNOWN_TOPIC_OR_PARTITION. */
-function move(broker: BrokerView<Uses>, { topic, partition, path }: Wanted): void {
+function move(
+  broker: BrokerView<Uses>,
+  { topic, partition, path }: Wanted,
+): void {
   const { logDirs, partitions } = broker;
   logDirs.moves.move({ topic, partition }, path);
   if (logDirs.isOffline(topic, partition)) {

@@ -37,7 +37,10 @@ export function apiVersions(served: () => readonly ServedApi[]): ServedApi {
   return serve(apiVersionsRequest, apiVersionsResponse, {
     versions: [0, 5],
     requires: "nothing",
-    handle: (request, { apiVersion, connection, broker }: HandlerContext<"clusterId">) => {
+    handle: (
+      request,
+      { apiVersion, connection, broker }: HandlerContext<"clusterId">,
+    ) => {
       const { brokerId: nodeId, clusterId, cluster: { isMixed } } = broker;
       checkApiVersionsRequest(request, apiVersion, { nodeId, clusterId });
       if (apiVersion >= SOFTWARE_NAME_SINCE) {

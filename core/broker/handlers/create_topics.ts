@@ -30,7 +30,14 @@ import { type Failure } from "../common/error_response.ts";
 import { rejectionOf } from "../common/error_response.ts";
 import { mayCreateTopic } from "../auth/topic_creation.ts";
 
-type Uses = "configLayers" | "listenerTls" | "log" | "logDirs" | "partitions" | "quotas" | "tiered";
+type Uses =
+  | "configLayers"
+  | "listenerTls"
+  | "log"
+  | "logDirs"
+  | "partitions"
+  | "quotas"
+  | "tiered";
 
 type TopicRequest = CreateTopicsRequest["topics"][number];
 type TopicResponse = InferInput<typeof createTopicsResponse>["topics"][number];

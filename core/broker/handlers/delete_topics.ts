@@ -59,7 +59,9 @@ export const deleteTopics = serve(deleteTopicsRequest, deleteTopicsResponse, {
 });
 
 /** @throws {KafkaError} TOPIC_DELETION_DISABLED, or INVALID_REQUEST for older clients. */
-function rejectWhereDisabled({ broker, apiVersion }: HandlerContext<"quotas">): void {
+function rejectWhereDisabled(
+  { broker, apiVersion }: HandlerContext<"quotas">,
+): void {
   if (broker.config["delete.topic.enable"]) return;
   throw new KafkaError(
     apiVersion < DELETION_DISABLED_SINCE
@@ -82,7 +84,10 @@ function distinct(all: readonly Wanted[]): Wanted[] {
 }
 
 /** The name of what is wanted, where it is known. */
-function nameOf({ name, topicId }: Wanted, { broker }: HandlerContext<"quotas">) {
+function nameOf(
+  { name, topicId }: Wanted,
+  { broker }: HandlerContext<"quotas">,
+) {
   return name ?? broker.cluster.image.topicsById.get(topicId)?.name ?? null;
 }
 

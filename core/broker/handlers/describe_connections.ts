@@ -13,7 +13,10 @@ export const describeConnections = serve(
   {
     versions: [0, 0],
     requires: [["Describe", "Cluster"]],
-    handle: (_request, { broker, connection: caller }: HandlerContext<"monitoring">) => {
+    handle: (
+      _request,
+      { broker, connection: caller }: HandlerContext<"monitoring">,
+    ) => {
       const nowMs = broker.host.clock.monotonicMs();
       const connections = [...broker.monitoring.parts.connections()]
         .map(({ attachment }) => attachment as BrokerConnection | null)

@@ -49,7 +49,16 @@ import {
 } from "../fetch/read_partition.ts";
 import { DownConversion, freedAfterUse } from "../fetch/down_conversion.ts";
 
-type Uses = "fetchSessions" | "followerReads" | "metrics" | "partitions" | "purgatory" | "quotas" | "responseBudgetBytes" | "tiered" | "workers";
+type Uses =
+  | "fetchSessions"
+  | "followerReads"
+  | "metrics"
+  | "partitions"
+  | "purgatory"
+  | "quotas"
+  | "responseBudgetBytes"
+  | "tiered"
+  | "workers";
 
 type Response = InferInput<typeof fetchResponse>;
 type TopicResponse = Response["responses"][number];
@@ -122,7 +131,11 @@ class Fetch {
   readonly #minBytes: number;
   #found: Found[] = [];
 
-  constructor(request: FetchRequest, context: HandlerContext<Uses>, plan: FetchPlan) {
+  constructor(
+    request: FetchRequest,
+    context: HandlerContext<Uses>,
+    plan: FetchPlan,
+  ) {
     this.#request = request;
     this.#context = context;
     this.#plan = plan;
@@ -388,7 +401,10 @@ interface TopicBuilder {
  * @throws {KafkaError} UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_OR_PARTITION,
  *   INCONSISTENT_TOPIC_ID where the topic was deleted and recreated.
  */
-function findById({ partitions }: BrokerView<Uses>, wanted: WantedPartition): Partition {
+function findById(
+  { partitions }: BrokerView<Uses>,
+  wanted: WantedPartition,
+): Partition {
   const { topicKey, partition, knownAs } = wanted;
   if (knownAs !== undefined) {
     const topicId = partitions.topicId(knownAs);

@@ -23,7 +23,12 @@ import { type HandlerContext, serve } from "../api/context.ts";
 import { type Failure } from "../common/error_response.ts";
 import { rejectionOf } from "../common/error_response.ts";
 
-type Uses = "groups" | "offsetsTopic" | "shares" | "transactions" | "transactionsTopic";
+type Uses =
+  | "groups"
+  | "offsetsTopic"
+  | "shares"
+  | "transactions"
+  | "transactionsTopic";
 
 type Response = InferInput<typeof findCoordinatorResponse>;
 

@@ -24,7 +24,13 @@ import {
 import { ResourceType } from "./configs/config_changes.ts";
 import { type HandlerContext, serve } from "../api/context.ts";
 
-type Uses = "configLayers" | "groups" | "listenerTls" | "log" | "producer" | "tiered";
+type Uses =
+  | "configLayers"
+  | "groups"
+  | "listenerTls"
+  | "log"
+  | "producer"
+  | "tiered";
 
 type ResourceRequest = IncrementalAlterConfigsRequest["resources"][number];
 type Operation = ResourceRequest["configs"][number];

@@ -44,7 +44,15 @@ import { produceOrder } from "../api/request_order.ts";
 import { type Inspections, inspectRequest } from "./inspect_request.ts";
 import type { AppendSource, Reviews } from "../append/admission.ts";
 
-type Uses = "admission" | "metrics" | "partitions" | "producerIds" | "purgatory" | "remoteCoordinators" | "transactions" | "workers";
+type Uses =
+  | "admission"
+  | "metrics"
+  | "partitions"
+  | "producerIds"
+  | "purgatory"
+  | "remoteCoordinators"
+  | "transactions"
+  | "workers";
 
 type Response = InferInput<typeof produceResponse>;
 type PartitionData =

@@ -5,7 +5,7 @@
 // deleted in between may not appear at all. A listener that reads after an event either
 // sees the latest state or gets another event.
 
-import { inTurns } from "../../platform/base/in_turns.ts";
+import { mapConcurrently } from "../../platform/base/concurrency.ts";
 import type {
   ZnodeEvent,
   ZnodeEventType,
@@ -107,7 +107,7 @@ export class RepeatedWatch {
     const below = found.names.map((name) =>
       path === "/" ? `/${name}` : `${path}/${name}`
     );
-    await inTurns(
+    await mapConcurrently(
       below.filter((child) => !this.#seen.has(child)),
       LOOKS_MAX,
       (child) => this.#look(child, isFirst),

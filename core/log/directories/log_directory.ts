@@ -53,7 +53,7 @@ import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { Logger } from "../../platform/base/logger.ts";
 import type { DirectoryWriter } from "../writer/directory_writer.ts";
 import { writerOf } from "../writer/queued_disk.ts";
-import { inTurns } from "../../platform/base/in_turns.ts";
+import { mapConcurrently } from "../../platform/base/concurrency.ts";
 import { DirectoryCheckpoints } from "./directory_checkpoints.ts";
 import { LogRemovals, removeIfThere } from "./log_removals.ts";
 
@@ -359,7 +359,7 @@ export class LogDirectory {
 
   async #closeCleanly(brokerEpoch: number): Promise<boolean> {
     const { disk } = this.#options.host;
-    await inTurns(
+    await mapConcurrently(
       [...this.logs.values()],
       CLOSES_AT_ONCE,
       (log) => log.close(),

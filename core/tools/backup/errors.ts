@@ -103,20 +103,3 @@ export async function retrying<T>(
     }
   }
 }
-
-/** Like `inTurns`, but after an error it also waits for the items in progress. */
-export async function forEachSettled<T>(
-  items: readonly T[],
-  concurrency: number,
-  run: (item: T, hasFailed: () => boolean) => Promise<void>,
-): Promise<void> {
-  const errors: unknown[] = [];
-  const hasFailed = () => errors.length > 0;
-  let next = 0;
-  await Promise.all(Array.from({ length: concurrency }, async () => {
-    while (next < items.length && !hasFailed()) {
-      await run(items[next++], hasFailed).catch((error) => errors.push(error));
-    }
-  }));
-  if (hasFailed()) throw errors[0];
-}

@@ -1,6 +1,6 @@
 // Chooses what to read from a location: one backup, or the state at a point in time.
 
-import { inTurns } from "../../platform/base/in_turns.ts";
+import { mapConcurrently } from "../../platform/base/concurrency.ts";
 import { ExitCode } from "../cli/exit_code.ts";
 import { formatMoment } from "../cli/expressions/time_expression.ts";
 import { ExitError } from "../cli/usage_error.ts";
@@ -249,7 +249,7 @@ class TimeCut {
     if (pairs.some(([first, second]) => !continues(first, second))) {
       return keepEarlier("the next backup does not continue it");
     }
-    const partitions = await inTurns(
+    const partitions = await mapConcurrently(
       pairs,
       PARTITIONS_AT_ONCE,
       ([first, second]) => this.#partition(first, second),

@@ -1,7 +1,7 @@
 // Deletes old backups and the packs that nothing refers to, and rewrites the packs of which
 // little is used. `create/publisher.ts` explains why this is safe while backups are running.
 
-import { inTurns } from "../../platform/base/in_turns.ts";
+import { mapConcurrently } from "../../platform/base/concurrency.ts";
 import { DAY_MS } from "../../platform/base/units.ts";
 import { sum } from "../../platform/base/sum.ts";
 import type { ClientHost } from "../../platform/host/host.ts";
@@ -80,7 +80,7 @@ export async function lastBackupsOfTopics(
   ids: readonly string[],
 ): Promise<(FormerTopic & { hasRecords: boolean })[]> {
   const last = new Map<string, FormerTopic & { hasRecords: boolean }>();
-  await inTurns(
+  await mapConcurrently(
     ids,
     REQUESTS_AT_ONCE,
     async (backupId) => {
@@ -252,7 +252,7 @@ class PackUsage {
     // A run writes its manifest before it deletes its checkpoint, so this order misses neither.
     const names = (await repository.listCheckpoints())
       .filter((name) => isNew(CHECKPOINTS + name));
-    const checkpoints = await inTurns(
+    const checkpoints = await mapConcurrently(
       names,
       REQUESTS_AT_ONCE,
       (name) => repository.readCheckpoint(name).catch(explainUnreadable),
@@ -268,7 +268,7 @@ class PackUsage {
     if (keys.length === 0) {
       throw new RetryError(`${repository.url} has become empty`);
     }
-    await inTurns(
+    await mapConcurrently(
       keys.filter(isNew),
       REQUESTS_AT_ONCE,
       async (key) =>

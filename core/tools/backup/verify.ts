@@ -7,12 +7,7 @@ import {
   batchLastOffset,
 } from "../../platform/record/batch_header.ts";
 import { FrameMemory } from "../../platform/rpc/frame_memory.ts";
-import {
-  CorruptBackupError,
-  forEachSettled,
-  type Job,
-  retrying,
-} from "./errors.ts";
+import { CorruptBackupError, type Job, retrying } from "./errors.ts";
 import { hasSmallExtents } from "./format/extent_index.ts";
 import {
   type Extent,
@@ -24,6 +19,7 @@ import {
 import { PackRanges } from "./format/pack_ranges.ts";
 import { ReadAhead } from "./format/read_ahead.ts";
 import type { Repository } from "./format/repository.ts";
+import { mapConcurrently } from "../../platform/base/concurrency.ts";
 
 const READS_AT_ONCE = 4;
 
@@ -95,9 +91,9 @@ export class Verifier {
       if (problem === null) this.#intact.add(entry.blob);
       else this.#problems.set(placeOf(entry.blob), problem);
     };
-    await forEachSettled(unknown.filter(({ level }) => level > 0), 1, check);
+    await mapConcurrently(unknown.filter(({ level }) => level > 0), 1, check);
     const extents = unknown.filter(({ level }) => level === 0);
-    await forEachSettled(extents, READS_AT_ONCE, check);
+    await mapConcurrently(extents, READS_AT_ONCE, check);
     if (this.#problems.size === 0) return null;
     return entries.map(({ blob }) => this.#problems.get(placeOf(blob)))
       .find((problem) => problem !== undefined) ?? null;

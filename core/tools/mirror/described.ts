@@ -4,7 +4,7 @@ import type { Admin } from "../../client/admin.ts";
 import type { NewTopic } from "../../client/admin/types.ts";
 import type { TopicMetadata } from "../../client/metadata.ts";
 import { type Mark, markOf, settingsOf } from "./sink/mirror_calls.ts";
-import { inSlices, type Link } from "./link.ts";
+import { type Link } from "./link.ts";
 import { replicasAt } from "./sink/producing.ts";
 import {
   changeSettings,
@@ -15,6 +15,7 @@ import {
   TOPICS_PER_REQUEST,
 } from "./topic_settings.ts";
 import { knownTopic } from "../../client/topic_lookups.ts";
+import { inParts } from "../../platform/base/concurrency.ts";
 
 /** A topic of one cluster. */
 export interface Described extends TopicMetadata {
@@ -84,7 +85,7 @@ export async function copySettings(
   all: readonly string[],
 ): Promise<void> {
   const { source, target, flow: { names } } = link;
-  const failures = await inSlices(
+  const failures = await inParts(
     all,
     TOPICS_PER_REQUEST,
     async (topics) => {

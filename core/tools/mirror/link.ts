@@ -11,6 +11,7 @@ import { adminConfig } from "../../platform/config/client/client_config.ts";
 import type { ClientHost } from "../../platform/host/host.ts";
 import { FrameMemory } from "../../platform/rpc/frame_memory.ts";
 import type { Flow, Site } from "./flows.ts";
+import { mapConcurrently } from "../../platform/base/concurrency.ts";
 
 const TIMEOUT_MS = 10_000;
 
@@ -50,19 +51,6 @@ export class Link {
   }
 }
 
-/** Runs `use` on so many items at a time. */
-export async function inSlices<T, R>(
-  items: readonly T[],
-  size: number,
-  use: (slice: T[]) => Promise<readonly R[]>,
-): Promise<R[]> {
-  const results: R[] = [];
-  for (let at = 0; at < items.length; at += size) {
-    results.push(...await use(items.slice(at, at + size)));
-  }
-  return results;
-}
-
 const AT_ONCE = 32;
 
 /** Maps items, some at a time, so that a long way is not gone for each. */
@@ -70,5 +58,5 @@ export function mapAtOnce<T, R>(
   items: readonly T[],
   use: (item: T) => Promise<R>,
 ): Promise<R[]> {
-  return inSlices(items, AT_ONCE, (slice) => Promise.all(slice.map(use)));
+  return mapConcurrently(items, AT_ONCE, (item) => use(item));
 }

@@ -6,8 +6,8 @@ import { isUnsupported } from "../../client/client_error.ts";
 import { isTieredSetting } from "../../platform/config/topic/topic_config_tiered.ts";
 import { formatAddress } from "../../platform/rpc/client.ts";
 import type { Flow } from "./flows.ts";
-import { inSlices } from "./link.ts";
 import { explained } from "./topic_errors.ts";
+import { inParts } from "../../platform/base/concurrency.ts";
 
 export const TOPICS_PER_REQUEST = 50;
 const MAX_BYTES = "max.message.bytes";
@@ -28,7 +28,7 @@ export function readSettings(
   admin: Admin,
   names: readonly string[],
 ): Promise<(Settings | Error)[]> {
-  return inSlices(names, TOPICS_PER_REQUEST, async (slice) => {
+  return inParts(names, TOPICS_PER_REQUEST, async (slice) => {
     const resources = slice.map((name) => ({
       type: ConfigResourceType.topic,
       name,

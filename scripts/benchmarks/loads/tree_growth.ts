@@ -1,7 +1,7 @@
 // What a coordinator's size costs: the CPU time of a write beside few and many other
 // znodes, and the time of `kq zk tree` over few and many.
 
-import { inTurns } from "../../../core/platform/base/in_turns.ts";
+import { mapConcurrently } from "../../../core/platform/base/concurrency.ts";
 import {
   connectZooKeeper,
   type ZooKeeperClient,
@@ -50,7 +50,11 @@ export async function treeGrowth(
       const before = ensemble.cpuSeconds();
       const data = new Uint8Array(100);
       const writes = Array.from({ length: writeCount }, () => "/w");
-      await inTurns(writes, AT_ONCE, (path) => client.set(path, data, -1));
+      await mapConcurrently(
+        writes,
+        AT_ONCE,
+        (path) => client.set(path, data, -1),
+      );
       return (ensemble.cpuSeconds() - before) / writeCount * 1e6;
     };
     const treeMs = async () => {
@@ -98,8 +102,8 @@ async function fill(
   const parentOf = (index: number) => `/p${Math.floor(index / CHILDREN_EACH)}`;
   const make = (path: string) =>
     client.create({ path, data: null, mode: "persistent" });
-  await inTurns(parents, AT_ONCE, (index) => make(parentOf(index)));
-  await inTurns(
+  await mapConcurrently(parents, AT_ONCE, (index) => make(parentOf(index)));
+  await mapConcurrently(
     children,
     AT_ONCE,
     (index) => make(`${parentOf(index)}/n${index}`),

@@ -34,7 +34,7 @@ import {
   importScramCredentialsRequest,
   importScramCredentialsResponse,
 } from "../../../platform/wire/kafka/messages/backup.ts";
-import { inTurns } from "../../../platform/base/in_turns.ts";
+import { mapConcurrently } from "../../../platform/base/concurrency.ts";
 import {
   operations,
   patternTypes,
@@ -77,7 +77,7 @@ function readEntities<T>(
   items: readonly T[],
   entityOf: (item: T) => ClientEntity,
 ): Promise<(ConfigOverrides | null)[]> {
-  return inTurns(
+  return mapConcurrently(
     items,
     READS_IN_FLIGHT_MAX,
     (item) =>

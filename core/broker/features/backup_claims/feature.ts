@@ -29,7 +29,7 @@ const describeBackupClaims = serve(
   {
     versions: [0, 0],
     requires: [["Describe", "Cluster"]],
-    handle: async (_, { broker }) => {
+    handle: async (_, { broker }: HandlerContext<"features">) => {
       const { registry, enrollment } = broker.features.get(BackupClaims);
       enrollment.start();
       return {

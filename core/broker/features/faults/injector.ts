@@ -3,7 +3,11 @@
 
 import { encodeHex } from "../../../platform/base/bytes.ts";
 import type { BrokerView } from "../../api/broker.ts";
-import type { HandlerContext, ClientConnection, ServedApi } from "../../api/context.ts";
+import type {
+  ClientConnection,
+  HandlerContext,
+  ServedApi,
+} from "../../api/context.ts";
 import type { BrokerConnection } from "../../dispatch/broker_connection.ts";
 import { isOfFollower } from "../../quotas/client_throttle.ts";
 import { ClassicGroup } from "../../../coordinators/groups/classic/classic_group.ts";
@@ -78,7 +82,7 @@ export class FaultInjector {
     });
   };
 
-  async #operate(request: unknown, { broker }: RequestContext) {
+  async #operate(request: unknown, { broker }: HandlerContext<"groups">) {
     const parsed = parseOperation(request);
     const validateOnly = parsed.kind === "validate";
     const operation = validateOnly ? parsed.operation : parsed;
@@ -189,7 +193,10 @@ function parseOperation(request: unknown): FaultOperation {
 }
 
 /** KIP-848 groups have no group-wide rebalance: their members are fenced and rejoin. */
-function rebalanceOf({ groups }: Broker, groupId: string): () => void {
+function rebalanceOf(
+  { groups }: BrokerView<"groups">,
+  groupId: string,
+): () => void {
   const shard = groups.shardOf(groupId);
   const group = shard.state.groups.get(groupId);
   if (group instanceof ClassicGroup && !group.isEmpty) {

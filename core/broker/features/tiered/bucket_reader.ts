@@ -3,7 +3,7 @@
 // A partition is the history of its newest remote segment, up to that segment's end. The
 // partitions of a store are not of one moment.
 
-import { inTurns } from "../../../platform/base/in_turns.ts";
+import { mapConcurrently } from "../../../platform/base/concurrency.ts";
 import { CorruptFileError } from "../../../log/corrupt_file_error.ts";
 import {
   isNotFound,
@@ -56,15 +56,19 @@ export async function readTieredBucket(
     store,
     CLUSTER_KEY,
   );
-  const found = await inTurns(folders, REQUESTS_IN_FLIGHT, async (folder) => {
-    const key = `${ROOT}${folder}/topic`;
-    const topic = await readDocument<TopicDescription>(store, key)
-      .catch((error) => isNotFound(error) ? null : Promise.reject(error));
-    if (topic === null || await store.stat(deletedKey(topic.topicId))) {
-      return [];
-    }
-    return [{ topic, writtenMs: (await store.stat(key))?.modifiedMs ?? 0 }];
-  });
+  const found = await mapConcurrently(
+    folders,
+    REQUESTS_IN_FLIGHT,
+    async (folder) => {
+      const key = `${ROOT}${folder}/topic`;
+      const topic = await readDocument<TopicDescription>(store, key)
+        .catch((error) => isNotFound(error) ? null : Promise.reject(error));
+      if (topic === null || await store.stat(deletedKey(topic.topicId))) {
+        return [];
+      }
+      return [{ topic, writtenMs: (await store.stat(key))?.modifiedMs ?? 0 }];
+    },
+  );
   // If the deletion of a topic was never marked, the topic that replaced it wins.
   const byName = new Map(
     found.flat().sort((a, b) => a.writtenMs - b.writtenMs)
@@ -73,7 +77,7 @@ export async function readTieredBucket(
   const topics: BucketTopic[] = [];
   for (const name of [...byName.keys()].sort()) {
     const topic = byName.get(name)!;
-    const partitions = await inTurns(
+    const partitions = await mapConcurrently(
       Array.from({ length: topic.partitionCount }, (_, index) => index),
       REQUESTS_IN_FLIGHT,
       (index) => openPartition(store, partitionFolder(topic.topicId, index)),

@@ -15,7 +15,10 @@ export const claimTieredStore = serve(
   {
     versions: [0, 0],
     requires: [["Alter", "Cluster"]],
-    handle: async ({ validateOnly }, { broker }: HandlerContext<"features">) => {
+    handle: async (
+      { validateOnly },
+      { broker }: HandlerContext<"features">,
+    ) => {
       const { ownership } = broker.features.get(RemoteLogManager);
       if (ownership === null) {
         throw new KafkaError(

@@ -16,7 +16,12 @@ export const describeTieredLog = serve(
   {
     versions: [0, 0],
     requires: [["ClusterAction", "Cluster"]],
-    handle: (request, { broker: { partitions, tiered } }: HandlerContext<"partitions" | "tiered">) => {
+    handle: (
+      request,
+      { broker: { partitions, tiered } }: HandlerContext<
+        "partitions" | "tiered"
+      >,
+    ) => {
       const partition = partitions.getById(request.topicId, request.partition);
       const log = partition.leaderLog(request.currentLeaderEpoch);
       const { producers, ...history } = log.remote.seedAt(

@@ -33,7 +33,7 @@ const AUDITED_KEYS_MAX = 100;
 
 /** Why `schema.registry.writers` denies a principal, or `null`. */
 function writerDenial(
-  { config }: Broker,
+  { config }: BrokerView,
   who: ClientIdentity,
 ): string | null {
   const writers = superUsersOf(config["schema.registry.writers"]);

@@ -19,7 +19,13 @@ import type { Failure } from "../../common/error_response.ts";
 import { rejectionOf } from "../../common/error_response.ts";
 import { deadLetterCheck, withDeadLetterOwner } from "./dead_letter_access.ts";
 
-type Uses = "configLayers" | "groups" | "listenerTls" | "log" | "producer" | "tiered";
+type Uses =
+  | "configLayers"
+  | "groups"
+  | "listenerTls"
+  | "log"
+  | "producer"
+  | "tiered";
 
 /** A resource, and keys to change of it. */
 interface ResourceChange extends ConfigResource {

@@ -127,7 +127,10 @@ function isOn(config: ConfigOverrides, key: string): boolean {
 }
 
 /** The existing topics for which a share group has state. A subscription creates that state. */
-async function topicsOf(broker: BrokerView<Uses>, groupId: string): Promise<string[]> {
+async function topicsOf(
+  broker: BrokerView<Uses>,
+  groupId: string,
+): Promise<string[]> {
   const { image } = broker.cluster;
   if (!image.topics.has(OFFSETS_TOPIC)) return [];
   const index = broker.groups.partitionOf(groupId);

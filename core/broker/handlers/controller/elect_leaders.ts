@@ -11,7 +11,7 @@ import {
   electLeadersRequest,
   electLeadersResponse,
 } from "../../../platform/wire/kafka/messages/elect_leaders.ts";
-import type { BrokerView, Broker } from "../../api/broker.ts";
+import type { Broker, BrokerView } from "../../api/broker.ts";
 import { serve } from "../../api/context.ts";
 import { type Failure } from "../../common/error_response.ts";
 import { rejectionOf } from "../../common/error_response.ts";

@@ -15,7 +15,11 @@ import {
 import type { MessageSchema } from "../../../platform/wire/kafka/schema.ts";
 import { DecodeError } from "../../../platform/wire/reader.ts";
 import { Writer } from "../../../platform/wire/writer.ts";
-import { type RequestContext, serve, type ServedApi } from "../../api/context.ts";
+import {
+  type RequestContext,
+  serve,
+  type ServedApi,
+} from "../../api/context.ts";
 import { alterPartitionReassignments } from "./alter_partition_reassignments.ts";
 import { electLeaders } from "./elect_leaders.ts";
 import { listPartitionReassignments } from "./list_partition_reassignments.ts";
@@ -42,7 +46,10 @@ const RETRIED: readonly number[] = [
 const forwardToController = serve(FORWARD.request, FORWARD.response, {
   versions: [0, 0],
   requires: [["ClusterAction", "Cluster"]],
-  handle: async ({ apiKey, apiVersion, requestData }, context: RequestContext) => {
+  handle: async (
+    { apiKey, apiVersion, requestData },
+    context: RequestContext,
+  ) => {
     const api = FORWARDED.find(({ key, minVersion, maxVersion }) =>
       key === apiKey && apiVersion >= minVersion && apiVersion <= maxVersion
     );

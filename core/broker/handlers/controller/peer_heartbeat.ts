@@ -5,7 +5,11 @@ import {
   peerHeartbeatRequest,
   peerHeartbeatResponse,
 } from "../../../platform/wire/kafka/messages/peer_heartbeat.ts";
-import { type HandlerContext, serve, topLevelFailure } from "../../api/context.ts";
+import {
+  type HandlerContext,
+  serve,
+  topLevelFailure,
+} from "../../api/context.ts";
 
 export const peerHeartbeat = serve(
   peerHeartbeatRequest,
@@ -13,7 +17,10 @@ export const peerHeartbeat = serve(
   {
     versions: [0, 0],
     requires: [["ClusterAction", "Cluster"]],
-    handle: (_request, { broker }: HandlerContext<"heartbeats" | "logDirs">) => ({
+    handle: (
+      _request,
+      { broker }: HandlerContext<"heartbeats" | "logDirs">,
+    ) => ({
       errorCode: ErrorCode.NONE,
       timeMs: Math.floor(broker.host.clock.wallMs()),
       silentBrokers: broker.heartbeats.silentBrokers,

@@ -37,7 +37,11 @@ import type {
 } from "../../../platform/wire/kafka/schema.ts";
 import type { BrokerView } from "../../api/broker.ts";
 import { brokersFor } from "../../api/broker_endpoints.ts";
-import { type HandlerContext, serve, type ServedApi } from "../../api/context.ts";
+import {
+  type HandlerContext,
+  serve,
+  type ServedApi,
+} from "../../api/context.ts";
 import {
   updateFeatures,
   updateFeaturesFailure,
@@ -53,7 +57,12 @@ const DESCRIBE_QUORUM = exchange(describeQuorumRequest, describeQuorumResponse);
 
 const describeQuorum = serve(describeQuorumRequest, describeQuorumResponse, {
   requires: [["Describe", "Cluster"]],
-  handle: (request, { broker, apiVersion, connection: { listenerName } }: HandlerContext<"quorum">) => {
+  handle: (
+    request,
+    { broker, apiVersion, connection: { listenerName } }: HandlerContext<
+      "quorum"
+    >,
+  ) => {
     if (broker.quorum?.kind !== "embedded") {
       return controllersOf(broker).forward(
         DESCRIBE_QUORUM,

@@ -26,7 +26,10 @@ export const consumerGroupDescribe = serve(
     // Kafka 4's: the type of members came with version 1.
     versions: [0, 1],
     requires: "each",
-    handle: async (request, { broker, authorizer }: HandlerContext<"groups">) => {
+    handle: async (
+      request,
+      { broker, authorizer }: HandlerContext<"groups">,
+    ) => {
       const groups = await Promise.all(request.groupIds.map(async (groupId) => {
         try {
           authorizer.need("Describe", "Group", groupId);

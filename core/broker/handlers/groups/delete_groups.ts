@@ -12,7 +12,10 @@ import { rejectionOf } from "../../common/error_response.ts";
 export const deleteGroups = serve(deleteGroupsRequest, deleteGroupsResponse, {
   versions: [0, 3],
   requires: "each",
-  handle: async ({ groupsNames }, { broker, authorizer }: HandlerContext<"groups">) => {
+  handle: async (
+    { groupsNames },
+    { broker, authorizer }: HandlerContext<"groups">,
+  ) => {
     const remove = async (groupId: string) => {
       try {
         authorizer.need("Delete", "Group", groupId);

@@ -23,7 +23,10 @@ export const describeGroups = serve(
   {
     versions: [0, 6],
     requires: "each",
-    handle: async (request, { broker, authorizer, apiVersion }: HandlerContext<"groups">) => {
+    handle: async (
+      request,
+      { broker, authorizer, apiVersion }: HandlerContext<"groups">,
+    ) => {
       const groups = await Promise.all(request.groups.map(async (groupId) => {
         try {
           authorizer.need("Describe", "Group", groupId);

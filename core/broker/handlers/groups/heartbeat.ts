@@ -5,7 +5,11 @@ import {
   heartbeatRequest,
   heartbeatResponse,
 } from "../../../platform/wire/kafka/messages/heartbeat.ts";
-import { type HandlerContext, serve, topLevelFailure } from "../../api/context.ts";
+import {
+  type HandlerContext,
+  serve,
+  topLevelFailure,
+} from "../../api/context.ts";
 
 export const heartbeat = serve(heartbeatRequest, heartbeatResponse, {
   requires: [["Read", "Group", ({ groupId }) => groupId]],

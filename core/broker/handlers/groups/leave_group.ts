@@ -7,7 +7,11 @@ import {
   leaveGroupRequest,
   leaveGroupResponse,
 } from "../../../platform/wire/kafka/messages/leave_group.ts";
-import { type HandlerContext, serve, topLevelFailure } from "../../api/context.ts";
+import {
+  type HandlerContext,
+  serve,
+  topLevelFailure,
+} from "../../api/context.ts";
 
 const BATCHED_SINCE = 3;
 

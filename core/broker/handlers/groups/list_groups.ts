@@ -10,7 +10,10 @@ import { type HandlerContext, serve } from "../../api/context.ts";
 
 export const listGroups = serve(listGroupsRequest, listGroupsResponse, {
   requires: "each",
-  handle: ({ statesFilter, typesFilter }, { broker, authorizer }: HandlerContext<"groups">) => {
+  handle: (
+    { statesFilter, typesFilter },
+    { broker, authorizer }: HandlerContext<"groups">,
+  ) => {
     const states = filterOf(statesFilter);
     const types = filterOf(typesFilter);
     const seesAll = authorizer.sees("Describe", "Cluster", CLUSTER_NAME);

@@ -11,7 +11,10 @@ import { type HandlerContext, serve } from "../../api/context.ts";
 
 export const offsetDelete = serve(offsetDeleteRequest, offsetDeleteResponse, {
   requires: [["Delete", "Group", ({ groupId }) => groupId]],
-  handle: async ({ groupId, topics }, { broker, authorizer }: HandlerContext<"groups">) => {
+  handle: async (
+    { groupId, topics },
+    { broker, authorizer }: HandlerContext<"groups">,
+  ) => {
     const { image } = broker.cluster;
     const isKnown = (topic: string, index: number) =>
       authorizer.may("Read", "Topic", topic) &&

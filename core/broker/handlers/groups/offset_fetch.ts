@@ -15,7 +15,11 @@ import {
   offsetFetchResponse,
 } from "../../../platform/wire/kafka/messages/offset_fetch.ts";
 import type { InferInput } from "../../../platform/wire/kafka/schema.ts";
-import { type HandlerContext, type RequestContext, serve } from "../../api/context.ts";
+import {
+  type HandlerContext,
+  type RequestContext,
+  serve,
+} from "../../api/context.ts";
 import { rejectionOf } from "../../common/error_response.ts";
 
 type Response = InferInput<typeof offsetFetchResponse>;

@@ -4,7 +4,7 @@
 // Source: Kafka protocol guide; KIP-140, KIP-290; observed: answers of Apache Kafka
 // 3.9.1, with and without `authorizer.class.name`.
 
-import { inTurns } from "../../../platform/base/in_turns.ts";
+import { mapConcurrently } from "../../../platform/base/concurrency.ts";
 import { JobTurn } from "../../../platform/host/job_turns.ts";
 import {
   matchesPattern,
@@ -101,7 +101,7 @@ export const createAcls = serve(createAclsRequest, createAclsResponse, {
       }
       if (turn.isOver()) await turn.next();
     }
-    await inTurns(
+    await mapConcurrently(
       [...byPattern.values()],
       CHANGES_IN_FLIGHT_MAX,
       async (wanted) => {
@@ -176,7 +176,7 @@ async function deleteMatching(
       matchesPattern(filter, entry) &&
       entry.rules.some((rule) => matchesRule(filter, rule))
     );
-    const deleted = await inTurns(
+    const deleted = await mapConcurrently(
       patterns,
       CHANGES_IN_FLIGHT_MAX,
       async (pattern) => {

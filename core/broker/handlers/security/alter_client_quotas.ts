@@ -41,7 +41,11 @@ export const alterClientQuotas = serve(
   },
 );
 
-async function alterOne(broker: BrokerView, entry: Entry, validateOnly: boolean) {
+async function alterOne(
+  broker: BrokerView,
+  entry: Entry,
+  validateOnly: boolean,
+) {
   try {
     const entity = clientEntityOf(entry.entity);
     const change = (now: ConfigOverrides) => changed(now, entity, entry.ops);

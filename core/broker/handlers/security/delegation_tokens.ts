@@ -22,7 +22,11 @@ import {
   renewDelegationTokenRequest,
   renewDelegationTokenResponse,
 } from "../../../platform/wire/kafka/messages/renew_delegation_token.ts";
-import { type HandlerContext, type ClientConnection, serve } from "../../api/context.ts";
+import {
+  type ClientConnection,
+  type HandlerContext,
+  serve,
+} from "../../api/context.ts";
 import type { DelegationToken } from "../../../replication/metadata/token_znodes.ts";
 import type { Failure } from "../../common/error_response.ts";
 import { ANONYMOUS } from "../../auth/sasl_authenticator.ts";
@@ -136,7 +140,10 @@ export const renewDelegationToken = serve(
   renewDelegationTokenResponse,
   {
     requires: "each",
-    handle: async ({ hmac, renewPeriodMs }, { broker, connection }: HandlerContext<Uses>) => {
+    handle: async (
+      { hmac, renewPeriodMs },
+      { broker, connection }: HandlerContext<Uses>,
+    ) => {
       requireProof(connection);
       const expiryTimestampMs = await broker.delegationTokens.renew(
         connection.principal,
@@ -158,7 +165,10 @@ export const expireDelegationToken = serve(
   expireDelegationTokenResponse,
   {
     requires: "each",
-    handle: async ({ hmac, expiryTimePeriodMs }, { broker, connection }: HandlerContext<Uses>) => {
+    handle: async (
+      { hmac, expiryTimePeriodMs },
+      { broker, connection }: HandlerContext<Uses>,
+    ) => {
       requireProof(connection);
       const expiryTimestampMs = await broker.delegationTokens.change(
         connection.principal,

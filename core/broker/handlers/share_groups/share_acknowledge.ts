@@ -11,7 +11,6 @@ import {
 import { type HandlerContext, serve } from "../../api/context.ts";
 import { shareFailure, ShareRequest, type ShareUses } from "./share_request.ts";
 
-
 export const shareAcknowledge = serve(
   shareAcknowledgeRequest,
   shareAcknowledgeResponse,

@@ -21,9 +21,9 @@ import { SessionFetch } from "./session_fetch.ts";
 import {
   type PartitionResult,
   shareFailure,
-  ShareRequest, type ShareUses,
+  ShareRequest,
+  type ShareUses,
 } from "./share_request.ts";
-
 
 /** Bounds the memory of a session, whose partitions need not exist. */
 const SESSION_PARTITIONS_MAX = 100_000;

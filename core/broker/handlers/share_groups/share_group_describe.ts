@@ -22,7 +22,10 @@ export const shareGroupDescribe = serve(
   {
     versions: [1, 1],
     requires: "each",
-    handle: async (request, { broker, authorizer }: HandlerContext<"groups" | "shares">) => {
+    handle: async (
+      request,
+      { broker, authorizer }: HandlerContext<"groups" | "shares">,
+    ) => {
       broker.shares.checkEnabled();
       const groups = await Promise.all(request.groupIds.map(async (groupId) => {
         try {

@@ -29,7 +29,11 @@ import {
   writeShareGroupStateRequest,
   writeShareGroupStateResponse,
 } from "../../../platform/wire/kafka/messages/write_share_group_state.ts";
-import { type HandlerContext, serve, type ServedApi } from "../../api/context.ts";
+import {
+  type HandlerContext,
+  serve,
+  type ServedApi,
+} from "../../api/context.ts";
 import { type Failure, rejectionOf } from "../../common/error_response.ts";
 
 interface StateRequest<P> {

@@ -21,7 +21,13 @@ import { CurrentLeaders } from "../../fetch/current_leaders.ts";
 import { isFenced } from "../../share_partitions/share_partition_leader.ts";
 import type { StateWriter } from "../../share_partitions/state_writer.ts";
 
-export type ShareUses = "metrics" | "partitions" | "shares" | "purgatory" | "quotas" | "responseBudgetBytes";
+export type ShareUses =
+  | "metrics"
+  | "partitions"
+  | "shares"
+  | "purgatory"
+  | "quotas"
+  | "responseBudgetBytes";
 
 /** The fields that both requests have. */
 interface MemberRequest {

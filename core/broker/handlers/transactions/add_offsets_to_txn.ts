@@ -23,7 +23,10 @@ export const addOffsetsToTxn = serve(
       "TransactionalId",
       ({ transactionalId }) => transactionalId,
     ], ["Read", "Group", ({ groupId }) => groupId]],
-    handle: ({ groupId, ...producer }, { broker }: HandlerContext<"groups" | "transactions">) => {
+    handle: (
+      { groupId, ...producer },
+      { broker }: HandlerContext<"groups" | "transactions">,
+    ) => {
       const partition = broker.groups.partitionOf(groupId);
       const added = broker.transactions.addPartitions({
         ...producer,

@@ -23,7 +23,10 @@ export const endTxn = serve(endTxnRequest, endTxnResponse, {
     "TransactionalId",
     ({ transactionalId }) => transactionalId,
   ]],
-  handle: ({ committed, ...producer }, { broker, apiVersion }: HandlerContext<"transactions">) => {
+  handle: (
+    { committed, ...producer },
+    { broker, apiVersion }: HandlerContext<"transactions">,
+  ) => {
     const isNewer = apiVersion >= NEW_EPOCH_SINCE;
     const end = () =>
       broker.transactions.endTransaction({

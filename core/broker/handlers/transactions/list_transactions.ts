@@ -22,7 +22,10 @@ export const listTransactions = serve(
   {
     versions: [0, 2],
     requires: "each",
-    handle: (request, { broker, authorizer }: HandlerContext<"transactions">) => {
+    handle: (
+      request,
+      { broker, authorizer }: HandlerContext<"transactions">,
+    ) => {
       const { stateFilters, producerIdFilters, durationFilter } = request;
       const listed = broker.transactions.list({
         states: stateFilters,

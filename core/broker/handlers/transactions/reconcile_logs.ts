@@ -14,7 +14,8 @@ export const reconcileLogs = serve(
   {
     versions: [0, 0],
     requires: [["ClusterAction", "Cluster"]],
-    handle: (request, { broker }: HandlerContext<"groups" | "transactions">) => searchCoordinators(broker, request),
+    handle: (request, { broker }: HandlerContext<"groups" | "transactions">) =>
+      searchCoordinators(broker, request),
     failure: ({ errorCode }) => ({
       errorCode,
       transactionPartitions: [],

@@ -159,7 +159,10 @@ function isAsked(
   return verdict.kind === "verified" && verdict.guard != null;
 }
 
-function logOf({ partitions }: BrokerView<Uses>, { topic, partition }: TopicPartition) {
+function logOf(
+  { partitions }: BrokerView<Uses>,
+  { topic, partition }: TopicPartition,
+) {
   return partitions.find(topic, partition)?.log;
 }
 

@@ -11,7 +11,6 @@ import { splitBatches } from "../../../client/batches/batch_views.ts";
 import {
   checkInterrupted,
   delay,
-  forEachSettled,
   isTransient,
   type Job,
   RetryError,
@@ -47,6 +46,7 @@ import { sum } from "../../../platform/base/sum.ts";
 import { LocationGuard, type Takeovers } from "./location_guard.ts";
 import { describeUnfinishedRestores } from "../../admin/unfinished_restores.ts";
 import { mergeIncrements } from "./merge_increments.ts";
+import { mapConcurrently } from "../../../platform/base/concurrency.ts";
 
 const FETCH_SIZES = { maxBytes: EXTENT_BYTES, partitionMaxBytes: EXTENT_BYTES };
 const ONE_BATCH = { maxBytes: 1, partitionMaxBytes: 1 };
@@ -220,7 +220,7 @@ export class BackupRun {
         commitEnd: (producerId) => cut.commitEnds(producerId)[index],
       })
     );
-    await forEachSettled(
+    await mapConcurrently(
       copies,
       COMPARISONS_AT_ONCE,
       (copy) =>
@@ -358,7 +358,7 @@ export class BackupRun {
         this.#checkpointDueMs = clock.monotonicMs() + CHECKPOINT_EVERY_MS;
       }
     };
-    await forEachSettled([...byLeader.values()], BROKERS_AT_ONCE, fetchFrom);
+    await mapConcurrently([...byLeader.values()], BROKERS_AT_ONCE, fetchFrom);
   }
 
   #writeCheckpoint(publisher: Publisher): Promise<void> {

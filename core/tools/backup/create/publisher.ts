@@ -27,7 +27,7 @@ import {
 import { PackWriter } from "./pack_writer.ts";
 import { diff } from "../format/json_patch.ts";
 import { packJson } from "../format/limits.ts";
-import { inTurns } from "../../../platform/base/in_turns.ts";
+import { mapConcurrently } from "../../../platform/base/concurrency.ts";
 
 /** Pruning deletes a checkpoint after a day. */
 const RENEW_AFTER_MS = HOUR_MS;
@@ -219,7 +219,7 @@ export class Publisher {
   }
 
   async #checkExist(keys: readonly string[]): Promise<void> {
-    await inTurns([...new Set(keys)], CHECKS_AT_ONCE, async (key) => {
+    await mapConcurrently([...new Set(keys)], CHECKS_AT_ONCE, async (key) => {
       if (await this.#repository.store.stat(key) !== null) return;
       this.isOrphaned = true;
       throw new RetryError(`${key} was deleted while a backup depended on it`);

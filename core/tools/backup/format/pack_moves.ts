@@ -4,7 +4,7 @@
 // All used ranges of a pack move together. If several objects have them, the one with the
 // greatest name counts; pruning deletes only the others, so two prunes cannot lose a pack.
 
-import { inTurns } from "../../../platform/base/in_turns.ts";
+import { mapConcurrently } from "../../../platform/base/concurrency.ts";
 import type {
   ObjectInfo,
   ObjectStore,
@@ -74,7 +74,7 @@ export class PackMoves {
     // An object is deleted only after the table that replaces it is written.
     for (let before: string[] | null = null; `${before}` !== `${keys}`;) {
       tables.clear();
-      await inTurns(before = keys, READS_AT_ONCE, async (key) => {
+      await mapConcurrently(before = keys, READS_AT_ONCE, async (key) => {
         const table = this.tables.get(key) ?? await this.readTable(key);
         if (table !== null) tables.set(key, table);
       });

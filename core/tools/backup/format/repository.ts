@@ -16,7 +16,7 @@ import {
   encodeUtf8,
 } from "../../../platform/base/bytes.ts";
 import { crc32c } from "../../../platform/base/crc32c.ts";
-import { inTurns } from "../../../platform/base/in_turns.ts";
+import { mapConcurrently } from "../../../platform/base/concurrency.ts";
 import { ExitCode } from "../../cli/exit_code.ts";
 import { ExitError, UsageError } from "../../cli/usage_error.ts";
 import {
@@ -316,7 +316,7 @@ export class Repository {
   }
 
   async deleteAll(job: Job, keys: readonly string[]): Promise<void> {
-    await inTurns(
+    await mapConcurrently(
       keys,
       DELETES_AT_ONCE,
       (key) => retrying(job, () => this.store.delete(key)),

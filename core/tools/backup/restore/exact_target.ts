@@ -29,7 +29,6 @@ import { FrameMemory } from "../../../platform/rpc/frame_memory.ts";
 import { hasName } from "../create/cluster_settings.ts";
 import {
   checkInterrupted,
-  forEachSettled,
   isTransient,
   type Job,
   retrying,
@@ -49,6 +48,7 @@ import { partitionsOf } from "../../../client/topic_lookups.ts";
 import { valuesOf } from "../../../client/results.ts";
 import { sum } from "../../../platform/base/sum.ts";
 import { DRAINING_SETTINGS, isCopiedToTier, TierPacer } from "./tier_pacer.ts";
+import { mapConcurrently } from "../../../platform/base/concurrency.ts";
 
 /** Smaller runs of batches are joined, because every append waits for the replicas. */
 const APPEND_MIN_BYTES = MIB / 2;
@@ -196,11 +196,11 @@ export class ExactTarget implements RestoreTarget {
     if (offset < source.endOffset) await append(paddingBatch(source));
   }
 
-  #forEach(
+  async #forEach(
     topics: readonly RestoredTopic[],
     step: (topic: RestoredTopic) => Promise<void>,
   ): Promise<void> {
-    return forEachSettled(
+    await mapConcurrently(
       topics,
       TOPICS_AT_ONCE,
       (topic) => retrying(this.job, () => step(topic)),

@@ -5,9 +5,10 @@ import { ExitError } from "../../cli/usage_error.ts";
 import type { Admin } from "../../../client/admin.ts";
 import { isUnsupported } from "../../../client/client_error.ts";
 import { hasName } from "../create/cluster_settings.ts";
-import { forEachSettled, type Job, retrying } from "../errors.ts";
+import { type Job, retrying } from "../errors.ts";
 import type { GroupOffset } from "../snapshot.ts";
 import { throwFirst } from "../../../client/results.ts";
+import { mapConcurrently } from "../../../platform/base/concurrency.ts";
 
 const REQUESTS_AT_ONCE = 8;
 
@@ -48,7 +49,7 @@ export async function restoreGroupOffsets(
 ): Promise<boolean> {
   const groups = [...Map.groupBy(offsets, ({ group }) => group)];
   let isComplete = true;
-  await forEachSettled(groups, REQUESTS_AT_ONCE, ([group, own]) => {
+  await mapConcurrently(groups, REQUESTS_AT_ONCE, ([group, own]) => {
     const { isShare } = own[0];
     return retrying(job, async () => {
       throwFirst(

@@ -14,13 +14,7 @@ import {
 } from "../../../client/metadata.ts";
 import { canKeepOffsets } from "../../mirror/sink/mirror_calls.ts";
 import { hasName } from "../create/cluster_settings.ts";
-import {
-  checkInterrupted,
-  forEachSettled,
-  type Job,
-  RetryError,
-  retrying,
-} from "../errors.ts";
+import { checkInterrupted, type Job, RetryError, retrying } from "../errors.ts";
 import type { GroupOffset, Snapshot, SnapshotTopic } from "../snapshot.ts";
 import { restoreAccessSettings } from "./access_settings.ts";
 import { ExactTarget } from "./exact_target.ts";
@@ -46,6 +40,7 @@ import {
   snapshotIdOf,
 } from "../../admin/unfinished_restores.ts";
 import { isCopiedToTier } from "./tier_pacer.ts";
+import { mapConcurrently } from "../../../platform/base/concurrency.ts";
 
 const PARTITIONS_AT_ONCE = 3;
 const REQUESTS_AT_ONCE = 8;
@@ -116,7 +111,7 @@ export class Restore {
     const isFinishing = planned.some(({ action }) => action === "done");
     if (!isFinishing) await retrying(job, () => checkGroups(admin, offsets));
     const creations = new Map<string, TopicCreation>();
-    await forEachSettled(planned, REQUESTS_AT_ONCE, async (topic) => {
+    await mapConcurrently(planned, REQUESTS_AT_ONCE, async (topic) => {
       if (topic.action === "done") return;
       const creation = await planCreation(job, admin, target, topic, options);
       creations.set(topic.name, creation);
@@ -148,7 +143,7 @@ export class Restore {
     )
       .flatMap(({ source }) => source.partitions);
     for (const partition of partitions) await partition.announce?.();
-    await forEachSettled(
+    await mapConcurrently(
       partitions,
       PARTITIONS_AT_ONCE,
       async (partition, hasFailed) => {
@@ -168,7 +163,7 @@ export class Restore {
   async run(onProgress: (progress: RestoreProgress) => void): Promise<boolean> {
     const { job, admin, target, options } = this;
     const pending = this.topics.filter(({ action }) => action !== "done");
-    await forEachSettled(
+    await mapConcurrently(
       pending,
       REQUESTS_AT_ONCE,
       (topic) => this.#create(topic),
@@ -240,7 +235,7 @@ export class Restore {
     const totalBytes = sum(partitions.map(({ source }) => source.sizeBytes));
     const translated: GroupOffset[] = [];
     let doneBytes = 0;
-    await forEachSettled(
+    await mapConcurrently(
       partitions,
       PARTITIONS_AT_ONCE,
       async (each, hasFailed) => {

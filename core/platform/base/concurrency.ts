@@ -2,34 +2,35 @@
 // progress costs memory.
 
 /**
- * Runs `run` on each item, at most `countMax` at a time.
+ * Runs `run` on each item, at most `countMax` at a time. After an error no further item
+ * starts, and those in progress can see `hasFailed` and end early.
  *
- * @returns What it gave, in the items' order.
- * @throws The first that one has thrown; no other is begun after it.
+ * @returns The results, in the order of the items.
+ * @throws The first error, once the items in progress have ended.
  */
-export async function inTurns<T, R>(
+export async function mapConcurrently<T, R>(
   items: readonly T[],
   countMax: number,
-  run: (item: T) => Promise<R>,
+  run: (item: T, hasFailed: () => boolean) => Promise<R>,
 ): Promise<R[]> {
   const results = new Array<R>(items.length);
+  const errors: unknown[] = [];
+  const hasFailed = () => errors.length > 0;
   let next = 0;
   const work = async () => {
-    while (next < items.length) {
+    while (next < items.length && !hasFailed()) {
       const index = next++;
       try {
-        results[index] = await run(items[index]);
+        results[index] = await run(items[index], hasFailed);
       } catch (error) {
-        next = items.length;
-        throw error;
+        errors.push(error);
       }
     }
   };
-  const workers = Array.from(
-    { length: Math.min(countMax, items.length) },
-    work,
+  await Promise.all(
+    Array.from({ length: Math.min(countMax, items.length) }, work),
   );
-  await Promise.all(workers);
+  if (hasFailed()) throw errors[0];
   return results;
 }
 
