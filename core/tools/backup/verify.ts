@@ -29,8 +29,6 @@ export class Verifier {
   readonly #intact = new PackRanges();
   /** By the place of a blob. */
   readonly #problems = new Map<string, string>();
-  /** Entries that are intact. Consecutive manifests share most of these objects. */
-  readonly #seen = new WeakSet<IndexEntry>();
   readonly #reader: ReadAhead;
   readonly #memory = new FrameMemory();
 
@@ -55,13 +53,8 @@ export class Verifier {
     return problems;
   }
 
-  #isUnknown(entry: IndexEntry): boolean {
-    if (this.#seen.has(entry)) return false;
-    if (!this.#intact.has(entry.blob)) {
-      return !this.#problems.has(placeOf(entry.blob));
-    }
-    this.#seen.add(entry);
-    return false;
+  #isUnknown({ blob }: IndexEntry): boolean {
+    return !this.#intact.has(blob) && !this.#problems.has(placeOf(blob));
   }
 
   async #announce(entries: readonly IndexEntry[]): Promise<void> {
