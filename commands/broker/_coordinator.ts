@@ -75,6 +75,7 @@ function embedded(host: Host, config: BrokerConfig): BrokerCoordinator {
       coordinator ??= await openEmbeddedCoordinator(
         host,
         coordinatorDirectory(host, dataDirectories(config)),
+        { reservesSpace: true },
       );
       return await coordinator.connect({
         timeoutMs: config["zookeeper.session.timeout.ms"],

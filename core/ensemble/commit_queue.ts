@@ -12,6 +12,7 @@ import type { Clock, Disk } from "../platform/host/host.ts";
 import { Writer } from "../platform/wire/writer.ts";
 import { Durations } from "./durations.ts";
 import { GROUP_BYTES_MAX } from "./storage/recovery.ts";
+import type { SpaceReserve } from "./storage/space_reserve.ts";
 import { encodeEntry, TxnLogFile } from "./storage/txn_log.ts";
 
 /** A transaction as bytes. */
@@ -42,6 +43,7 @@ export class CommitQueue {
   readonly #clock: Clock;
   readonly #disk: Disk;
   readonly #directory: string;
+  readonly #reserve: SpaceReserve | null;
   readonly #afterGroup: () => void;
   readonly #onFailure: () => void;
   #log: TxnLogFile | null;
@@ -59,6 +61,7 @@ export class CommitQueue {
       disk: Disk;
       directory: string;
       log: TxnLogFile | null;
+      reserve: SpaceReserve | null;
       afterGroup: () => void;
       onFailure: () => void;
     },
@@ -67,6 +70,7 @@ export class CommitQueue {
     this.#disk = options.disk;
     this.#directory = options.directory;
     this.#log = options.log;
+    this.#reserve = options.reserve;
     this.#afterGroup = options.afterGroup;
     this.#onFailure = options.onFailure;
   }
@@ -182,11 +186,14 @@ export class CommitQueue {
     if (this.#log === null) {
       const first = items.find((item) => item.payload !== null);
       const zxid = first?.payload?.zxid ?? 0n;
+      this.#reserve?.makeRoomForFiles();
       this.#log = await TxnLogFile.create(this.#disk, this.#directory, zxid);
     }
-    this.#log.append(entries);
+    const log = this.#log;
+    if (this.#reserve === null) log.append(entries);
+    else this.#reserve.write(() => log.append(entries));
     const startMs = this.#clock.monotonicMs();
-    await this.#log.sync();
+    await log.sync();
     this.fsyncs.add(this.#clock.monotonicMs() - startMs);
   }
 }

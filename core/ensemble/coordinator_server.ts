@@ -47,6 +47,8 @@ export interface CoordinatorOptions {
   readonly membership?: Membership | null;
   /** See `PeerOptions.foundsWithAllVoters`. */
   readonly foundsWithAllVoters?: boolean;
+  /** See `StoreOptions.reservesSpace`. */
+  readonly reservesSpace?: boolean;
   /** The users that may authenticate with SASL; none if omitted. */
   readonly logins?: SaslUsers;
   /** How servers authenticate to each other; not at all if omitted. */
@@ -195,6 +197,7 @@ class Starting {
     }
     const store = await ZnodeStore.open(host, directory, {
       logDirectory,
+      reservesSpace: this.#options.reservesSpace,
       snapshotTxnCount: config.snapCount,
       snapshotLogBytes: limitKib > 0 ? limitKib * KIB : FULL_SNAPSHOT_LOG_BYTES,
       snapshotsKept: config["autopurge.purgeInterval"] > 0

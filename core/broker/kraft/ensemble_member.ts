@@ -1,10 +1,9 @@
 // The ensemble member of a controller. If its disk is full, it leaves the quorum until
 // there is space. The node stays up meanwhile, and its broker uses the other controllers,
-// so that topics can be deleted. A single node has no others, and stops.
+// so that topics can be deleted. A single node has no others, and uses its `SpaceReserve` first.
 
 import { ERROR, INFO } from "../../platform/base/logger.ts";
 import { MIB } from "../../platform/base/units.ts";
-import { isSingleNode } from "../../platform/config/broker/kraft_settings.ts";
 import type { RunningCoordinator } from "../../ensemble/coordinator_server.ts";
 import type { ServerView } from "../../ensemble/server/server_view.ts";
 import { HostError, sleep } from "../../platform/host/host.ts";
@@ -54,14 +53,10 @@ export class EnsembleMember {
     error: Error,
     onFailure: (error: unknown) => void,
   ): Promise<void> {
-    const { host: { clock, disk }, config, settings: { nodeId }, logger } =
+    const { host: { clock, disk }, settings: { nodeId }, logger } =
       this.#context;
-    const { config: { dataDir }, members } = this.#view!;
-    const hasOtherVoters = members()!.members.keys().some((id) =>
-      id !== nodeId
-    );
-    const isAlone = !hasOtherVoters && isSingleNode(config);
-    if (!isNoSpace(error) || isAlone) throw error;
+    const { dataDir } = this.#view!.config;
+    if (!isNoSpace(error)) throw error;
     logger(
       `Controller ${nodeId} leaves the quorum until its disk has space: ${error.message}; delete topics or other files`,
       ERROR,

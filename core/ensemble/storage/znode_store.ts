@@ -27,6 +27,7 @@ import {
 import { restrictDataFiles } from "./restrict_files.ts";
 import { listSetAside, moveAside, type SetAsideHistory } from "./set_aside.ts";
 import { writeSnapshot } from "./snapshot_file.ts";
+import { SpaceReserve } from "./space_reserve.ts";
 import type { LoggedTxn } from "../tree/txn.ts";
 import { encodePayload, TxnLogFile } from "./txn_log.ts";
 import type { Applied, ZnodeTree } from "../tree/znode_tree.ts";
@@ -48,6 +49,8 @@ export interface StoreOptions {
   readonly trustsLogsAlone?: boolean;
   /** Committed transactions that are kept in memory for other servers. */
   readonly historyCount?: number;
+  /** Whether to keep a `SpaceReserve`. */
+  readonly reservesSpace?: boolean;
 }
 
 const SNAPSHOT_TXN_COUNT = 10_000;
@@ -69,6 +72,7 @@ interface Opened {
   readonly logs: string;
   readonly lock: { release(): void };
   readonly log: TxnLogFile | null;
+  readonly reserve: SpaceReserve | null;
   readonly recovered: Recovered;
 }
 
@@ -122,6 +126,10 @@ export class ZnodeStore {
     const lock = lockBoth(disk, directory, logDirectory);
     try {
       rejectMixed(disk, files, logs);
+      const reserve = options.reservesSpace
+        ? new SpaceReserve(disk, logDirectory)
+        : null;
+      reserve?.makeRoomForFiles();
       const recovered = recover(disk, files, {
         logDirectory: logs,
         trustsLogsAlone: options.trustsLogsAlone,
@@ -149,7 +157,7 @@ export class ZnodeStore {
         recovered.log.path,
         recovered.log,
       );
-      const opened = { host, files, logs, lock, log, recovered };
+      const opened = { host, files, logs, lock, log, reserve, recovered };
       return new ZnodeStore(opened, options);
     } catch (error) {
       lock.release();
@@ -176,6 +184,7 @@ export class ZnodeStore {
       disk: opened.host.disk,
       directory: opened.logs,
       log: opened.log,
+      reserve: opened.reserve,
       afterGroup: () => this.#afterGroup(),
       onFailure: () => this.#events.onFailure(),
     });

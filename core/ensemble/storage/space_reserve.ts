@@ -1,0 +1,82 @@
+// A file that holds disk space for the transaction log of a single node. Deleting a topic
+// is a metadata change, so without it a completely full disk could not be emptied.
+//
+// The space is released in small steps, because whatever filled the disk may take the rest.
+
+import { KIB, MIB } from "../../platform/base/units.ts";
+import { type Disk, HostError } from "../../platform/host/host.ts";
+
+const RESERVE_BYTES = MIB;
+const STEP_BYTES = 16 * KIB;
+/** Enough for the few small files that a start or a new log creates. */
+const NEW_FILES_BYTES = 64 * KIB;
+
+/** Releases its file's space when the disk is full, and takes it back afterwards. */
+export class SpaceReserve {
+  readonly #disk: Disk;
+  readonly #directory: string;
+  readonly #path: string;
+  #sizeBytes: number;
+
+  constructor(disk: Disk, directory: string) {
+    this.#disk = disk;
+    this.#directory = directory;
+    this.#path = `${directory}/.reserve`;
+    this.#sizeBytes = disk.stat(this.#path)?.sizeBytes ?? 0;
+  }
+
+  /** Call it before files are created. */
+  makeRoomForFiles(): void {
+    if (this.#freeBytes() < NEW_FILES_BYTES) this.#release(NEW_FILES_BYTES);
+  }
+
+  /** Repeats a write with more space until it fits, or the reserve is used up. */
+  write(attempt: () => void): void {
+    for (;;) {
+      try {
+        attempt();
+        break;
+      } catch (error) {
+        const isFull = error instanceof HostError && error.kind === "noSpace";
+        if (!isFull || !this.#release(STEP_BYTES)) throw error;
+      }
+    }
+    if (
+      this.#sizeBytes < RESERVE_BYTES && this.#freeBytes() > 2 * RESERVE_BYTES
+    ) this.#resize(RESERVE_BYTES);
+  }
+
+  #release(sizeBytes: number): boolean {
+    return this.#sizeBytes > 0 &&
+      this.#resize(Math.max(0, this.#sizeBytes - sizeBytes));
+  }
+
+  /** @returns Whether it succeeded. The transaction log reports a failed disk. */
+  #resize(sizeBytes: number): boolean {
+    try {
+      const file = this.#disk.open(this.#path, "secret");
+      try {
+        // Extending a file by truncation would allocate nothing.
+        if (sizeBytes < this.#sizeBytes) file.truncate(sizeBytes);
+        else file.writeAt(new Uint8Array(sizeBytes), 0);
+      } finally {
+        file.close();
+      }
+    } catch (error) {
+      if (error instanceof HostError) return false;
+      throw error;
+    }
+    this.#sizeBytes = sizeBytes;
+    return true;
+  }
+
+  /** `NaN` if the file system does not report it. */
+  #freeBytes(): number {
+    try {
+      return this.#disk.space(this.#directory).freeBytes;
+    } catch (error) {
+      if (error instanceof HostError) return NaN;
+      throw error;
+    }
+  }
+}
