@@ -244,6 +244,16 @@ Deno.test("a follower leaves the reserved space free, and deletes what its leade
     await world.untilAll(() => state().isr.length === 3);
   }, { "log.segment.bytes": 300_000, "log.segment.delete.delay.ms": 100 }));
 
+Deno.test("a follower rejects a batch that would not leave half of the reserved space free", () =>
+  withScene(async ({ world, ids, write, fill, wait }) => {
+    const { disk } = world.machines[ids[1] - 1];
+    fill(ids[1], 1.2 * RESERVE_BYTES);
+    await wait(1100);
+    await write(900_000);
+    equal(world.broker(ids[2]).broker.partitions.get("t", 0).log!.logEndOffset, 1);
+    ok(disk.capacityBytes - disk.usedBytes > RESERVE_BYTES / 2);
+  }));
+
 Deno.test("if all disks are full, the partition keeps its leader and its ISR", () =>
   withScene(async ({ ids, state, wait, write, fill }) => {
     const before = state();

@@ -1,4 +1,5 @@
 import { ok, rejects, strictEqual } from "node:assert/strict";
+import { lastingZnodes } from "../../client/zookeeper/lasting_znodes.ts";
 import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
 import {
   type EmbeddedCoordinator,
@@ -128,4 +129,24 @@ Deno.test("another registration of the id is waited for just so long, and only w
       errorName: "DUPLICATE_BROKER_REGISTRATION",
     });
     ok(host.clock.monotonicMs() - startMs < 1100);
+  }));
+
+Deno.test("a broker still notices that its old registration is gone after its own session expires", () =>
+  withCoordinator(async (host, coordinator, former) => {
+    await ensureCluster(host, former, null);
+    const register = (znodes: ZnodeClient) =>
+      registerBroker({ host, znodes }, 1, REGISTRATION, { timeoutMs: 10_000 });
+    await register(former);
+    const znodes = await lastingZnodes({
+      clock: host.clock,
+      open: () => coordinator.connect(),
+      logger: () => {},
+    });
+    const { clock } = host;
+    clock.after(100, () => void coordinator.expireSession(znodes.sessionId));
+    clock.after(3000, () => void former.close());
+    await register(znodes);
+    const registered = await znodes.exists("/brokers/ids/1");
+    strictEqual(registered?.ephemeralOwner, znodes.sessionId);
+    await znodes.close();
   }));
