@@ -79,6 +79,17 @@ for (const roles of [THREE, { ...THREE, 4: BOTH, 5: BOTH } as const]) {
     }));
 }
 
+Deno.test("a leader with corrupt files concedes, also if the others cannot elect one of their own", () =>
+  withKraftWorld(THREE, async (world) => {
+    const leaderId = await start(world);
+    const { net } = world.machine(1);
+    net.partition("n1", "n2");
+    await corruptFiles(world, leaderId);
+    await sleep(world.host.clock, 15_000);
+    net.heal();
+    await expectRepaired(world, [leaderId]);
+  }));
+
 Deno.test("a follower with corrupt files is outvoted without an election", () =>
   withKraftWorld(THREE, async (world) => {
     const leaderId = await start(world);

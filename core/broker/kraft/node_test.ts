@@ -319,3 +319,15 @@ Deno.test("voters do not wait long for an elected leader that never leads", () =
     const other = world.controller(gone! % 3 + 1)!.view!;
     notEqual(other.service.replica(), null);
   }));
+
+Deno.test("a voter that wins elections, but that too few can reach, lets another one lead", () =>
+  withKraftWorld({ ...THREE, 4: THREE[1] }, async (world) => {
+    await world.start();
+    await world.untilSettled();
+    await sleep(world.host.clock, 2000);
+    equal(world.leaderId(), 4);
+    // Voter 3 passes on the votes for voter 4.
+    for (const name of ["n1", "n2"]) world.machine(4).net.partition("n4", name);
+    await sleep(world.host.clock, 20_000);
+    notEqual(world.controller(1)!.view!.service.replica(), null);
+  }));

@@ -11,6 +11,9 @@
 // A server without data is mute: it might help a stale minority to a quorum. Once it has heard
 // from every voter, no better history exists, so it endorses the best vote among them.
 //
+// Voters pass on the best vote, so a server that too few of them can reach would win every
+// election and never lead. It then abstains for a while, which is as safe as being down.
+//
 // Source: ZooKeeper documentation, "ZooKeeper Internals: Leader Election";
 // observed between ZooKeeper 3.8 servers.
 
@@ -30,6 +33,8 @@ interface ElectorOptions {
   readonly configs: Configurations;
   /** Whether this server, where it is one that votes, knows enough to. */
   readonly hasSay: () => boolean;
+  /** Whether it must neither vote nor endorse, so that the others elect one of their own. */
+  readonly abstains: () => boolean;
   readonly send: (id: number, notification: Notification) => void;
   /** Tries those again to whom no connection stands. */
   readonly connectAll: () => void;
@@ -40,6 +45,9 @@ const FINAL_WAIT_MS = 60;
 /** Votes are sent again after this, then ever later. */
 const RESEND_MIN_MS = 200;
 const RESEND_MAX_MS = 10_000;
+/** A single candidacy may fail only because the voters were slow. */
+const FAILED_CANDIDACIES_MAX = 2;
+const ABSTAIN_MS = 2000;
 
 /** A vote, with what the one who has it says of itself. */
 interface Received extends Vote {
@@ -62,6 +70,8 @@ interface Election {
   endorsed: Vote | null;
   readonly resolve: (vote: Vote) => void;
   cancelFinal: (() => void) | null;
+  /** Set while this server abstains after failed candidacies. */
+  cancelAbstention: (() => void) | null;
   cancelResend: () => void;
   resendMs: number;
 }
@@ -74,6 +84,8 @@ export class Elector {
   #state: PeerState = "looking";
   #current: Vote;
   #hasEndorsed = false;
+  /** Elections since it last served in which others voted for this server. */
+  #candidacyCount = 0;
   /** The notifications of non-voters that got a response since `#repliedSinceMs`. */
   readonly #replied = new Set<string>();
   #repliedSinceMs = -Infinity;
@@ -106,6 +118,7 @@ export class Elector {
     this.#state = state;
     if (peerEpoch !== undefined) {
       this.#current = { ...this.#current, peerEpoch };
+      this.#candidacyCount = 0;
     }
   }
 
@@ -127,10 +140,12 @@ export class Elector {
       endorsed: null,
       resolve,
       cancelFinal: null,
+      cancelAbstention: null,
       cancelResend: () => {},
       resendMs: RESEND_MIN_MS,
     };
     this.#scheduleResend(this.#election);
+    this.#maybeAbstain(this.#election);
     this.#begin(this.#election);
     return promise;
   }
@@ -273,6 +288,7 @@ export class Elector {
     if (this.#election !== election) return;
     this.#hasEndorsed = election.endorsed !== null &&
       election.proposal.leader === vote.leader;
+    this.#countCandidacy(election);
     this.#end(election);
     this.#current = pick(vote);
     this.#state = this.#roleUnder(vote.leader);
@@ -288,7 +304,7 @@ export class Elector {
 
   #isVoter(): boolean {
     const { selfId, configs, hasSay } = this.#options;
-    return configs.isVoter(selfId) &&
+    return configs.isVoter(selfId) && !this.#isAbstaining() &&
       (hasSay() || this.#election?.endorsed != null);
   }
 
@@ -314,6 +330,7 @@ export class Elector {
   #endorsement({ own, heard }: Election): Vote | null {
     const { selfId, configs, hasSay } = this.#options;
     if (hasSay() || !configs.isVoter(selfId)) return null;
+    if (this.#isAbstaining()) return null;
     let best = own;
     for (const id of configs.voters()) {
       if (id === selfId) continue;
@@ -341,11 +358,35 @@ export class Elector {
   #advance(election: Election, electionEpoch: bigint): void {
     this.#electionEpoch = electionEpoch;
     election.heard.clear();
+    this.#countCandidacy(election);
+    this.#maybeAbstain(election);
     this.#begin(election);
+  }
+
+  #countCandidacy({ votes }: Election): void {
+    const { selfId } = this.#options;
+    const hasVotes = votes.entries().some(([id, { leader }]) =>
+      id !== selfId && leader === selfId
+    );
+    if (hasVotes) this.#candidacyCount++;
+  }
+
+  #maybeAbstain(election: Election): void {
+    if (this.#candidacyCount < FAILED_CANDIDACIES_MAX) return;
+    this.#candidacyCount = 0;
+    election.cancelAbstention ??= this.#options.clock.after(ABSTAIN_MS, () => {
+      election.cancelAbstention = null;
+      this.#begin(election);
+    });
+  }
+
+  #isAbstaining(): boolean {
+    return this.#options.abstains() || this.#election?.cancelAbstention != null;
   }
 
   #end(election: Election): void {
     election.cancelFinal?.();
+    election.cancelAbstention?.();
     election.cancelResend();
     this.#election = null;
   }

@@ -23,6 +23,7 @@ class Election {
       selfId,
       configs: new Configurations({ selfId, active }),
       hasSay: () => zxid > 0n,
+abstains: () => false,
       send: (id, notification) => {
         this.messageCount++;
         this.clock.after(

@@ -107,6 +107,7 @@ export class Peer {
       selfId,
       configs,
       hasSay: () => !this.#isMute,
+      abstains: () => this.guard.isOutvoted,
       send: (id, notification) =>
         this.#links.send(id, encodeNotification(notification)),
       connectAll: () => this.#links.connectAll(),
