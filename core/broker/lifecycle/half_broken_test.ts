@@ -178,6 +178,19 @@ Deno.test("after a cut between the controller and another broker, a third one is
     equal(cluster.image.controllerEpoch, controllerEpoch);
   }));
 
+Deno.test("a controller that cannot reach two brokers is replaced, and they rejoin the ISR", () =>
+  withScene(async ({ world, ids: [first, second], state, wait, write }) => {
+    const { cluster } = world.broker(first).broker;
+    const { controllerId } = cluster.image;
+    for (const id of [first, second]) {
+      world.zk.net.blockPort(`b${controllerId}`, `b${id}`, 9092);
+    }
+    await wait(15_000);
+    ok(cluster.image.controllerId !== controllerId);
+    equal(state().isr.length, 3);
+    equal(await write(), ErrorCode.NONE);
+  }, { count: 5 }));
+
 Deno.test("a leader on a full disk hands over", () =>
   withScene(async ({ ids, state, wait, write, fill, problems }) => {
     fill(ids[0], RESERVE_BYTES * 0.8);

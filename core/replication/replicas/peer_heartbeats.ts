@@ -77,6 +77,8 @@ export class PeerHeartbeats {
   readonly #peers = new Map<number, Peer>();
   #tickedMs: number;
   #pausedUntilMs = -Infinity;
+  /** Ticks for which the controller has failed to reach a broker that this one reaches. */
+  #controllerCutTicks = 0;
   #cancel: (() => void) | null = null;
   #isClosed = false;
 
@@ -215,8 +217,9 @@ export class PeerHeartbeats {
   }
 
   /**
-   * A leader that cannot reach the controller cannot change its ISR. Only a broker without
-   * any cut takes over, so the role does not go back and forth.
+   * A leader that cannot reach the controller cannot change its ISR, and a controller that
+   * cannot reach brokers fences them. Only a broker without any cut takes over, so the role
+   * does not go back and forth.
    */
   #judgeController(): void {
     const { cluster: { brokerId, image }, whileControllerCut } = this.#options;
@@ -225,9 +228,16 @@ export class PeerHeartbeats {
     const peers = [...this.#peers.values()];
     const isReported = (id: number) =>
       peers.some(({ silentBrokers }) => silentBrokers.includes(id));
-    if (!isReported(image.controllerId) || isReported(brokerId)) return;
-    if (!peers.every(isResponding)) return;
-    whileControllerCut(image.controllerId, controller.epoch);
+    const hasNoCut = !isReported(brokerId) && peers.every(isResponding);
+    this.#controllerCutTicks = hasNoCut && controller.silentBrokers.length > 0
+      ? this.#controllerCutTicks + 1
+      : 0;
+    // The controller's report is briefly out of date when a broker returns.
+    const isCut = isReported(image.controllerId) ||
+      this.#controllerCutTicks > TICKS_PER_TIMEOUT;
+    if (hasNoCut && isCut) {
+      whileControllerCut(image.controllerId, controller.epoch);
+    }
   }
 
   #judge(brokerId: number, peer: Peer, nowMs: number): void {
