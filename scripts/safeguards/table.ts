@@ -46,7 +46,7 @@ export const SAFEGUARDS: Readonly<Record<string, Safeguard>> = {
     file: "ensemble/quorum/history_guard.ts",
     expression: "writing !== null",
     without: "true",
-    caughtBy: simulation(1, { faults: ["reused epochs"] }),
+    caughtBy: simulation(8, { faults: ["reused epochs"] }),
   },
   "set-aside": {
     file: "ensemble/quorum/learner_role.ts",
@@ -72,7 +72,16 @@ export const SAFEGUARDS: Readonly<Record<string, Safeguard>> = {
     without: "false",
     caughtBy: {
       testFile: "broker/kraft/corrupt_voter_test.ts",
-      test: "corrupt files is outvoted",
+      test: "corrupt files concedes",
+    },
+  },
+  "outvoted-abstains": {
+    file: "ensemble/quorum/elector.ts",
+    expression: "this.#options.abstains()",
+    without: "false",
+    caughtBy: {
+      testFile: "broker/kraft/corrupt_voter_test.ts",
+      test: "corrupt files concedes",
     },
   },
   "found-with-all-voters": {
@@ -135,7 +144,7 @@ export const SAFEGUARDS: Readonly<Record<string, Safeguard>> = {
     without: "false",
     caughtBy: {
       testFile: ONE_HISTORY_TEST,
-      test: "wait for the recovery by the only broker",
+      test: "waits for the broker of a node without a vote",
     },
   },
   "running-brokers-recover": {
@@ -145,6 +154,21 @@ export const SAFEGUARDS: Readonly<Record<string, Safeguard>> = {
     caughtBy: {
       testFile: ONE_HISTORY_TEST,
       test: "the running brokers rebuild",
+    },
+  },
+  "older-leader-epoch": {
+    file: "broker/metadata_copy/metadata_keeper.ts",
+    expression: "parseState(path, state.data).leaderEpoch < leaderEpoch",
+    without: "false",
+    caughtBy: { testFile: ONE_HISTORY_TEST, test: "has not counted yet" },
+  },
+  "registration-watch": {
+    file: "replication/metadata/registration.ts",
+    expression: 'state === "connected"',
+    without: "false",
+    caughtBy: {
+      testFile: "replication/metadata/registration_test.ts",
+      test: "own session expires",
     },
   },
   // One history of each partition
@@ -161,7 +185,7 @@ export const SAFEGUARDS: Readonly<Record<string, Safeguard>> = {
     file: "replication/replicas/truncate_replica.ts",
     expression: "this.mustKeep(partition, log, truncation)",
     without: "false",
-    caughtBy: simulation(1, { faults: ["reused epochs"] }),
+    caughtBy: simulation(7, { faults: ["reused epochs"] }),
   },
   "rebuild": {
     file: "broker/features/replica_checks/bad_replicas.ts",
@@ -207,22 +231,37 @@ export const SAFEGUARDS: Readonly<Record<string, Safeguard>> = {
     file: "broker/monitor/availability_mbeans.ts",
     expression: "heardMs < limitMs",
     without: "false",
-    caughtBy: simulation(1, {
-      faults: ["blocked port"],
-      hasFastFailover: false,
-    }),
+    caughtBy: { testFile: HALF_BROKEN_TEST, test: "only by fetching" },
   },
   "unreachable-leader": {
     file: "replication/controller/controller.ts",
     expression: "replicas.some((id) => isLinkCut(id, leader))",
     without: "false",
-    caughtBy: simulation(1, { faults: ["blocked port"], nodeCount: 5 }),
+    caughtBy: {
+      testFile: HALF_BROKEN_TEST,
+      test: "its followers cannot reach is replaced",
+    },
+  },
+  "leader-cannot-reach": {
+    file: "replication/replicas/peer_heartbeats.ts",
+    expression: "this.#cannotReach(leaderId, followerId)",
+    without: "false",
+    caughtBy: {
+      testFile: HALF_BROKEN_TEST,
+      test: "cannot reach its followers",
+    },
+  },
+  "offline-followers": {
+    file: "replication/replicas/peer_heartbeats.ts",
+    expression: "isResponding(follower)",
+    without: "true",
+    caughtBy: { testFile: HALF_BROKEN_TEST, test: "followers are offline" },
   },
   "blocked-follower": {
     file: "replication/replicas/peer_heartbeats.ts",
     expression: "peer.blockedTicks > TICKS_PER_TIMEOUT",
     without: "false",
-    caughtBy: simulation(1, { faults: ["blocked port"] }),
+    caughtBy: simulation(2, { faults: ["blocked port"] }),
   },
   "isolated-follower": {
     file: "replication/replicas/peer_heartbeats.ts",
@@ -237,6 +276,21 @@ export const SAFEGUARDS: Readonly<Record<string, Safeguard>> = {
     caughtBy: {
       testFile: HALF_BROKEN_TEST,
       test: "a third one is the controller",
+    },
+  },
+  "controller-cannot-reach": {
+    file: "replication/replicas/peer_heartbeats.ts",
+    expression: "this.#controllerCutTicks > TICKS_PER_TIMEOUT",
+    without: "false",
+    caughtBy: { testFile: HALF_BROKEN_TEST, test: "cannot reach two brokers" },
+  },
+  "unreachable-voter": {
+    file: "ensemble/quorum/elector.ts",
+    expression: "this.#candidacyCount < FAILED_CANDIDACIES_MAX",
+    without: "true",
+    caughtBy: {
+      testFile: "broker/kraft/node_test.ts",
+      test: "too few can reach",
     },
   },
   "removed-follower": {
@@ -257,16 +311,25 @@ export const SAFEGUARDS: Readonly<Record<string, Safeguard>> = {
     without: "true",
     caughtBy: {
       testFile: HALF_BROKEN_TEST,
-      test: "leaves the reserved space free",
+      test: "batch that would not leave",
     },
   },
   "voter-waits-for-space": {
     file: "broker/kraft/ensemble_member.ts",
-    expression: "!isNoSpace(error) || isAlone",
-    without: "true",
+    expression: "this.#suspend(error, onFailure)",
+    without: "onFailure(error)",
     caughtBy: {
       testFile: "broker/kraft/node_test.ts",
       test: "completely full disk",
+    },
+  },
+  "metadata-reserve": {
+    file: "ensemble/storage/znode_store.ts",
+    expression: "options.reservesSpace",
+    without: "false",
+    caughtBy: {
+      testFile: "broker/kraft/single_node_full_disk_test.ts",
+      test: "deletes a topic",
     },
   },
   // Self-repair

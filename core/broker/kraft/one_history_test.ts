@@ -297,6 +297,41 @@ Deno.test("a node without a vote that has promised a later epoch can follow rest
     await sleep(world.host.clock, 10_000);
   }));
 
+Deno.test("a running broker notices that a restored voter lacks an election that it has not counted yet", () =>
+  withKraftWorld(
+    { 1: "controller", 2: "broker", 3: "broker" },
+    async (world) => {
+      await world.start();
+      await world.untilSettled();
+      const state = () =>
+        world.nodes.get(2)?.running?.broker.cluster.storedImage.topics.get("t")
+          ?.partitions[0];
+      await world.broker(2).cluster.createTopic({
+        name: "t",
+        assignments: new Map([[0, [3, 2]]]),
+      });
+      await sleep(world.host.clock, 1500);
+      // After a failed save, the broker writes its counter again only with the next attempt.
+      const { disk } = world.machine(2);
+      disk.capacityBytes = disk.usedBytes;
+      await world.broker(2).cluster.setTopicConfig(
+        "t",
+        new Map([["retention.ms", "-1"]]),
+      );
+      await sleep(world.host.clock, 1000);
+      disk.capacityBytes = Infinity;
+      const volume = world.snapshot(1);
+      await world.stop(3);
+      await until(world.host, () => state()!.leader === 2);
+      // The new epoch gives a higher zxid than the broker has seen, so its session goes on.
+      world.kill(1);
+      world.restore(1, volume);
+      await world.start([1]);
+      await sleep(world.host.clock, 10_000);
+      match(logOf(world), /^2: .*older than this broker's copy/m);
+    },
+  ));
+
 Deno.test("the only voter loses its disk, and the running brokers rebuild the metadata", () =>
   withKraftWorld(THREE, async (world) => {
     world.settingsOf = () => DYNAMIC;

@@ -263,7 +263,10 @@ Deno.test("a follower rejects a batch that would not leave half of the reserved 
     fill(ids[1], 1.2 * RESERVE_BYTES);
     await wait(1100);
     await write(900_000);
-    equal(world.broker(ids[2]).broker.partitions.get("t", 0).log!.logEndOffset, 1);
+    equal(
+      world.broker(ids[2]).broker.partitions.get("t", 0).log!.logEndOffset,
+      1,
+    );
     ok(disk.capacityBytes - disk.usedBytes > RESERVE_BYTES / 2);
   }));
 

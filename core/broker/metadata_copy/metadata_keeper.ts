@@ -5,6 +5,7 @@ import { Serial } from "../../platform/base/serial.ts";
 import { type Logger, stackOf } from "../../platform/base/logger.ts";
 import type { ClusterMembership } from "../../replication/controller/cluster.ts";
 import {
+  find,
   type HistoryMark,
   judgeCoordinator,
   readCoordinatorState,
@@ -20,10 +21,17 @@ import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
 import { type Host, HostError, sleep } from "../../platform/host/host.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { LogDirs } from "../../log/directories/log_dirs.ts";
-import type { ClusterImage } from "../../replication/metadata/cluster_image.ts";
+import type {
+  ClusterImage,
+  TopicImage,
+} from "../../replication/metadata/cluster_image.ts";
 import { savedTopic } from "../../replication/metadata/saved_topic.ts";
 import { tombstonePath } from "../../replication/metadata/tombstones.ts";
-import { topicPath } from "../../replication/metadata/znode_layout.ts";
+import {
+  parseState,
+  statePath,
+  topicPath,
+} from "../../replication/metadata/znode_layout.ts";
 import { ZnodeCache } from "../../replication/metadata/znode_cache.ts";
 import {
   encodeSnapshot,
@@ -180,7 +188,7 @@ export class MetadataKeeper {
     const state = await readCoordinatorState(session, brokerId);
     let verdict = judgeCoordinator(state, clusterId, this.#mark);
     if (
-      verdict === "current" && (isBehind || await this.#lacksNewTopic(session))
+      verdict === "current" && (isBehind || await this.#lacksChange(session))
     ) {
       verdict = "older";
     }
@@ -217,21 +225,39 @@ export class MetadataKeeper {
     }
   }
 
-  /** The counter does not cover topics that were created just before the connection broke. */
-  async #lacksNewTopic(session: ZnodeClient): Promise<boolean> {
-    const { topics, brokers, controllerId } = this.#options.cluster.image;
+  /** The counter does not cover the topics and elections since it was last written. */
+  async #lacksChange(session: ZnodeClient): Promise<boolean> {
+    const { topics, brokers, controllerId } = this.#options.cluster.storedImage;
     // Apache Kafka's controller deletes topics without a tombstone.
     if (brokers.get(controllerId)?.isKq === false) return false;
-    const missing = await Promise.all(
-      topics.values().filter(({ name, topicId }) =>
-        this.#markedTopics.get(name)?.topicId !== topicId
-      )
-        .map(async ({ name, topicId }) =>
-          await session.exists(topicPath(name)) === null &&
-          await session.exists(tombstonePath(topicId)) === null
-        ),
+    const lacking = await Promise.all(
+      topics.values().map(async (topic) =>
+        await this.#isBehindOn(session, topic) &&
+        await session.exists(tombstonePath(topic.topicId)) === null
+      ),
     );
-    return missing.includes(true);
+    return lacking.includes(true);
+  }
+
+  async #isBehindOn(
+    session: ZnodeClient,
+    { name, topicId, partitions }: TopicImage,
+  ): Promise<boolean> {
+    const marked = this.#markedTopics.get(name);
+    if (marked?.topicId !== topicId) {
+      return await session.exists(topicPath(name)) === null;
+    }
+    const older = await Promise.all(
+      partitions.filter(({ index, leaderEpoch }) =>
+        leaderEpoch > (marked.partitions[index]?.leaderEpoch ?? -1)
+      ).map(async ({ index, leaderEpoch }) => {
+        const path = statePath(name, index);
+        const state = await find(session, path);
+        return state !== null &&
+          parseState(path, state.data).leaderEpoch < leaderEpoch;
+      }),
+    );
+    return older.includes(true);
   }
 
   readonly #onRecoveryZnode = () => {

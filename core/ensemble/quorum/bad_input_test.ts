@@ -110,7 +110,7 @@ Deno.test("bad input 42: a vote for nobody in the configuration, of an epoch out
         selfId: 1,
         configs: new Configurations({ selfId: 1, active: CONFIG }),
         hasSay: () => true,
-abstains: () => false,
+        abstains: () => false,
         send: () => {},
         connectAll: () => {},
       } as unknown as ConstructorParameters<typeof Elector>[0],

@@ -23,7 +23,7 @@ class Election {
       selfId,
       configs: new Configurations({ selfId, active }),
       hasSay: () => zxid > 0n,
-abstains: () => false,
+      abstains: () => false,
       send: (id, notification) => {
         this.messageCount++;
         this.clock.after(

@@ -204,6 +204,8 @@ export interface ClusterMembership {
    */
   readonly isCutOff: boolean;
   readonly image: ClusterImage;
+  /** The image without what only the controller has reported so far. */
+  readonly storedImage: ClusterImage;
   /** As controller: the number of offline partitions that wait for replicas to compare logs. */
   readonly waitingPartitionCount: number;
   /** Calls `run` for each new image, in order, synchronously; returns how to stop. */

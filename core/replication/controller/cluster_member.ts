@@ -262,6 +262,10 @@ class ClusterMember implements ClusterMembership {
     return this.#follower.image;
   }
 
+  get storedImage(): ClusterImage {
+    return this.#follower.stored;
+  }
+
   get waitingPartitionCount(): number {
     return this.#controller.recovery?.waitingCount ?? 0;
   }
