@@ -17,6 +17,7 @@ export class SecuredCluster {
   readonly nodes: KraftCluster;
   readonly #trust: Readonly<Record<string, string>>;
   readonly #consolePort = freePorts(1);
+  readonly sqlPort = freePorts(1);
 
   constructor(readonly directory: string) {
     this.#trust = {
@@ -55,6 +56,10 @@ export class SecuredCluster {
         "share.coordinator.state.topic.num.partitions": "1",
         "schema.registry.listeners": `127.0.0.1:${port + 1}`,
         "audit.topic.enable": "true",
+        "remote.log.storage.url": `${directory}/remote`,
+        "remote.log.manager.task.interval.ms": "500",
+        "log.retention.check.interval.ms": "500",
+        "log.initial.task.delay.ms": "0",
         ...id === 1 &&
           {
             "http.listeners": `127.0.0.1:${this.#consolePort}`,
@@ -76,26 +81,26 @@ export class SecuredCluster {
     await this.nodes.startKq();
   }
 
+  /** A user's client settings, each as `flag` and `prefix` followed by `KEY=VALUE`. */
+  flags(user: string, flag = "-X", prefix = ""): string[] {
+    return Object.entries({
+      "bootstrap.servers": this.nodes.bootstrap,
+      "security.protocol": "SASL_SSL",
+      "sasl.mechanism": MECHANISM,
+      "sasl.username": user,
+      "sasl.password": `${user}-secret`,
+      ...this.#trust,
+    }).flatMap((pair) => [flag, prefix + pair.join("=")]);
+  }
+
   /** Runs a command in this process, unless it starts programs of its own. */
   async kq(
     user: string,
     line: string | readonly string[],
     stdin = "",
   ): Promise<CommandResult> {
-    const [words, settings] = [
-      typeof line === "string" ? line.split(" ") : [...line],
-      {
-        "bootstrap.servers": this.nodes.bootstrap,
-        "security.protocol": "SASL_SSL",
-        "sasl.mechanism": MECHANISM,
-        "sasl.username": user,
-        "sasl.password": `${user}-secret`,
-        ...this.#trust,
-      },
-    ];
-    const flags = Object.entries(settings).flatMap((
-      pair,
-    ) => ["-X", pair.join("=")]);
+    const words = typeof line === "string" ? line.split(" ") : [...line];
+    const flags = this.flags(user);
     if (!words.includes("--")) {
       return await runCommand([...words, ...flags], { stdin });
     }
@@ -118,15 +123,17 @@ export class SecuredCluster {
     return stdout;
   }
 
-  /** Sends a POST request to the registry of a node, or to the console. */
+  /** Sends a POST request to the registry of a node, the console or the SQL server. */
   async post(
     user: string,
-    to: number | "console",
+    to: number | "console" | "sql",
     path: string,
     body: object,
   ): Promise<{ status: number; text: string }> {
     const port = to === "console"
       ? this.#consolePort
+      : to === "sql"
+      ? this.sqlPort
       : this.nodes.nodes[to - 1].port + 1;
     const response = await fetch(`http://127.0.0.1:${port}${path}`, {
       method: "POST",

@@ -1,158 +1,46 @@
 // See scripts/tenants.
 
-import {
-  deepEqual,
-  doesNotMatch,
-  equal,
-  match,
-  notEqual,
-  ok,
-} from "node:assert/strict";
+import { deepEqual, doesNotMatch, equal, match, ok } from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { AuditEvent } from "../../core/platform/base/audit_event.ts";
-import { COMMAND_ROWS, type CommandRow } from "./command_rows.ts";
-import { grantsOf } from "./needs.ts";
-import type { Grant } from "../../core/testing/fixtures/tenant_world.ts";
+import { KqProcess } from "../harness/kq_process.ts";
 import { SecuredCluster } from "./secured_cluster.ts";
+import { PROPAGATION_MS, Tenant } from "./tenant.ts";
+import { TENANT_STEPS } from "./tenant_steps.ts";
 
-const FLAGS: Readonly<Record<string, string>> = {
-  Topic: "--topic",
-  Group: "--group",
-  TransactionalId: "--transactional-id",
-};
-/** For ACLs and users to reach every node. */
-const PROPAGATION_MS = 500;
-
-/** Grants only what the manual lists for each step, and revokes it afterwards. */
-async function withGrants<T>(
-  cluster: SecuredCluster,
-  user: string,
-  grants: readonly Grant[],
-  run: () => Promise<T>,
-): Promise<T> {
-  const acls = grants.map(([operation, type, name]) =>
-    `${user} ${operation.replace(/\B[A-Z]/g, "-$&").toLowerCase()} ${
-      FLAGS[type]
-    } ${name}`
-  );
-  for (const acl of acls) await cluster.must("admin", `acl add ${acl}`);
-  await sleep(PROPAGATION_MS);
-  const result = await run();
-  for (const acl of acls) {
-    await cluster.must("admin", `acl remove ${acl} --yes`);
+async function useFeatures(tenant: Tenant): Promise<void> {
+  const { cluster, user } = tenant;
+  for (const step of TENANT_STEPS) {
+    await step(tenant);
+    console.log(`${user}: ${step.name}`);
   }
-  return result;
-}
-
-async function useFeatures(
-  cluster: SecuredCluster,
-  user: string,
-  other: string,
-): Promise<void> {
-  const named = (text: string) =>
-    text.replaceAll("@", `${user}-`).replaceAll("%", `${other}-`);
-  const granted = <T>(needs: string, run: () => Promise<T>) =>
-    withGrants(cluster, user, grantsOf(named(needs), `${user}-`), run);
-  const needsOf = (command: string) =>
-    (COMMAND_ROWS[command] as CommandRow).needs;
-  const step = (
-    command: string,
-    args: string,
-    { needs = needsOf(command), stdin = "" } = {},
-  ) =>
-    granted(
-      needs,
-      () => cluster.must(user, named(`${command} ${args}`), stdin),
-    );
-  const denied = (needs: string, line: string) =>
-    granted(
-      needs,
-      async () =>
-        notEqual(
-          (await cluster.kq(user, named(line), "x\n")).exitCode,
-          0,
-          line,
-        ),
-    );
-
-  await step("topic create", "@t --config retention.ms=86400000");
-  await step("produce", "@t", { stdin: '{"n":1}\n{"n":2}\n' });
-  await step("produce", "@t --transactional-id @x", {
-    needs: "Write Topic, Write TransactionalId",
-    stdin: '{"n":3}\n',
-  });
-  match(await step("consume", "@t --until-end"), /"n":3/);
-  const sum = ["sql", named("select sum(n) as total from `@t`"), "--until-end"];
-  match(await granted(needsOf("sql"), () => cluster.must(user, sum)), /6/);
-  await step("offset seek", "@g @t 1 --execute");
-  await step("topic alter", "@t --config retention.ms=-1");
-
-  // A queue with dead letters.
-  await step(
-    "topic create",
-    "dlq.@t --config errors.deadletterqueue.group.enable=true",
-    { needs: "Create Topic dlq.@t" },
-  );
-  await denied(
-    "AlterConfigs Group @q",
-    "config set group @q errors.deadletterqueue.topic.name=dlq.%t",
-  );
-  await step(
-    "config set",
-    "group @q errors.deadletterqueue.topic.name=dlq.@t share.auto.offset.reset=earliest",
-    { needs: "AlterConfigs Group @q, Read Group @q, Write Topic dlq.@t" },
-  );
-  await granted(
-    "Read Group @q, DescribeConfigs Group @q, Read Topic",
-    () =>
-      cluster.must(user, [
-        ...named("queue work @t --group @q -n 1 -- sh -c").split(" "),
-        "exit 65",
-      ]),
-  );
-  await step("consume", "dlq.@t -n 1", { needs: "Read Topic dlq.@t" });
-  await step("queue redrive", "dlq.@t --group @q --progress-group @p", {
-    needs:
-      "Read Topic dlq.@t, Read Group @p, Describe Group @q, Read Topic, Write Topic",
-  });
-
-  // The trash.
-  await step("topic delete", "@t --yes");
-  await denied(
-    "Delete Topic, Read Topic, Create Topic %stolen",
-    "topic undelete @t --as %stolen",
-  );
-  await step("topic undelete", "@t");
-
-  // The registry, validation and the console.
-  await granted("Write Topic", async () => {
-    const register = (subject: string) =>
-      cluster.post(
-        user,
-        user === "alice" ? 2 : 3,
-        named(`/subjects/${subject}/versions`),
-        { schema: '"int"' },
-      );
-    deepEqual([
-      (await register("@t-value")).status,
-      (await register("%t-value")).status,
-    ], [200, 403]);
-  });
-  await granted(needsOf("topic alter"), async () => {
-    const call = {
-      command: "topic alter",
-      args: [named("@t")],
-      flags: { config: "confluent.value.schema.validation=true" },
-    };
-    match(
-      (await cluster.post(user, "console", "/api/run", call)).text,
-      /"exitCode":0/,
-    );
-  });
-  await denied("Write Topic", "produce @t");
-  await denied("Read Topic", "consume %t --until-end");
   await cluster.must("admin", `acl add ${user} read --topic ${user}- --prefix`);
   await cluster.must("admin", `quota set --user ${user} produce=1000000`);
+}
+
+/** Its user has the manual's permissions for the topics of both tenants' queries. */
+async function startSqlServer(cluster: SecuredCluster): Promise<KqProcess> {
+  for (
+    const acl of [
+      ...["topic", "group", "transactional-id"].map((type) =>
+        `--${type} _confluent-ksql- --prefix`
+      ),
+      ...["alice-", "bob-", "_schemas", "default_ksql_processing_log"].map((
+        name,
+      ) => `--topic ${name} --prefix`),
+    ]
+  ) await cluster.must("admin", `acl add sql all ${acl}`);
+  await sleep(PROPAGATION_MS);
+  const log = `${cluster.directory}/sql.log`;
+  const server = new KqProcess([
+    ...["sql", "server", "--listen", `127.0.0.1:${cluster.sqlPort}`],
+    ...["--state-dir", `${cluster.directory}/sql`, ...cluster.flags("sql")],
+  ], { out: log, err: log });
+  await server.waitUntilReady(
+    "the SQL server",
+    () => /ready on/.test(Deno.readTextFileSync(log)),
+  );
+  return server;
 }
 
 /** What `kq export` shows, as keys and values. */
@@ -253,20 +141,26 @@ function replay(
 
 const directory = await Deno.makeTempDir({ prefix: "kq-tenants-" });
 const cluster = new SecuredCluster(directory);
+let sqlServer: KqProcess | undefined;
 try {
   await cluster.start();
   const facts = await exportedFacts(cluster);
-  for (const user of ["alice", "bob"]) {
+  for (const user of ["alice", "bob", "sql"]) {
     await cluster.must(
       "admin",
       `user create ${user} --password-file -`,
       `${user}-secret`,
     );
   }
-  await Promise.all([
-    useFeatures(cluster, "alice", "bob"),
-    useFeatures(cluster, "bob", "alice"),
+  sqlServer = await startSqlServer(cluster);
+  // Both must end before the script does, so that each stops its own processes.
+  const results = await Promise.allSettled([
+    useFeatures(new Tenant(cluster, "alice", "bob")),
+    useFeatures(new Tenant(cluster, "bob", "alice")),
   ]);
+  for (const result of results) {
+    if (result.status === "rejected") throw result.reason;
+  }
   await sleep(4 * PROPAGATION_MS);
 
   const text = await cluster.must("admin", "consume __kq_audit --until-end");
@@ -306,6 +200,7 @@ try {
   console.error(`The nodes' logs are in ${directory}`);
   throw error;
 } finally {
+  await sqlServer?.end("SIGKILL");
   await cluster.nodes.stop("SIGKILL");
 }
 await Deno.remove(directory, { recursive: true });
