@@ -12,6 +12,7 @@ import { type ConfigRow } from "./row.ts";
 import { topicConfig } from "./topic/topic_config.ts";
 import { formatValue } from "./value.ts";
 import { brokerRowsRepair } from "./broker/broker_config_repair.ts";
+import { ASSERTION_ROWS } from "./client/assertion_rows.ts";
 import { clientRowsPem } from "./client/client_config_pem.ts";
 
 interface KafkaRow {
@@ -95,6 +96,7 @@ const NOT_SHOWN_THERE = [
   ...Object.keys(brokerRowsRepair),
   "replica.alter.log.dirs.io.max.bytes.per.second",
   ...Object.keys(clientRowsPem),
+  ...Object.keys(ASSERTION_ROWS),
   "sasl.mechanisms",
   "sasl.oauthbearer.client.credentials.client.id",
   "sasl.oauthbearer.client.credentials.client.secret",
