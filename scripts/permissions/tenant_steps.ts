@@ -189,25 +189,22 @@ async function useMirror(
 async function useSqlServer(
   { cluster, user, named, granted }: Tenant,
 ): Promise<void> {
-  const run = async (ksql: string) =>
-    (await cluster.post(user, "sql", "/ksql", { ksql: named(ksql) })).status;
+  const run = (ksql: string) =>
+    cluster.post(user, "sql", "/ksql", { ksql: named(ksql) });
   const create = (name: string, topic: string) =>
     run(
       `CREATE STREAM ${name} (n INT) WITH (kafka_topic='${topic}', value_format='JSON');`,
     );
   await granted("Read Topic", async () => {
-    deepEqual([await create(user, "@t"), await create("stolen", "%t")], [
-      200,
-      403,
-    ]);
+    equal((await create(user, "@t")).status, 200);
+    // The other tenant's topic is hidden.
+    match((await create("stolen", "%t")).text, /not exist|no topic/);
   });
   await granted("Read Topic, Create Topic @big, Write Topic @big", async () => {
-    equal(
-      await run(
-        `SET 'auto.offset.reset'='earliest'; CREATE STREAM ${user}_big WITH (kafka_topic='@big') AS SELECT * FROM ${user} WHERE n > 2;`,
-      ),
-      200,
+    const { status, text } = await run(
+      `SET 'auto.offset.reset'='earliest'; CREATE STREAM ${user}_big WITH (kafka_topic='@big') AS SELECT * FROM ${user} WHERE n > 2;`,
     );
+    equal(status, 200, text);
   });
   await granted(
     "Read Topic @big",

@@ -3,6 +3,7 @@
 import { deepEqual, doesNotMatch, equal, match, ok } from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { AuditEvent } from "../../core/platform/base/audit_event.ts";
+import { isManagedSetting } from "../../core/tools/apply/cluster_state.ts";
 import { KqProcess } from "../harness/kq_process.ts";
 import { SecuredCluster } from "./secured_cluster.ts";
 import { PROPAGATION_MS, Tenant } from "./tenant.ts";
@@ -111,13 +112,17 @@ function replay(
   ) => {
     for (const [key, value] of Object.entries(values ?? {})) {
       if (value === null || isRemoved) facts.delete(`${owner} ${key}`);
-      else if (key !== "id") facts.set(`${owner} ${key}`, value);
+      else if (key !== "id" && !isManagedSetting(key)) {
+        facts.set(`${owner} ${key}`, value);
+      }
     }
   };
   for (const { action, resource, before, after, result } of events) {
-    // The export leaves out internal topics.
-    if (result !== "ok" || resource.startsWith("_")) continue;
     const [kind] = action.split(".");
+    // The export leaves out internal topics.
+    if (result !== "ok" || kind === "topic" && resource.startsWith("_")) {
+      continue;
+    }
     if (action === "topic.delete") {
       trash.set(resource, before);
       set(`topic ${resource}`, before, true);
@@ -171,7 +176,12 @@ try {
   events.sort((a, b) => a.time.localeCompare(b.time));
   const countBefore = facts.size;
   replay(facts, events);
-  deepEqual(facts, await exportedFacts(cluster));
+  const linesOf = (all: Map<string, string>) =>
+    new Set(all.entries().map((entry) => entry.join(" = ")));
+  const [replayed, exported] = [facts, await exportedFacts(cluster)].map(
+    linesOf,
+  );
+  deepEqual([...replayed.symmetricDifference(exported)], []);
 
   const query =
     "select time, principal, address from __kq_audit where action = 'topic.delete' and resource = 'bob-t'";
