@@ -1,8 +1,13 @@
 // The permission tables of the manual, from the rows that scripts/permissions/ tests.
 
-import { API_ROWS } from "../permissions/api_rows.ts";
+import { API_ROWS, CONTROLLER_ROWS } from "../permissions/api_rows.ts";
 import { COMMAND_ROWS } from "../permissions/command_rows.ts";
-import { REGISTRY_ROWS, STATEMENT_ROWS } from "../permissions/http_rows.ts";
+import {
+  BROKER_ROUTE_ROWS,
+  REGISTRY_ROWS,
+  SQL_ROUTE_ROWS,
+  STATEMENT_ROWS,
+} from "../permissions/http_rows.ts";
 import type { PermissionRow } from "../permissions/needs.ts";
 
 const RESOURCES: Readonly<Record<string, string>> = {
@@ -10,19 +15,22 @@ const RESOURCES: Readonly<Record<string, string>> = {
   Group: "the group",
   TransactionalId: "the transactional id",
   Cluster: "the cluster",
-  _source: "the source topics",
+  "Topic _source": "the source topics",
+  "Topic *": "the topic `*`",
+  "Group @g2": "the target group",
+  "Group @p": "the progress group",
 };
 
 function describe({ needs, note }: PermissionRow): string {
   const all = needs === ""
     ? []
     : needs.split(", ").map((need) => need.split(" "));
-  const byResource = Map.groupBy(all, (words) => words.at(-1)!);
+  const byResource = Map.groupBy(all, (words) => words.slice(1).join(" "));
   const text = Array.from(
     byResource,
     ([resource, same]) =>
       `${same.map(([operation]) => operation).join(" and ")} on ${
-        RESOURCES[resource] ?? `\`${resource}\``
+        RESOURCES[resource] ?? `\`${resource.split(" ")[1]}\``
       }`,
   ).join(", ");
   return (text || "none") + (note ? ` (${note})` : "");
@@ -39,6 +47,16 @@ function table(
       `| ${same.map(([name]) => `\`${name}\``).join(", ")} | ${needs} |`,
   );
   return [`| ${heading} | permissions |`, "| --- | --- |", ...lines].join("\n");
+}
+
+function tableOf(
+  heading: string,
+  rows: Readonly<Record<string, PermissionRow>>,
+): string {
+  return table(
+    heading,
+    Object.entries(rows).map(([name, row]) => [name, describe(row)]),
+  );
 }
 
 /** The text of docs/reference/permissions.md. */
@@ -76,7 +94,7 @@ ${
     )
   }
 
-The [console](../console.md) runs commands as its user. Over HTTPS, \`/metrics\` and \`/jolokia\` need Describe on the cluster.
+The [console](../console.md) runs commands as its user.
 
 ## Kafka APIs
 
@@ -88,6 +106,18 @@ ${
       ) => [name, row === null ? "a super user" : describe(row)]),
     )
   }
+
+At a controller listener, ClusterAction allows all APIs.
+
+${tableOf("API", CONTROLLER_ROWS)}
+
+## HTTP routes
+
+On a broker's HTTPS listener, \`/livez\` and \`/readyz\` are open.
+
+${tableOf("broker", BROKER_ROUTE_ROWS)}
+
+${tableOf("SQL server", SQL_ROUTE_ROWS)}
 
 ## Statements at a SQL server
 
@@ -104,11 +134,6 @@ ${
 
 Every authenticated user may use the GET routes. \`schema.registry.writers\` [restricts](../schemas.md) all changes further.
 
-${
-    table(
-      "route",
-      Object.entries(REGISTRY_ROWS).map(([line, row]) => [line, describe(row)]),
-    )
-  }
+${tableOf("route", REGISTRY_ROWS)}
 `;
 }

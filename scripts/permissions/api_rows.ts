@@ -201,3 +201,19 @@ export const API_ROWS: Readonly<Record<string, ApiRow | null>> = {
     note: "or Alter on the cluster",
   },
 };
+
+/** The APIs of a controller listener, where ClusterAction also allows all the others. */
+export const CONTROLLER_ROWS: Readonly<Record<string, PermissionRow>> = {
+  AddRaftVoter: { needs: "Alter Cluster" },
+  ApiVersions: { needs: "" },
+  DescribeCluster: { needs: "Alter Cluster" },
+  DescribeQuorum: { needs: "Describe Cluster" },
+  OpenQuorumChannel: { needs: "ClusterAction Cluster" },
+  RemoveRaftVoter: { needs: "Alter Cluster" },
+  SaslAuthenticate: { needs: "" },
+  SaslHandshake: { needs: "" },
+  UnregisterBroker: { needs: "Alter Cluster" },
+  UnregisterController: { needs: "Alter Cluster" },
+  UpdateFeatures: { needs: "Alter Cluster" },
+  UpdateRaftVoter: { needs: "ClusterAction Cluster" },
+};

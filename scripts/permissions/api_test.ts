@@ -1,16 +1,24 @@
 import { deepEqual, equal } from "node:assert/strict";
 import { AUDIT_ROWS } from "../../core/broker/features/audit/audited_api.ts";
 import { servedApis } from "../../core/broker/features/mod.ts";
+import { controllerApis } from "../../core/broker/kraft/controller_apis.ts";
+import { sleep } from "../../core/platform/host/host.ts";
+import { ZERO_UUID } from "../../core/platform/wire/kafka/schema.ts";
+import {
+  CONTROLLER_PORT,
+  withKraftWorld,
+} from "../../core/testing/fixtures/kraft_world.ts";
 import { apiByKey } from "../../core/platform/wire/kafka/api_keys.ts";
 import { ErrorCode } from "../../core/platform/wire/kafka/errors.ts";
 import { withBrokers } from "../../core/testing/fixtures/broker_world.ts";
 import {
   type Grant,
+  replaceGrants,
   tenantGrants,
   TenantWorld,
 } from "../../core/testing/fixtures/tenant_world.ts";
 import { loadLazyModules } from "../../core/testing/lazy_modules.ts";
-import { API_ROWS } from "./api_rows.ts";
+import { API_ROWS, CONTROLLER_ROWS } from "./api_rows.ts";
 import { checkRow, unmatchedRows } from "./needs.ts";
 import { sampleRequest } from "./sample_request.ts";
 import type { ServedApi } from "../../core/broker/api/context.ts";
@@ -121,4 +129,53 @@ Deno.test("every API needs exactly its documented permissions", () =>
       "offsets.topic.num.partitions": 1,
       "transaction.state.log.num.partitions": 1,
     }),
+  }));
+
+Deno.test("every API of a controller needs exactly its documented permissions", () =>
+  withKraftWorld({ 1: "broker,controller" }, async (world) => {
+    world.settingsOf = () => ({
+      "authorizer.class.name":
+        "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+    });
+    await world.start();
+    const { store } = world.broker(1).access!;
+    const apis = [...controllerApis.values()];
+    const problems = unmatchedRows(
+      apis.map(({ request }) => request.name.replace(/Request$/, "")),
+      CONTROLLER_ROWS,
+      "api_rows.ts",
+      '{ needs: "Alter Cluster" }',
+    );
+    equal(problems.length, 0, problems.join("\n"));
+    for (const { request, response } of apis) {
+      const name = request.name.replace(/Request$/, "");
+      const [version, prefix] = [request.versions[1], "a-"];
+      const attempt = async (grants: readonly Grant[]) => {
+        await replaceGrants(
+          store,
+          { principal: "User:ANONYMOUS", host: "*" },
+          grants,
+        );
+        await sleep(world.host.clock, 100);
+        const client = await world.connect(1, CONTROLLER_PORT);
+        const body = sampleRequest(request, {
+          version,
+          topicId: ZERO_UUID,
+          prefix,
+        });
+        const result = await client.call(
+          [request, response] as never,
+          version,
+          body as never,
+        )
+          .finally(() => client.io.close());
+        return isDenied(result) ? "denied" : null;
+      };
+      const found = await checkRow(
+        CONTROLLER_ROWS[name].needs,
+        () => Promise.resolve({ prefix, attempt }),
+      );
+      problems.push(...found.map((problem) => `${name} ${problem}`));
+    }
+    deepEqual(problems, []);
   }));

@@ -13,6 +13,20 @@ export interface CommandRow extends PermissionRow {
   readonly before?: readonly string[];
   /** For a command that leaves out what its user may not see: what it must print. */
   readonly shows?: string;
+  readonly brokerCount?: number;
+  /** For a feature that the test's cluster lacks: the error that follows the authorization. */
+  readonly failsWith?: RegExp;
+}
+
+const THROTTLE =
+  "throttles need DescribeConfigs and AlterConfigs on the cluster and the topics";
+
+function faultRow(args: CommandRow["args"]): CommandRow {
+  return { needs: "Alter Cluster", args, failsWith: /injection is disabled/ };
+}
+
+function planFor(replicas: string): string {
+  return `{"version":1,"partitions":[{"topic":"@t","partition":0,"replicas":[${replicas}]}]}`;
 }
 
 /**
@@ -35,34 +49,79 @@ export const COMMAND_ROWS: Readonly<
     args: "bob read --topic @t --yes",
     before: ["acl add bob read --topic @t"],
   },
-  "apply": "those of the commands that list or change each section of the file",
-  "backup create": "see [backups](../backup.md#permissions)",
+  "apply": {
+    needs: "Create Topic",
+    args: "-",
+    stdin: "topics: [{ name: @t }]",
+    before: ["topic delete @t --yes"],
+    note:
+      "for a new topic; in general, those of the commands that list or change each section of the file",
+  },
+  "backup create": {
+    needs: "Read Topic, DescribeConfigs Topic",
+    args: "--to /@backup --topic @t --new-location",
+    note:
+      "for the records of one topic; [a whole backup](../backup.md#permissions) needs more",
+  },
   "backup list": null,
   "backup prune": null,
   "backup restore": "see [backups](../backup.md#permissions)",
   "backup verify": null,
-  "broker add": "Alter on the cluster, and Describe on the topics",
-  "broker drain": "Alter on the cluster, and Describe on the topic `*`",
+  "broker add": {
+    needs: "Alter Cluster, AlterConfigs Cluster, Describe Topic",
+    args: "2",
+    brokerCount: 2,
+    before: [
+      "topic delete @t --yes",
+      "topic create @t --replica-assignment 1,1,1,1,1,1,1,1",
+    ],
+    shows: "@t",
+    note: THROTTLE,
+  },
+  "broker drain": {
+    needs: "Alter Cluster, AlterConfigs Cluster, Describe Topic *",
+    args: "2",
+    brokerCount: 2,
+    before: ["broker add 2", "topic create @t2 --replica-assignment 2"],
+    note: THROTTLE,
+  },
   "broker list": {
     needs: "",
     note: "load and disks need Describe on the cluster",
   },
-  "broker reload": "AlterConfigs on the cluster",
+  "broker reload": { needs: "AlterConfigs Cluster" },
   "broker start": null,
   "certs create": null,
   "certs reissue": null,
   "client list": { needs: "Describe Cluster" },
-  "cluster claim-store": "Alter on the cluster",
-  "cluster health":
-    "Describe on the topic `*`; for the full check, also Describe on the cluster",
+  "cluster claim-store": {
+    needs: "Alter Cluster",
+    args: "--yes",
+    failsWith: /remote\.log\.storage\.url/,
+  },
+  "cluster health": {
+    needs: "Describe Topic *",
+    note: "for the full check, also Describe on the cluster",
+  },
   "cluster info": { needs: "" },
   "cluster recover": null,
-  "cluster repair":
-    "Describe and DescribeConfigs on the cluster; AlterConfigs on it to set the mode",
-  "cluster restart-order": "Describe on the cluster and on the topics",
+  "cluster repair": {
+    needs: "Describe Cluster",
+    note: "AlterConfigs on it to set the mode",
+  },
+  "cluster restart-order": {
+    needs: "Describe Topic *",
+    args: "--yes",
+    note: "for the full check, also Describe on the cluster",
+  },
   "cluster start": null,
-  "cluster verify":
-    "Read on the topics; Alter on the cluster to repair a replica",
+  "cluster verify": {
+    needs: "Read Topic",
+    args: "@t",
+    brokerCount: 2,
+    before: ["topic delete @t --yes", "topic create @t -r 2", "produce @t"],
+    note: "Alter on the cluster to repair a replica",
+  },
   "compact": {
     needs: "Alter Topic",
     args: "@t",
@@ -114,18 +173,26 @@ export const COMMAND_ROWS: Readonly<
     "Describe and DescribeConfigs on the cluster, topics and groups; it skips the checks that it lacks permissions for",
   "election preferred": { needs: "Alter Cluster, Describe Topic", args: "@t" },
   "election unclean": "Alter on the cluster, and Describe on the topics",
-  "export":
-    "those of the commands that list or change each section of the file",
-  "fault add": "Alter on the cluster",
-  "fault clear": "Alter on the cluster",
-  "fault list": "Alter on the cluster",
-  "fault move-leader": "Alter on the cluster",
-  "fault pause": "Alter on the cluster",
-  "fault rebalance": "Alter on the cluster",
-  "fault restart": "Alter on the cluster",
-  "fault resume": "Alter on the cluster",
-  "fault start": "Alter on the cluster",
-  "fault stop": "Alter on the cluster",
+  "export": {
+    needs: "DescribeConfigs Topic, Describe Topic",
+    args: "--only topics --allow-partial",
+    shows: "@t",
+    note:
+      "for topics; in general, those of the commands that list each section",
+  },
+  "fault add": faultRow("--drop"),
+  "fault clear": faultRow([]),
+  "fault list": faultRow([]),
+  "fault move-leader": faultRow("@t:0"),
+  "fault pause": faultRow("1"),
+  "fault rebalance": {
+    ...faultRow("@g"),
+    needs: "Alter Cluster, Describe Group",
+  },
+  "fault restart": faultRow("1"),
+  "fault resume": faultRow("1"),
+  "fault start": faultRow("1"),
+  "fault stop": faultRow("1"),
   "group delete": { needs: "Delete Group", args: "@g --yes" },
   "group describe": {
     needs: "Describe Group, Describe Topic",
@@ -135,7 +202,7 @@ export const COMMAND_ROWS: Readonly<
   "group list": { needs: "Describe Group", shows: "@g" },
   "kraft export": null,
   "kraft remove-voter": "Alter on the cluster",
-  "kraft status": "Describe on the cluster",
+  "kraft status": { needs: "Describe Cluster", failsWith: /no KRaft-style/ },
   "log dirs": { needs: "Describe Cluster" },
   "log dump": null,
   "log verify": null,
@@ -144,8 +211,11 @@ export const COMMAND_ROWS: Readonly<
   "mirror return": "see [mirroring](../mirror.md)",
   "mirror start": "see [mirroring](../mirror.md)",
   "mirror status": "see [mirroring](../mirror.md)",
-  "offset copy":
-    "Describe on the source group; Read on the target group and on the topics",
+  "offset copy": {
+    needs: "Describe Group, Read Group @g2, Read Topic",
+    args: "--from @g --to @g2 --execute",
+    shows: "@t",
+  },
   "offset delete": {
     needs: "Delete Group, Read Topic",
     args: "@g --topic @t --yes",
@@ -178,8 +248,13 @@ export const COMMAND_ROWS: Readonly<
     stdin: "x\n",
     note: "in a transaction, also Write on its id",
   },
-  "queue redrive":
-    "Read on the dead-letter topic and on the group that records its progress; Read and Write on the source topics; Describe on the share groups, and DescribeConfigs on those that --group does not name",
+  "queue redrive": {
+    needs: "Read Topic, Read Group @p",
+    args: "@t --progress-group @p",
+    before: ["topic purge @t --all --yes"],
+    note:
+      "the topic is the dead-letter topic; also Read and Write on the source topics, Describe on the share groups, and DescribeConfigs on those that --group does not name",
+  },
   "queue work": "Read and DescribeConfigs on the group, and Read on the topic",
   "quota list": { needs: "DescribeConfigs Cluster" },
   "quota set": {
@@ -191,11 +266,26 @@ export const COMMAND_ROWS: Readonly<
     args: "--user @u produce",
     before: ["quota set --user @u produce=1000"],
   },
-  "reassign cancel": "Alter on the cluster, and Describe on the topics",
-  "reassign execute": "Alter on the cluster, and Describe on the topics",
-  "reassign plan": "Describe on the cluster and on the topics",
+  "reassign cancel": { needs: "Alter Cluster", args: "--all", note: THROTTLE },
+  "reassign execute": {
+    needs: "Alter Cluster, Describe Topic",
+    args: "-",
+    stdin: planFor("1,2"),
+    note: THROTTLE,
+    brokerCount: 2,
+  },
+  "reassign plan": {
+    needs: "Describe Cluster, Describe Topic",
+    args: "--topics @t -r 2",
+    shows: "@t",
+    brokerCount: 2,
+  },
   "reassign status": { needs: "Describe Cluster" },
-  "reassign verify": "Alter on the cluster, and Describe on the topics",
+  "reassign verify": {
+    needs: "Alter Cluster, Describe Topic",
+    args: "-",
+    stdin: planFor("1"),
+  },
   "registry start": "Create, Read and Write on `_schemas`",
   "run": null,
   "schema check": {
@@ -247,7 +337,11 @@ export const COMMAND_ROWS: Readonly<
     "Read on the group and the input topics, Write on the output topics, and all permissions on the application's internal topics",
   "streams status":
     "Read on the group and the input topics, Write on the output topics, and all permissions on the application's internal topics",
-  "top": "Describe on the cluster and on the topics",
+  "top": {
+    needs: "Describe Cluster, Describe Topic",
+    args: "--once",
+    shows: "@t",
+  },
   "topic alter": {
     needs: "AlterConfigs Topic",
     args: "@t --config retention.ms=-1",

@@ -59,6 +59,7 @@ async function prepare(
     const { exitCode, stdout, stderr } = await world.kq("alice", words, {
       stdin: named(stdin),
     });
+    if (row.failsWith?.test(stderr)) return null;
     return exitCode === 0 && stdout.includes(named(shows))
       ? null
       : `exit code ${exitCode}: ${stderr}`;
@@ -69,7 +70,7 @@ async function prepare(
 for (const [name, row] of Object.entries(COMMAND_ROWS)) {
   if (row === null || typeof row === "string") continue;
   Deno.test(`kq ${name} needs exactly its documented permissions`, () =>
-    withTenants(1, {}, async (world) => {
+    withTenants(row.brokerCount ?? 1, {}, async (world) => {
       writeFileUnsynced(
         world.cluster.host(1).disk,
         "/int.avsc",

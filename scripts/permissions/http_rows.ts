@@ -139,3 +139,55 @@ export const REGISTRY_ROWS: Readonly<Record<string, PermissionRow>> = {
   "PUT /mode/SUBJECT": { needs: ANY_SUBJECT },
   "DELETE /mode/SUBJECT": { needs: ANY_SUBJECT },
 };
+
+interface RouteRow extends PermissionRow {
+  readonly before?: string;
+  readonly body?: string;
+  readonly query?: string;
+}
+
+const SELECT = '{"ksql": "SELECT * FROM s;", "sql": "SELECT * FROM s;"}';
+
+/** The routes of a SQL server, besides the registry's. `ID` is a push query on the tenant's topic. */
+export const SQL_ROUTE_ROWS: Readonly<Record<string, RouteRow>> = {
+  "POST /ksql": {
+    needs: "",
+    note: "and what its statements need",
+    body: '{"ksql": "SHOW STREAMS;"}',
+  },
+  "POST /ksql/terminate": {
+    needs: `${TYPES}, Write Topic`,
+    before: "DROP STREAM other;",
+    note:
+      "that is, on the server's command topic and on the topics of all streams and tables",
+  },
+  "POST /query": { needs: "Read Topic", body: SELECT },
+  "POST /query-stream": { needs: "Read Topic", body: SELECT },
+  "WS /ws/query": { needs: "Read Topic", query: `request=${SELECT}` },
+  "POST /inserts-stream": {
+    needs: "Write Topic",
+    body: '{"target": "s"}\n{"a": 1}\n',
+  },
+  "POST /close-query": { needs: "Read Topic", body: '{"queryId": "ID"}' },
+  "GET /": { needs: "" },
+  "GET /info": { needs: "" },
+  "GET /healthcheck": { needs: "" },
+  "GET /status": { needs: "" },
+  "GET /status/stream/S/create": { needs: "" },
+  "GET /clusterStatus": { needs: "" },
+  "GET /v1/metadata": { needs: "" },
+  "GET /v1/metadata/id": { needs: "" },
+  "GET /is_valid_property/auto.offset.reset": { needs: "" },
+};
+
+/** The routes of a broker's HTTPS listener that need a user. */
+export const BROKER_ROUTE_ROWS: Readonly<Record<string, PermissionRow>> = {
+  "GET /metrics": {
+    needs: "Describe Cluster",
+    note: "none with `http.metrics.open`",
+  },
+  "GET /jolokia/version": {
+    needs: "Describe Cluster",
+    note: "as for all of `/jolokia`",
+  },
+};

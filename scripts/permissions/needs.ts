@@ -11,7 +11,7 @@ import {
 
 /**
  * The permissions that a row needs, such as "Read Group, Read Topic"; "" for none. A third
- * word is a resource that no tenant owns: "Read Topic _schemas".
+ * word is a resource that no tenant owns, as in "Read Topic _schemas", or with `@` another of its own.
  */
 export type Needs = string;
 
@@ -38,7 +38,8 @@ export function grantsOf(needs: Needs, prefix: string): Grant[] {
     return [
       operation,
       type,
-      name ?? (type === "Cluster" ? "kafka-cluster" : prefix + SUFFIXES[type]),
+      name?.replace("@", prefix) ??
+        (type === "Cluster" ? "kafka-cluster" : prefix + SUFFIXES[type]),
     ];
   });
 }
@@ -59,7 +60,7 @@ export async function checkRow(
 ): Promise<string[]> {
   const all = needs.split(", ").filter((need) => need !== "");
   const isOwn = all.every((need) =>
-    /^\w+ (Topic|Group|TransactionalId)$/.test(need)
+    /^\w+ (Topic|Group|TransactionalId)( @\w+)?$/.test(need)
   );
   const cases: [
     name: string,

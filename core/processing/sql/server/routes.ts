@@ -22,7 +22,7 @@ import { handleStatements, terminateAll } from "./statements.ts";
 import { STATUS_ROUTES } from "./status_routes.ts";
 import { type Site, siteViolation } from "../../../platform/http/site_guard.ts";
 
-const ROUTES: readonly Route[] = [
+export const ROUTES: readonly Route[] = [
   ["POST", /^\/ksql$/, handleStatements],
   ["POST", /^\/ksql\/terminate$/, terminateAll],
   ["POST", /^\/(query|query-stream)$/, handleQuery],
