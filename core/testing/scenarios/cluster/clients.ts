@@ -177,7 +177,11 @@ export class ClusterOperator {
   /** What went well. */
   changeCount = 0;
 
-  constructor(stage: ClientStage, replicationFactor: number) {
+  constructor(
+    stage: ClientStage,
+    replicationFactor: number,
+    private readonly topic: string,
+  ) {
     this.#stage = stage;
     this.#replicationFactor = replicationFactor;
   }
@@ -190,7 +194,7 @@ export class ClusterOperator {
     const { host, random } = this.#stage;
     const admin = createAdmin(host, patient(this.#stage));
     const limits = { timeoutMs: 3000 };
-    const name = "passing";
+    const name = this.topic;
     while (!this.#isOver) {
       await sleep(host.clock, random.between(0, 2 * paceMs));
       const what = random.next();

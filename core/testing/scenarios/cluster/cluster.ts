@@ -7,7 +7,7 @@
 //   healed       → soon all partitions are led, and all replicas in sync
 //
 // While it runs, every state of a partition and every high watermark is judged;
-// see the files beside.
+// see the files beside. With every tenth seed, the clients are a tenant (tenancy.ts).
 
 import { sleep } from "../../../platform/host/host.ts";
 import { type SimHost, simHost } from "../../sim/host.ts";
@@ -30,6 +30,8 @@ import {
   ClusterFaults,
 } from "./faults.ts";
 import { ClusterJudge } from "./checker.ts";
+import { AUTHORIZER_CONFIG, Tenancy } from "./tenancy.ts";
+import { tenantGrants } from "../../fixtures/tenant_world.ts";
 import { ClusterStates } from "./states.ts";
 import {
   startZnodeServer,
@@ -48,7 +50,7 @@ const LIMIT_MS = 600_000;
 export const clusterScenario: Scenario = {
   name: "cluster",
   shows: "what all replicas had is never lost, whoever leads",
-  run: (run) => runCluster(run),
+  run: (run) => runCluster(run, { isTenant: run.seed % 10 === 0 }),
 };
 
 /** What is not left to chance. */
@@ -56,6 +58,7 @@ export interface ClusterShape {
   /** Keys of the brokers' configuration. */
   readonly config?: { readonly [key: string]: string | number };
   readonly faults?: readonly ClusterFaultKind[];
+  readonly isTenant?: boolean;
 }
 
 /** Runs it; what a shape says holds for each seed. */
@@ -79,6 +82,7 @@ class ClusterStory {
   readonly #states: ClusterStates;
   readonly #judge: ClusterJudge;
   readonly #isFlushing: boolean;
+  readonly #tenancy: Tenancy | null;
   #failure: { readonly error: unknown } | null = null;
 
   constructor(run: ScenarioRun, shape: ClusterShape) {
@@ -106,7 +110,11 @@ class ClusterStory {
     this.#coordinator = machine("zk");
     this.#client = machine("c1");
     this.#isFlushing = random.chance(0.5);
+    this.#tenancy = shape.isTenant
+      ? new Tenancy((error) => this.#failure ??= { error })
+      : null;
     const config = {
+      ...this.#tenancy && AUTHORIZER_CONFIG,
       "zookeeper.connect": "zk:2181",
       "zookeeper.session.timeout.ms": SESSION_MS,
       "min.insync.replicas": random.pick([1, 2, 2]),
@@ -133,7 +141,10 @@ class ClusterStory {
           inSync: (id) =>
             [...this.#states.states].filter(([, { isr }]) => isr.includes(id))
               .map(([key]) => key),
-          logger: run.logger,
+          logger: (line) => {
+            run.logger(line);
+            this.#tenancy?.onLine(line);
+          },
         }),
     );
     this.#states = new ClusterStates((key, isr) => {
@@ -184,6 +195,11 @@ class ClusterStory {
       () => this.#brokers.every(({ running }) => running !== null),
       "not all brokers serve",
     );
+    await this.#tenancy?.grant(
+      this.#brokers,
+      this.#client,
+      tenantGrants(TOPIC),
+    );
     await this.#brokers[0].running!.createTopic(TOPIC, {
       partitionCount: PARTITION_COUNT,
       replicationFactor: REPLICATION_FACTOR,
@@ -198,7 +214,11 @@ class ClusterStory {
       })
     );
     const reader = new ClusterReader(stage, TOPIC, PARTITION_COUNT);
-    const operator = new ClusterOperator(stage, REPLICATION_FACTOR);
+    const operator = new ClusterOperator(
+      stage,
+      REPLICATION_FACTOR,
+      `${this.#tenancy ? TOPIC : ""}passing`,
+    );
     const paceMs = this.#random.pick([50, 120, 300]);
     const writing = Promise.all(writers.map((each) => each.run(paceMs)));
     const reading = reader.run();

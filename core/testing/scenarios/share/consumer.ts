@@ -14,7 +14,7 @@ import type { SimRandom } from "../../sim/random.ts";
 import { PORT } from "../cluster/broker.ts";
 import type { Delivery, Outcome, ShareLedger } from "./ledger.ts";
 
-export const GROUP = "workers";
+export const GROUP = "jobs-workers";
 export const TOPIC = "jobs";
 
 export interface ConsumerStage {

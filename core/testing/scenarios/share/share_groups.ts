@@ -4,6 +4,8 @@
 //   at every delivery   no record comes again after its acknowledgement was confirmed, nor
 //                       before its backoff ends; a stored delivery count never decreases
 //   once healed         every record is accepted, dead-lettered or deleted from the log
+//
+// With every fourth seed, the clients are a tenant (../cluster/tenancy.ts).
 
 import { decodeUtf8 } from "../../../platform/base/bytes.ts";
 import type { Broker } from "../../../broker/api/broker.ts";
@@ -20,6 +22,13 @@ import { ClusterBroker, PORT } from "../cluster/broker.ts";
 import { ClusterWriter } from "../cluster/clients.ts";
 import { ClusterCoordinator, COORDINATOR } from "../cluster/coordinator.ts";
 import { clusterFaultKinds, ClusterFaults } from "../cluster/faults.ts";
+import {
+  AUTHORIZER_CONFIG,
+  Tenancy,
+  TENANT_PRINCIPAL,
+} from "../cluster/tenancy.ts";
+import { withOwner } from "../../../broker/share_partitions/dead_letter_owner.ts";
+import { tenantGrants } from "../../fixtures/tenant_world.ts";
 import { check, type Scenario, type ScenarioRun } from "../scenario.ts";
 import {
   type ConsumerStage,
@@ -57,6 +66,7 @@ class ShareStory {
   readonly #brokers: readonly ClusterBroker[];
   readonly #backoffMs: number;
   readonly #ledger: ShareLedger;
+  readonly #tenancy: Tenancy | null;
   /** By partition of the current topic: the offset before which records may be deleted. */
   #deletedBefore: number[] = [];
   #failure: { readonly error: unknown } | null = null;
@@ -83,7 +93,11 @@ class ShareStory {
       firstMs: this.#backoffMs,
       maxMs: Infinity,
     });
+    this.#tenancy = run.seed % 4 === 0
+      ? new Tenancy((error) => this.#failure ??= { error })
+      : null;
     const config = {
+      ...this.#tenancy && AUTHORIZER_CONFIG,
       "zookeeper.connect": COORDINATOR,
       "zookeeper.session.timeout.ms": SESSION_MS,
       "controller.fast.failover.timeout.ms": random.pick([900, 3000]),
@@ -113,7 +127,10 @@ class ShareStory {
         config,
         isFlushing: true,
         inSync: () => [],
-        logger: run.logger,
+        logger: (line) => {
+          run.logger(line);
+          this.#tenancy?.onLine(line);
+        },
       })
     );
   }
@@ -133,14 +150,23 @@ class ShareStory {
     await new ClusterCoordinator(this.#operator.host, SESSION_MS / 4).start();
     for (const broker of this.#brokers) broker.start();
     await this.#heal(0);
+    await this.#tenancy?.grant(this.#brokers, this.#client, [
+      ...tenantGrants(TOPIC),
+      ["Write", "Topic", DEAD_LETTERS],
+    ]);
+    const owner = this.#tenancy &&
+      { principal: TENANT_PRINCIPAL, peerHost: this.#client.name };
     await this.#admin.cluster.setGroupConfig(
       GROUP,
-      new Map([
-        ["share.auto.offset.reset", "earliest"],
-        ["share.redelivery.backoff.ms", `${this.#backoffMs}`],
-        ["errors.deadletterqueue.topic.name", DEAD_LETTERS],
-        ["errors.deadletterqueue.copy.record.enable", "true"],
-      ]),
+      withOwner(
+        new Map([
+          ["share.auto.offset.reset", "earliest"],
+          ["share.redelivery.backoff.ms", `${this.#backoffMs}`],
+          ["errors.deadletterqueue.topic.name", DEAD_LETTERS],
+          ["errors.deadletterqueue.copy.record.enable", "true"],
+        ]),
+        owner,
+      ),
     );
     await this.#admin.offsetsTopic.ensure();
     const isMissing = random.chance(0.3);
