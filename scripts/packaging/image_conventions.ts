@@ -44,12 +44,15 @@ const FOLDERS = [
 const CONFLUENT = "/etc/confluent/docker";
 const PROPERTIES = "/etc/kafka/kafka.properties";
 
+/** Tells kq that the container was set up for Confluent's image, not for wurstmeister's. */
+const MARK_CONFLUENT = "export KQ_CONFLUENT_START=1";
+
 /** Start commands edit these files and append to them, so each step is a file of its own. */
 const CONFLUENT_STEPS = {
   "bash-config": "set -e",
-  "configure": `(umask 077 && ${START} --print-config >${PROPERTIES})`,
+  "configure": `${MARK_CONFLUENT}\n(umask 077 && ${START} --print-config >${PROPERTIES})`,
   "ensure": ":",
-  "launch": `exec ${START} ${PROPERTIES}`,
+  "launch": `${MARK_CONFLUENT}\nexec ${START} ${PROPERTIES}`,
   "run": `for variable; do export "$variable"; done\n${CONFLUENT}/configure\n` +
     `${CONFLUENT}/ensure\nexec ${CONFLUENT}/launch`,
 };

@@ -23,12 +23,14 @@ import {
   deriveApacheDefaults,
   deriveSampleFile,
   hasApacheDefaultData,
+  hasSampleFile,
   rejectUnreadFile,
-  unsetSampleSettings,
 } from "./default_files.ts";
 import { dropEmptyVariables } from "./empty_variables.ts";
 import { readListenerMechanisms } from "./listener_mechanisms.ts";
 import {
+  candidatesOf,
+  describeChoices,
   ignoreUnreadVariables,
   IMAGE_NAMES,
   type ImageName,
@@ -47,6 +49,8 @@ import {
 export interface ContainerSetup extends BitnamiSetup {
   /** The image whose rules were followed. */
   readonly image: ReplacedImage;
+  /** Whether a server.properties is given too. It replaces the image's own file. */
+  readonly hasFile: boolean;
   /** The variables that this image does not read. */
   readonly ignored: readonly Setting[];
   /** The later one wins. */
@@ -100,7 +104,7 @@ export function containerSetup(
   if (isImage && !hasFile && follows("wurstmeister", "debezium", "confluent")) {
     rejectUnreadFile(variables);
   }
-  if (!hasFile) warnOfRivalDefaults(variables, image);
+  if (!hasFile) warnOfRivalPort(variables, image);
   if (!hasFile && candidatesOf(image).every(hasSampleFile)) {
     deriveSampleFile(variables, !hasZookeeper);
   } else if (
@@ -131,6 +135,7 @@ export function containerSetup(
   const hostName = variables.get("HOSTNAME") ?? "";
   return {
     image,
+    hasFile,
     ignored: variables.ignored,
     settings: [...variables.derived, ...settingsOfVariables(variables.rest)],
     // In Bitnami's image the advertised port may be a published one.
@@ -149,43 +154,20 @@ export function containerSetup(
   };
 }
 
-function candidatesOf({ name, rival }: ReplacedImage): ImageName[] {
-  return rival === undefined ? [name] : [name, rival];
-}
-
-function hasSampleFile(name: ImageName): boolean {
-  return ["bitnami", "wurstmeister", "debezium"].includes(name);
-}
-
-/** Warns if two images fit the variables and have different defaults. */
-function warnOfRivalDefaults(variables: Variables, image: ReplacedImage): void {
+/** Warns if Bitnami's image and Confluent's fit the variables and listen on different ports. */
+function warnOfRivalPort(variables: Variables, image: ReplacedImage): void {
   const candidates = candidatesOf(image);
-  const single = candidates.find(hasSampleFile);
-  if (single === undefined || candidates.every(hasSampleFile)) return;
-  const choices = candidates.map((name) => `${REPLACES}=${name}`).join(" or ");
-  const warn = (text: string) =>
-    variables.remarks.push(`${text}. Set ${choices} to choose`);
-  const unset = unsetSampleSettings(variables);
-  if (unset.length > 0) {
-    warn(
-      `${unset.join(", ")}: 1 in ${
-        IMAGE_NAMES[single]
-      }, but two images fit the variables, so kq keeps Kafka's higher defaults`,
-    );
-  }
   const derived = listenersOfAdvertised(
     variables.get("KAFKA_ADVERTISED_LISTENERS"),
   );
   if (
-    single === "bitnami" && !variables.setting("LISTENERS") &&
-    derived !== undefined && !derived.endsWith(":9092")
-  ) {
-    warn(
-      `listeners: ${IMAGE_NAMES.bitnami} listens on port 9092, and ${IMAGE_NAMES.confluent} on the advertised port. kq follows ${
-        IMAGE_NAMES[image.name]
-      }`,
-    );
-  }
+    !candidates.includes("bitnami") || !candidates.includes("confluent") ||
+    variables.setting("LISTENERS") || derived === undefined || derived.endsWith(":9092")
+  ) return;
+  variables.remarks.push(
+    `listeners: ${IMAGE_NAMES.bitnami} listens on port 9092, and ${IMAGE_NAMES.confluent} on the advertised port. ` +
+      `kq follows ${IMAGE_NAMES[image.name]}. Set ${describeChoices(image)} to choose`,
+  );
 }
 
 /** For the log and for `kq doctor`: whose rules apply. */

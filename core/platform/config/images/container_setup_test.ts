@@ -384,6 +384,12 @@ const prefixed = (prefix: string): Texts =>
 const APACHE = prefixed("KAFKA_");
 const BITNAMI = prefixed("KAFKA_CFG_");
 const ZOOKEEPER = { KAFKA_ZOOKEEPER_CONNECT: "zk" };
+/** The settings whose defaults differ between the images. */
+const REPLICAS = {
+  KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR: "2",
+  KAFKA_TRANSACTION_STATE_LOG_REPLICATION_FACTOR: "2",
+  KAFKA_TRANSACTION_STATE_LOG_MIN_ISR: "2",
+};
 /** Both Bitnami's image and Confluent's start with these. */
 const ADVERTISED = {
   ...ZOOKEEPER,
@@ -543,7 +549,7 @@ Deno.test("if two images start with the variables, they must agree on retention"
   expectSettings({ ...env, KQ_REPLACES: "confluent" }, {}, {
     "log.retention.minutes": undefined,
   });
-  expectSettings({ ...env, KAFKA_LOG_RETENTION_MINUTES: "5" }, {}, {
+  expectSettings({ ...env, ...REPLICAS, KAFKA_LOG_RETENTION_MINUTES: "5" }, {}, {
     "log.retention.minutes": "5",
   });
   const mounted = { "/mnt/shared/config/server.properties": "" };
@@ -611,21 +617,46 @@ Deno.test("a guess between two images does not lower the replicas of internal to
   const key = "offsets.topic.replication.factor";
   const listeners = { ...ADVERTISED, KAFKA_LISTENERS: "PLAINTEXT://:9092" };
   const cases: [string, Texts][] = [
+    ["wurstmeister", listeners],
     ["wurstmeister", { ...listeners, KAFKA_CREATE_TOPICS: "a:1:1" }],
     ["bitnami", { ...listeners, ALLOW_PLAINTEXT_LISTENER: "yes" }],
   ];
   for (const [name, env] of cases) {
-    const { image, config, remarks } = setup(env);
-    deepStrictEqual([image.name, config[key]], [name, 3]);
-    match(remarks.join(), /keeps Kafka's higher defaults/);
+    throws(
+      () => setup(env),
+      new RegExp(`fit both ${name}/kafka and confluentinc/cp-kafka, .* ${key} is 1 or 3, .*min.isr is 1 or 2.*KQ_REPLACES=${name}`),
+    );
     strictEqual(setup({ ...env, KQ_REPLACES: name }).config[key], 1);
+    strictEqual(setup({ ...env, KQ_REPLACES: "confluent" }).config[key], 3);
+    strictEqual(setup({ ...env, ...REPLICAS }).config[key], 2);
   }
+  strictEqual(setup({ ...listeners, KQ_CONFLUENT_START: "1" }).config[key], 3);
+});
+
+Deno.test("a security variable that only Confluent's image reads stops the start if wurstmeister's fits too", () => {
+  const env = {
+    ...ADVERTISED,
+    ...REPLICAS,
+    KAFKA_LISTENERS: "PLAINTEXT://:9092",
+    KAFKA_SSL_CLIENT_AUTH: "required",
+    KAFKA_LISTENER_NAME_MY__TLS_SSL_CLIENT_AUTH: "none",
+  };
+  throws(() => setup(env), /is "none", but wurstmeister.kafka ignores it: .* is "required"/);
+  expectSettings({ ...env, KQ_REPLACES: "confluent" }, {}, {
+    "listener.name.my_tls.ssl.client.auth": "none",
+    "group.initial.rebalance.delay.ms": undefined,
+  });
+  expectSettings({ ...env, KQ_REPLACES: "wurstmeister" }, {}, {
+    "listener.name.my_tls.ssl.client.auth": undefined,
+    "group.initial.rebalance.delay.ms": "0",
+  });
 });
 
 Deno.test("two images that fit and listen on different ports get a warning", () => {
   const warningsOf = (port: number) =>
     setup({
       ...ZOOKEEPER,
+      ...REPLICAS,
       ALLOW_PLAINTEXT_LISTENER: "yes",
       KAFKA_ADVERTISED_LISTENERS: `PLAINTEXT://kafka:${port}`,
     }).remarks.filter((line) => line.startsWith("listeners:"));

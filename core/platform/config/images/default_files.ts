@@ -3,11 +3,13 @@
 //
 // Source: config/server.properties and docker/server.properties of Apache Kafka.
 
+import type { ImageName } from "./replaced_image.ts";
 import { variableError, type Variables } from "./variables.ts";
 
 const SOURCE = "the image's server.properties";
 
-const SINGLE_REPLICA = [
+/** The settings that are 1 in Kafka's sample file, and higher by default. */
+export const SINGLE_REPLICA: readonly string[] = [
   "offsets.topic.replication.factor",
   "transaction.state.log.replication.factor",
   "transaction.state.log.min.isr",
@@ -26,20 +28,19 @@ const APACHE_NODE = {
   "advertised.listeners": "PLAINTEXT://localhost:9092",
 };
 
-/** Bitnami's, wurstmeister's and Debezium's images edit Kafka's sample file. */
+/** Whether an image edits Kafka's sample file. The others start from an empty one. */
+export function hasSampleFile(name: ImageName): boolean {
+  return ["bitnami", "wurstmeister", "debezium"].includes(name);
+}
+
+/** Adds the settings of Kafka's sample file for KRaft or for ZooKeeper mode. */
 export function deriveSampleFile(variables: Variables, isKraft: boolean): void {
   for (
     const key of [...SINGLE_REPLICA, ...isKraft ? SINGLE_REPLICA_KRAFT : []]
   ) {
     variables.derive(SOURCE, key, "1");
   }
-}
-
-/** The settings of the sample file that no variable replaces. */
-export function unsetSampleSettings(variables: Variables): string[] {
-  return SINGLE_REPLICA.filter((key) =>
-    !variables.setting(key.replaceAll(".", "_").toUpperCase())
-  );
+  if (!isKraft) variables.derive(SOURCE, "group.initial.rebalance.delay.ms", "0");
 }
 
 /** Whether apache/kafka has run on this volume without variables, as a single KRaft node. */

@@ -1,22 +1,26 @@
-// Reports the variables that the replaced image does not read. kq only infers that image,
-// and its own release 0.1.0 read all variables. So if a wrong guess could lose data or
-// drop protection, the start stops until the operator states the image.
+// Reports the variables that the replaced image does not read, and the defaults on which the
+// candidates disagree. kq only infers that image, and its own release 0.1.0 read all
+// variables. So if a wrong guess could lose data or drop protection, the start stops until
+// the operator states the image.
 
 import { brokerConfig } from "../broker/broker_config.ts";
 import type { LoadedBrokerConfig } from "../broker/broker_config_load.ts";
 import { baseKey } from "../broker/listener_keys.ts";
 import { defaultText } from "../broker/release_defaults.ts";
+import { ConfigError } from "../config_error.ts";
 import type { Setting } from "../coordinator/coordinator_config_load.ts";
 import type { ConfigValue } from "../row.ts";
 import { formatValue } from "../value.ts";
 import type { ContainerSetup } from "./container_setup.ts";
 import { isBitnamiVariable } from "./bitnami.ts";
+import { hasSampleFile, SINGLE_REPLICA } from "./default_files.ts";
 import {
+  candidatesOf,
+  describeChoices,
   IMAGE_NAMES,
   type ImageName,
-  isUnreadByBitnami,
+  isUnreadBy,
   KQ_SETTINGS,
-  REPLACES,
 } from "./replaced_image.ts";
 import { variableError } from "./variables.ts";
 
@@ -45,23 +49,36 @@ export function checkIgnoredVariables(
   });
   const found = [
     ...ofImage.map((each) => ({ ...each, outcome: "kq ignores it too" })),
-    ...ignoredByRival(setup, loaded).map((each) => ({
+    ...image.rivals.flatMap((rival) => ignoredByRival(rival, setup, loaded)).map((each) => ({
       ...each,
       outcome: `kq applies it, as ${IMAGE_NAMES[image.name]} does`,
     })),
   ];
-  return found.map(({ variable: { key, source }, reason, outcome }) => {
+  const warnings = found.map(({ variable: { key, source }, reason, outcome }) => {
     const isCritical = [RETENTION, DURABILITY, SECURITY].some((pattern) =>
       pattern.test(key)
     );
     if (image.isStated || !isCritical) return `${source} ${reason}. ${outcome}`;
-    const choices = [image.name, ...image.rival ? [image.rival] : []]
-      .map((name) => `${REPLACES}=${name}`).join(" or ");
     throw variableError(
       source,
-      `${reason}. Remove the variable, or state the image that kq replaces, such as ${choices}`,
+      `${reason}. Remove the variable, or state the image that kq replaces, such as ${describeChoices(image)}`,
     );
   });
+  if (!setup.hasFile) rejectRivalDefaults(setup, loaded);
+  return warnings;
+}
+
+/** @throws {ConfigError} If the candidates give the internal topics different numbers of replicas. */
+function rejectRivalDefaults({ image }: ContainerSetup, loaded: LoadedBrokerConfig): void {
+  const withSample = candidatesOf(image).find(hasSampleFile);
+  const without = candidatesOf(image).find((name) => !hasSampleFile(name));
+  const unset = SINGLE_REPLICA.filter((key) => !loaded.texts.has(key));
+  if (!withSample || !without || unset.length === 0) return;
+  const values = unset.map((key) => `${key} is 1 or ${effectiveText(key, loaded)}`);
+  throw new ConfigError(
+    `The variables fit both ${IMAGE_NAMES[withSample]} and ${IMAGE_NAMES[without]}, whose defaults differ: ` +
+      `${values.join(", ")}. Set these, or state the image that kq replaces: ${describeChoices(image)}`,
+  );
 }
 
 interface Disagreement {
@@ -69,27 +86,28 @@ interface Disagreement {
   readonly reason: string;
 }
 
-/** The settings in effect that the other candidate would not read. */
+/** The settings in effect that another candidate would not read. */
 function ignoredByRival(
-  { image: { rival }, ignored, settings }: ContainerSetup,
+  rival: ImageName,
+  { ignored, settings }: ContainerSetup,
   { texts }: LoadedBrokerConfig,
 ): Disagreement[] {
-  if (rival === undefined) return [];
-  const isUnread = rival === "bitnami" ? isUnreadByBitnami : isBitnamiVariable;
+  const isUnread = (name: string) =>
+    isUnreadBy(rival, name) || rival !== "bitnami" && isBitnamiVariable(name);
   return settings.flatMap((variable) => {
     const { key, text, source } = variable;
     const row = brokerConfig.row(baseKey(key));
     const isApplied = isUnread(source) && texts.get(key) === text &&
       row !== undefined && !KQ_SETTINGS.test(key);
     if (!isApplied) return [];
-    const read = [...settings, ...ignored].findLast((each) =>
-      each.key === key && each.source.startsWith("KAFKA_") &&
-      !isUnread(each.source)
-    );
+    const read = [...settings, ...ignored]
+      .filter(({ source }) => source.startsWith("KAFKA_") && !isUnread(source));
+    const there = read.findLast((each) => each.key === key) ??
+      read.findLast((each) => each.key === baseKey(key));
     return disagreement(
       variable,
       rival,
-      read ?? { text: defaultText(baseKey(key), row, texts) },
+      there ?? { text: defaultText(baseKey(key), row, texts) },
     );
   });
 }

@@ -35,11 +35,12 @@ export interface ReplacedImage {
   readonly name: ImageName;
   /** Whether `KQ_REPLACES` names it. */
   readonly isStated: boolean;
-  /** If the image was detected: another one that also starts with these variables. */
-  readonly rival?: ImageName;
+  /** If the image was detected: the others that also start with these variables. */
+  readonly rivals: readonly ImageName[];
 }
 
-const OF_CONFLUENT = /^KAFKA_(CONFLUENT_|SSL_\w+_(FILENAME|CREDENTIALS)$)/;
+/** In kq's image, the scripts in /etc/confluent/docker set `KQ_CONFLUENT_START`. */
+const OF_CONFLUENT = /^(KAFKA_CONFLUENT_|KAFKA_SSL_\w+_(FILENAME|CREDENTIALS)$|KQ_CONFLUENT_START$)/;
 const OF_WURSTMEISTER =
   /^(KAFKA_(CREATE_TOPICS|ADVERTISED_HOST_NAME)|(HOSTNAME|PORT)_VALUE|CUSTOM_INIT_SCRIPT)$/;
 /** With ZooKeeper, neither Confluent's image nor wurstmeister's starts without one of these. */
@@ -50,6 +51,16 @@ const OF_ADDRESS =
 export const KQ_SETTINGS =
   /^(audit\.|cluster\.id|controller\.fast\.|fault\.|http\.|jmx\.|kafka\.defaults\.|listener\.name\.(http|jmx)|log\.(format|level|trash|dir\.stall|dirs\.min)|metadata\.recovery\.|new\.replicas\.|otel\.|remote\.log\.(storage\.url|reader\.cache)|schema\.registry\.|security\.strict|unclean\.recovery\.)/;
 
+/** The image and its rivals. */
+export function candidatesOf({ name, rivals }: ReplacedImage): ImageName[] {
+  return [name, ...rivals];
+}
+
+/** For example `KQ_REPLACES=bitnami or KQ_REPLACES=confluent`. */
+export function describeChoices(image: ReplacedImage): string {
+  return candidatesOf(image).map((name) => `${REPLACES}=${name}`).join(" or ");
+}
+
 /** @throws {ConfigError} If `KQ_REPLACES` names no known image. */
 export function replacedImage(
   variables: Variables,
@@ -57,10 +68,11 @@ export function replacedImage(
 ): ReplacedImage {
   const stated = variables.get(REPLACES);
   if (stated === undefined) {
-    return { ...detectImage(variables, hasFile), isStated: false };
+    const [name, ...rivals] = detectImages(variables, hasFile);
+    return { name, rivals, isStated: false };
   }
   if (Object.hasOwn(IMAGE_NAMES, stated)) {
-    return { name: stated as ImageName, isStated: true };
+    return { name: stated as ImageName, rivals: [], isStated: true };
   }
   throw variableError(
     REPLACES,
@@ -70,42 +82,28 @@ export function replacedImage(
   );
 }
 
-function detectImage(
-  variables: Variables,
-  hasFile: boolean,
-): Omit<ReplacedImage, "isStated"> {
+/** The images that fit the variables, with the best match first. */
+function detectImages(variables: Variables, hasFile: boolean): ImageName[] {
   // The chart of kq 0.1.0 mixes both prefixes and does not set KQ_REPLACES.
-  if (variables.get("KAFKA_CFG_LOG_DIRS") === "/data/kq") {
-    return { name: "none" };
-  }
-  if (hasFile && hasBitnamiFile(variables)) return { name: "bitnami" };
-  const other = imageWithoutPrefix(variables, hasFile);
+  if (variables.get("KAFKA_CFG_LOG_DIRS") === "/data/kq") return ["none"];
+  if (hasFile && hasBitnamiFile(variables)) return ["bitnami"];
+  const others = imagesWithoutPrefix(variables, hasFile);
   const names = variables.rest.map(([name]) => name);
   const bitnamiCount = names.filter(isBitnamiVariable).length;
-  const fitsConfluent = other === "wurstmeister" &&
-    startsAsConfluent(variables);
-  const asOther = {
-    name: other,
-    rival: fitsConfluent ? "confluent" as const : undefined,
-  };
-  if (bitnamiCount === 0) return asOther;
+  if (bitnamiCount === 0) return others;
   // An image is a candidate if it starts a node with these variables.
-  const fitsOther = other !== "none" &&
+  const fitsOther = others[0] !== "none" &&
     (hasFile || startsWithoutPrefix(variables));
   const fitsBitnami = startsAsBitnami(variables, hasFile);
-  if (fitsBitnami !== fitsOther) {
-    return fitsBitnami ? { name: "bitnami" } : asOther;
-  }
+  if (fitsBitnami !== fitsOther) return fitsBitnami ? ["bitnami"] : others;
   // Both or neither: the image that leaves fewer variables unread.
   const plainCount =
     names.filter((name) =>
       isUnreadByBitnami(name) && isKafkaSetting(name) || OF_CONFLUENT.test(name)
     ).length;
   const isBitnami = bitnamiCount >= plainCount;
-  if (!fitsOther) return { name: isBitnami ? "bitnami" : "apache" };
-  return isBitnami
-    ? { name: "bitnami", rival: asOther.rival ?? other }
-    : { name: other, rival: "bitnami" };
+  if (!fitsOther) return [isBitnami ? "bitnami" : "apache"];
+  return isBitnami ? ["bitnami", ...others] : [...others, "bitnami"];
 }
 
 function startsAsBitnami(variables: Variables, hasFile: boolean): boolean {
@@ -121,7 +119,7 @@ function startsAsBitnami(variables: Variables, hasFile: boolean): boolean {
   return Boolean(variables.setting("ZOOKEEPER_CONNECT")) && !lacksListener;
 }
 
-/** Whether the result of `imageWithoutPrefix` has the listeners that it requires. */
+/** Whether the results of `imagesWithoutPrefix` have the listeners that they require. */
 function startsWithoutPrefix(variables: Variables): boolean {
   if (variables.get("KAFKA_PROCESS_ROLES")) {
     return Boolean(variables.get("KAFKA_CONTROLLER_LISTENER_NAMES"));
@@ -136,28 +134,35 @@ function startsAsConfluent(variables: Variables): boolean {
     !variables.get("KAFKA_ADVERTISED_PORT") && !variables.get("KAFKA_PORT");
 }
 
-/** The best match among the images that read `KAFKA_*` without `CFG_`. */
-function imageWithoutPrefix(variables: Variables, hasFile: boolean): ImageName {
+/** The candidates among the images that read `KAFKA_*` without `CFG_`, with the best match first. */
+function imagesWithoutPrefix(variables: Variables, hasFile: boolean): ImageName[] {
   const has = (pattern: RegExp) =>
     variables.rest.some(([name]) => pattern.test(name));
   if (variables.get("KAFKA_PROCESS_ROLES")) {
-    return has(/^KAFKA_CONFLUENT_/) ? "confluent" : "apache";
+    return [has(/^KAFKA_CONFLUENT_/) ? "confluent" : "apache"];
   }
   if (variables.get("KAFKA_ZOOKEEPER_CONNECT")) {
+    const hasListeners = variables.get("KAFKA_LISTENERS");
     // wurstmeister/kafka does not start with advertised listeners alone.
     const needsListeners = variables.get("KAFKA_ADVERTISED_LISTENERS") &&
-      !variables.get("KAFKA_LISTENERS") &&
-      !variables.get("KAFKA_ADVERTISED_HOST_NAME");
-    return has(OF_WURSTMEISTER) && !has(OF_CONFLUENT) && !needsListeners
-      ? "wurstmeister"
-      : "confluent";
+      !hasListeners && !variables.get("KAFKA_ADVERTISED_HOST_NAME");
+    if (needsListeners) return ["confluent"];
+    if (has(OF_CONFLUENT)) {
+      return has(OF_WURSTMEISTER) ? ["confluent", "wurstmeister"] : ["confluent"];
+    }
+    if (!has(OF_WURSTMEISTER)) {
+      return hasListeners ? ["confluent", "wurstmeister"] : ["confluent"];
+    }
+    return startsAsConfluent(variables)
+      ? ["wurstmeister", "confluent"]
+      : ["wurstmeister"];
   }
   if (hasFile) {
     const isMounted = variables.files
       .exists("/mnt/shared/config/server.properties");
-    return isMounted ? "apache" : "none";
+    return [isMounted ? "apache" : "none"];
   }
-  return isDebezium(variables) ? "debezium" : "none";
+  return [isDebezium(variables) ? "debezium" : "none"];
 }
 
 /** Moves the variables for settings that the image does not read to `variables.ignored`. */
@@ -174,10 +179,8 @@ export function ignoreUnreadVariables(
     : [];
   for (const [name] of variables.rest) {
     const isUnread = readsNothing || overwritten.includes(name) ||
-      (image === "bitnami"
-        ? isUnreadByBitnami(name)
-        : name.startsWith("KAFKA_CFG_"));
-    if ((isUnread || isMisspelledFor(image, name)) && isKafkaSetting(name)) {
+      isUnreadBy(image, name);
+    if (isUnread && isKafkaSetting(name)) {
       variables.ignore(name);
     }
   }
@@ -195,8 +198,14 @@ export function ignoreUnreadVariables(
   }
 }
 
+/** Whether an image ignores a setting's variable, because of its prefix or its spelling. */
+export function isUnreadBy(image: ImageName, name: string): boolean {
+  const hasOtherPrefix = image === "bitnami" ? isUnreadByBitnami(name) : name.startsWith("KAFKA_CFG_");
+  return hasOtherPrefix || isMisspelledFor(image, name);
+}
+
 /** Whether a variable lacks `CFG_`, and Bitnami's image has no alias for it. */
-export function isUnreadByBitnami(name: string): boolean {
+function isUnreadByBitnami(name: string): boolean {
   return /^KAFKA_(?!CFG_)/.test(name) &&
     !BITNAMI_ALIASES.includes(name.slice("KAFKA_".length));
 }
