@@ -407,6 +407,11 @@ Deno.test("the replaced image is the one that starts with the variables", () => 
     ["bitnami", { ...ZOOKEEPER, ALLOW_PLAINTEXT_LISTENER: "yes" }],
     ["confluent", ZOOKEEPER],
     ["wurstmeister", { ...ZOOKEEPER, KAFKA_ADVERTISED_HOST_NAME: "h" }],
+    ["wurstmeister", {
+      ...ZOOKEEPER,
+      KAFKA_ADVERTISED_HOST_NAME: "h",
+      KAFKA_CFG_NUM_PARTITIONS: "2",
+    }],
     ["debezium", { ZOOKEEPER_CONNECT: "zk", KAFKA_CFG_NUM_PARTITIONS: "2" }],
     ["none", { KAFKA_NUM_PARTITIONS: "2" }],
     ["bitnami", { ...ZOOKEEPER, KQ_REPLACES: "bitnami" }],

@@ -101,7 +101,10 @@ function detectImages(variables: Variables, hasFile: boolean): ImageName[] {
     names.filter((name) =>
       isUnreadByBitnami(name) && isKafkaSetting(name) || OF_CONFLUENT.test(name)
     ).length;
-  const isBitnami = bitnamiCount >= plainCount;
+  // But a variable that steers wurstmeister's script outweighs leftover settings.
+  const isWurstmeister = fitsOther && others[0] === "wurstmeister" &&
+    names.filter(isBitnamiVariable).every(isKafkaSetting);
+  const isBitnami = bitnamiCount >= plainCount && !isWurstmeister;
   if (!fitsOther) return [isBitnami ? "bitnami" : "apache"];
   return isBitnami ? ["bitnami", ...others] : [...others, "bitnami"];
 }
