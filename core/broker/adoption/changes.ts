@@ -1,6 +1,7 @@
 // What changes when kq takes over a node's data. `kq doctor` prints it, and the adoption
 // logs it before it writes anything.
 
+import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
 import { effectiveBrokerConfig } from "../../platform/config/broker/broker_layers.ts";
 import {
   DEFAULTS_VERSION,
@@ -43,33 +44,18 @@ interface StoredPartition {
 
 /** @param texts The node's static settings. */
 export function adoptionChanges(
-  { disk, clock }: Host,
+  host: Host,
   node: LocalNode,
   texts: ReadonlyMap<string, string>,
   image: KraftImage,
 ): AdoptionChanges {
-  const notes = [
-    `the defaults are those of Kafka ${
-      node.config[DEFAULTS_VERSION]
-    }.x (${DEFAULTS_VERSION})`,
-    ...differingDefaults(node.config, texts),
-  ];
+  const notes = describeDefaults(node.config, texts);
   if (!node.settings.isBroker) return { losses: [], notes };
-  /** A running Kafka may remove a file, and the start reports one that is broken. */
-  const orElse = <T>(fallback: T, read: () => T): T => {
-    try {
-      return read();
-    } catch (error) {
-      if (!(error instanceof HostError)) throw error;
-      notes.push(`not examined: ${error.message}`);
-      return fallback;
-    }
-  };
-  const partitions = node.directories
-    .flatMap((path) => orElse([], () => partitionsIn(disk, path)));
+  const { disk } = host;
+  const partitions = storedPartitions(disk, node.directories, notes);
   const groups = !image.features.has("streams.version") ? [] : partitions
     .filter(({ topic }) => topic === OFFSETS_TOPIC)
-    .flatMap(({ folder }) => orElse([], () => streamsGroups(disk, folder)));
+    .flatMap(({ folder }) => orNote(notes, [], () => streamsGroups(disk, folder)));
 
   const dynamic = (type: number, name: string) =>
     image.config(type, name) ?? new Map<string, string>();
@@ -78,20 +64,9 @@ export function adoptionChanges(
     clusterWide: dynamic(ConfigResource.BROKER, ""),
     thisBroker: dynamic(ConfigResource.BROKER, String(node.settings.nodeId)),
   });
-  const topics = new Set(image.topics.values().map(({ name }) => name));
-  const expired = new Map<string, number>();
-  for (const { topic, folder } of partitions) {
-    if (!topics.has(topic)) continue;
-    const config = topicConfigFromBroker(
-      broker,
-      dynamic(ConfigResource.TOPIC, topic),
-    );
-    const bytes = orElse(
-      0,
-      () => expiredBytes(disk, folder, config, clock.wallMs()),
-    );
-    if (bytes > 0) expired.set(topic, (expired.get(topic) ?? 0) + bytes);
-  }
+  const topics = new Map(
+    image.topics.values().map(({ name }) => [name, dynamic(ConfigResource.TOPIC, name)]),
+  );
   return {
     losses: groups.sort().map((group) => ({
       what: `${
@@ -100,8 +75,56 @@ export function adoptionChanges(
       fix:
         "stop the application, and start it with group.protocol=classic; its committed offsets stay",
     })),
-    notes: [...notes, describeRetention(expired)],
+    notes: [...notes, ...firstRetentionCheck(host, partitions, broker, topics)],
   };
+}
+
+/** Which release the defaults follow, and those that differ from it; one line each. */
+export function describeDefaults(config: BrokerConfig, texts: ReadonlyMap<string, string>): string[] {
+  return [
+    `the defaults are those of Kafka ${config[DEFAULTS_VERSION]}.x (${DEFAULTS_VERSION})`,
+    ...differingDefaults(config, texts),
+  ];
+}
+
+/** @param notes Gets a line for each directory that cannot be read. */
+export function storedPartitions(disk: Disk, directories: readonly string[], notes: string[]): StoredPartition[] {
+  return directories.flatMap((path) => orNote(notes, [], () => partitionsIn(disk, path)));
+}
+
+/**
+ * A line for each partition that cannot be read, and one for what retention deletes.
+ *
+ * @param broker The effective settings, with the dynamic ones.
+ * @param topics The overrides of each topic that exists.
+ */
+export function firstRetentionCheck(
+  { disk, clock }: Host,
+  partitions: readonly StoredPartition[],
+  broker: BrokerConfig,
+  topics: ReadonlyMap<string, ReadonlyMap<string, string>>,
+): string[] {
+  const notes: string[] = [];
+  const expired = new Map<string, number>();
+  for (const { topic, folder } of partitions) {
+    const overrides = topics.get(topic);
+    if (overrides === undefined) continue;
+    const config = topicConfigFromBroker(broker, overrides);
+    const bytes = orNote(notes, 0, () => expiredBytes(disk, folder, config, clock.wallMs()));
+    if (bytes > 0) expired.set(topic, (expired.get(topic) ?? 0) + bytes);
+  }
+  return [...notes, describeRetention(expired)];
+}
+
+/** A running Kafka may remove a file, and the start reports one that is broken. */
+function orNote<T>(notes: string[], fallback: T, read: () => T): T {
+  try {
+    return read();
+  } catch (error) {
+    if (!(error instanceof HostError)) throw error;
+    notes.push(`not examined: ${error.message}`);
+    return fallback;
+  }
 }
 
 /** Whether the node's data is, or was adopted from, a KRaft cluster older than Kafka 4.0. */

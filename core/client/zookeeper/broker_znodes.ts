@@ -11,6 +11,7 @@ import type { ClientHost } from "../../platform/host/host.ts";
 import { renewedTlsClient } from "../../platform/security/tls/client_tls.ts";
 import { securedClientNet } from "../../platform/security/tls/secured_net.ts";
 import { brokerToEnsemble } from "../../platform/security/tls/zookeeper_ssl.ts";
+import type { ZooKeeperOptions } from "./zookeeper_client.ts";
 import { openAcl, securedAcl } from "./znode_acl.ts";
 
 /**
@@ -41,6 +42,25 @@ export function brokerZnodes(
       { key },
     );
   }
+  const options = brokerSessionOptions(host, config, login);
+  const aclOf = config[key] ? securedAcl : openAcl;
+  return lastingZnodes({
+    clock: host.clock,
+    open: () => connectZnodes({ ...options, aclOf, logger }),
+    logger,
+  });
+}
+
+/**
+ * The servers, timeouts and TLS of a broker's session.
+ *
+ * @throws {ConfigError} If `zookeeper.connect` is no list of servers.
+ */
+export function brokerSessionOptions(
+  host: ClientHost,
+  config: BrokerConfig,
+  login: DigestLogin | null,
+): ZooKeeperOptions {
   const connect = parseConnectString(config["zookeeper.connect"] ?? "");
   const timeoutMs = config["zookeeper.session.timeout.ms"];
   const net = config["zookeeper.ssl.client.enable"]
@@ -48,20 +68,12 @@ export function brokerZnodes(
     : host.net;
   const ssl = brokerToEnsemble(config);
   const tls = renewedTlsClient(() => ssl, host, "zookeeper.ssl");
-  return lastingZnodes({
-    clock: host.clock,
-    open: () =>
-      connectZnodes({
-        host: { ...host, net },
-        connect,
-        timeoutMs,
-        connectTimeoutMs: config["zookeeper.connection.timeout.ms"] ??
-          timeoutMs,
-        login,
-        aclOf: config[key] ? securedAcl : openAcl,
-        inFlightMax: config["zookeeper.max.in.flight.requests"],
-        logger,
-      }),
-    logger,
-  });
+  return {
+    host: { ...host, net },
+    connect,
+    timeoutMs,
+    connectTimeoutMs: config["zookeeper.connection.timeout.ms"] ?? timeoutMs,
+    login,
+    inFlightMax: config["zookeeper.max.in.flight.requests"],
+  };
 }

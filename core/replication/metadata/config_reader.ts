@@ -25,6 +25,21 @@ export function changeNumber(name: string): number {
   return Number.isSafeInteger(number) ? number : -1;
 }
 
+/** The overrides of one entity; empty if it has none. */
+export async function readOverrides(
+  znodes: Pick<ZnodeClient, "get">,
+  entity: ConfigEntity,
+): Promise<ConfigOverrides> {
+  const path = configPath(entity);
+  try {
+    const config = parseConfig(path, (await znodes.get(path)).data);
+    return config.size === 0 ? NONE : config;
+  } catch (error) {
+    if (isZkError(error, "NO_NODE")) return NONE;
+    throw error;
+  }
+}
+
 /** Reads overrides, and follows their changes. */
 export class ConfigReader {
   readonly #znodes: ZnodeClient;
@@ -54,15 +69,8 @@ export class ConfigReader {
   }
 
   /** The overrides of something; empty if it has none. */
-  async read(entity: ConfigEntity): Promise<ConfigOverrides> {
-    const path = configPath(entity);
-    try {
-      const config = parseConfig(path, (await this.#znodes.get(path)).data);
-      return config.size === 0 ? NONE : config;
-    } catch (error) {
-      if (isZkError(error, "NO_NODE")) return NONE;
-      throw error;
-    }
+  read(entity: ConfigEntity): Promise<ConfigOverrides> {
+    return readOverrides(this.#znodes, entity);
   }
 
   /** Reads what changed since the last time; the first time, all of brokers and groups. */

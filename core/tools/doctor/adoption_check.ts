@@ -1,4 +1,4 @@
-// The check of kq doctor that says what a start would do with the data of a KRaft node.
+// The check of kq doctor that says what a start would do with the data of a node.
 
 import {
   describeImage,
@@ -14,12 +14,13 @@ import {
   releaseOf,
 } from "../../log/metadata_log/feature_levels.ts";
 import type { Check, ExaminedFile, Findings } from "./check.ts";
+import { examineZookeeperData } from "./zookeeper_data.ts";
 
 export const adoptionCheck: Check = {
   name: "adoption",
   ofFile: (file) => {
     const node = localNode(file.config);
-    return node === null ? [] : findingsOf(file, node);
+    return node === null ? examineZookeeperData(file) : findingsOf(file, node);
   },
 };
 
