@@ -50,7 +50,8 @@ const MARK_CONFLUENT = "export KQ_CONFLUENT_START=1";
 /** Start commands edit these files and append to them, so each step is a file of its own. */
 const CONFLUENT_STEPS = {
   "bash-config": "set -e",
-  "configure": `${MARK_CONFLUENT}\n(umask 077 && ${START} --print-config >${PROPERTIES})`,
+  "configure":
+    `${MARK_CONFLUENT}\n(umask 077 && ${START} --print-config >${PROPERTIES})`,
   "ensure": ":",
   "launch": `${MARK_CONFLUENT}\nexec ${START} ${PROPERTIES}`,
   "run": `for variable; do export "$variable"; done\n${CONFLUENT}/configure\n` +

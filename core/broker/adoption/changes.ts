@@ -55,7 +55,9 @@ export function adoptionChanges(
   const partitions = storedPartitions(disk, node.directories, notes);
   const groups = !image.features.has("streams.version") ? [] : partitions
     .filter(({ topic }) => topic === OFFSETS_TOPIC)
-    .flatMap(({ folder }) => orNote(notes, [], () => streamsGroups(disk, folder)));
+    .flatMap(({ folder }) =>
+      orNote(notes, [], () => streamsGroups(disk, folder))
+    );
 
   const dynamic = (type: number, name: string) =>
     image.config(type, name) ?? new Map<string, string>();
@@ -65,7 +67,9 @@ export function adoptionChanges(
     thisBroker: dynamic(ConfigResource.BROKER, String(node.settings.nodeId)),
   });
   const topics = new Map(
-    image.topics.values().map(({ name }) => [name, dynamic(ConfigResource.TOPIC, name)]),
+    image.topics.values().map((
+      { name },
+    ) => [name, dynamic(ConfigResource.TOPIC, name)]),
   );
   return {
     losses: groups.sort().map((group) => ({
@@ -80,16 +84,27 @@ export function adoptionChanges(
 }
 
 /** Which release the defaults follow, and those that differ from it; one line each. */
-export function describeDefaults(config: BrokerConfig, texts: ReadonlyMap<string, string>): string[] {
+export function describeDefaults(
+  config: BrokerConfig,
+  texts: ReadonlyMap<string, string>,
+): string[] {
   return [
-    `the defaults are those of Kafka ${config[DEFAULTS_VERSION]}.x (${DEFAULTS_VERSION})`,
+    `the defaults are those of Kafka ${
+      config[DEFAULTS_VERSION]
+    }.x (${DEFAULTS_VERSION})`,
     ...differingDefaults(config, texts),
   ];
 }
 
 /** @param notes Gets a line for each directory that cannot be read. */
-export function storedPartitions(disk: Disk, directories: readonly string[], notes: string[]): StoredPartition[] {
-  return directories.flatMap((path) => orNote(notes, [], () => partitionsIn(disk, path)));
+export function storedPartitions(
+  disk: Disk,
+  directories: readonly string[],
+  notes: string[],
+): StoredPartition[] {
+  return directories.flatMap((path) =>
+    orNote(notes, [], () => partitionsIn(disk, path))
+  );
 }
 
 /**
@@ -110,7 +125,11 @@ export function firstRetentionCheck(
     const overrides = topics.get(topic);
     if (overrides === undefined) continue;
     const config = topicConfigFromBroker(broker, overrides);
-    const bytes = orNote(notes, 0, () => expiredBytes(disk, folder, config, clock.wallMs()));
+    const bytes = orNote(
+      notes,
+      0,
+      () => expiredBytes(disk, folder, config, clock.wallMs()),
+    );
     if (bytes > 0) expired.set(topic, (expired.get(topic) ?? 0) + bytes);
   }
   return [...notes, describeRetention(expired)];

@@ -13,10 +13,17 @@ Deno.test("doctor says what retention deletes in ZooKeeper mode, with the dynami
   const data = `${scene.directory}/1`;
   const { size } = Deno.statSync(`${data}/orders-0/${"0".repeat(20)}.log`);
   const report = async (...lines: string[]) => {
-    const file = scene.file("server.properties", connect, `log.dirs=${data}`, ...lines);
+    const file = scene.file(
+      "server.properties",
+      connect,
+      `log.dirs=${data}`,
+      ...lines,
+    );
     return await scene.kq(["doctor", file, "--only=adoption", "-o", "json"]);
   };
-  const deletesAll = new RegExp(`will delete ${size} bytes: ${size} of orders"`);
+  const deletesAll = new RegExp(
+    `will delete ${size} bytes: ${size} of orders"`,
+  );
   const NONE_KEPT = "log.retention.bytes=0";
 
   match(await report(), /will delete nothing/);

@@ -162,11 +162,14 @@ function warnOfRivalPort(variables: Variables, image: ReplacedImage): void {
   );
   if (
     !candidates.includes("bitnami") || !candidates.includes("confluent") ||
-    variables.setting("LISTENERS") || derived === undefined || derived.endsWith(":9092")
+    variables.setting("LISTENERS") || derived === undefined ||
+    derived.endsWith(":9092")
   ) return;
   variables.remarks.push(
     `listeners: ${IMAGE_NAMES.bitnami} listens on port 9092, and ${IMAGE_NAMES.confluent} on the advertised port. ` +
-      `kq follows ${IMAGE_NAMES[image.name]}. Set ${describeChoices(image)} to choose`,
+      `kq follows ${IMAGE_NAMES[image.name]}. Set ${
+        describeChoices(image)
+      } to choose`,
   );
 }
 

@@ -554,9 +554,13 @@ Deno.test("if two images start with the variables, they must agree on retention"
   expectSettings({ ...env, KQ_REPLACES: "confluent" }, {}, {
     "log.retention.minutes": undefined,
   });
-  expectSettings({ ...env, ...REPLICAS, KAFKA_LOG_RETENTION_MINUTES: "5" }, {}, {
-    "log.retention.minutes": "5",
-  });
+  expectSettings(
+    { ...env, ...REPLICAS, KAFKA_LOG_RETENTION_MINUTES: "5" },
+    {},
+    {
+      "log.retention.minutes": "5",
+    },
+  );
   const mounted = { "/mnt/shared/config/server.properties": "" };
   throws(
     () => setup({ KAFKA_CFG_LOG_RETENTION_MINUTES: "5" }, mounted, ""),
@@ -629,7 +633,9 @@ Deno.test("a guess between two images does not lower the replicas of internal to
   for (const [name, env] of cases) {
     throws(
       () => setup(env),
-      new RegExp(`fit both ${name}/kafka and confluentinc/cp-kafka, .* ${key} is 1 or 3, .*min.isr is 1 or 2.*KQ_REPLACES=${name}`),
+      new RegExp(
+        `fit both ${name}/kafka and confluentinc/cp-kafka, .* ${key} is 1 or 3, .*min.isr is 1 or 2.*KQ_REPLACES=${name}`,
+      ),
     );
     strictEqual(setup({ ...env, KQ_REPLACES: name }).config[key], 1);
     strictEqual(setup({ ...env, KQ_REPLACES: "confluent" }).config[key], 3);
@@ -646,7 +652,10 @@ Deno.test("a security variable that only Confluent's image reads stops the start
     KAFKA_SSL_CLIENT_AUTH: "required",
     KAFKA_LISTENER_NAME_MY__TLS_SSL_CLIENT_AUTH: "none",
   };
-  throws(() => setup(env), /is "none", but wurstmeister.kafka ignores it: .* is "required"/);
+  throws(
+    () => setup(env),
+    /is "none", but wurstmeister.kafka ignores it: .* is "required"/,
+  );
   expectSettings({ ...env, KQ_REPLACES: "confluent" }, {}, {
     "listener.name.my_tls.ssl.client.auth": "none",
     "group.initial.rebalance.delay.ms": undefined,

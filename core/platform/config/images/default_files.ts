@@ -40,7 +40,9 @@ export function deriveSampleFile(variables: Variables, isKraft: boolean): void {
   ) {
     variables.derive(SOURCE, key, "1");
   }
-  if (!isKraft) variables.derive(SOURCE, "group.initial.rebalance.delay.ms", "0");
+  if (!isKraft) {
+    variables.derive(SOURCE, "group.initial.rebalance.delay.ms", "0");
+  }
 }
 
 /** Whether apache/kafka has run on this volume without variables, as a single KRaft node. */

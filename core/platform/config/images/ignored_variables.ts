@@ -49,35 +49,51 @@ export function checkIgnoredVariables(
   });
   const found = [
     ...ofImage.map((each) => ({ ...each, outcome: "kq ignores it too" })),
-    ...image.rivals.flatMap((rival) => ignoredByRival(rival, setup, loaded)).map((each) => ({
-      ...each,
-      outcome: `kq applies it, as ${IMAGE_NAMES[image.name]} does`,
-    })),
+    ...image.rivals.flatMap((rival) => ignoredByRival(rival, setup, loaded))
+      .map((each) => ({
+        ...each,
+        outcome: `kq applies it, as ${IMAGE_NAMES[image.name]} does`,
+      })),
   ];
-  const warnings = found.map(({ variable: { key, source }, reason, outcome }) => {
-    const isCritical = [RETENTION, DURABILITY, SECURITY].some((pattern) =>
-      pattern.test(key)
-    );
-    if (image.isStated || !isCritical) return `${source} ${reason}. ${outcome}`;
-    throw variableError(
-      source,
-      `${reason}. Remove the variable, or state the image that kq replaces, such as ${describeChoices(image)}`,
-    );
-  });
+  const warnings = found.map(
+    ({ variable: { key, source }, reason, outcome }) => {
+      const isCritical = [RETENTION, DURABILITY, SECURITY].some((pattern) =>
+        pattern.test(key)
+      );
+      if (image.isStated || !isCritical) {
+        return `${source} ${reason}. ${outcome}`;
+      }
+      throw variableError(
+        source,
+        `${reason}. Remove the variable, or state the image that kq replaces, such as ${
+          describeChoices(image)
+        }`,
+      );
+    },
+  );
   if (!setup.hasFile) rejectRivalDefaults(setup, loaded);
   return warnings;
 }
 
 /** @throws {ConfigError} If the candidates give the internal topics different numbers of replicas. */
-function rejectRivalDefaults({ image }: ContainerSetup, loaded: LoadedBrokerConfig): void {
+function rejectRivalDefaults(
+  { image }: ContainerSetup,
+  loaded: LoadedBrokerConfig,
+): void {
   const withSample = candidatesOf(image).find(hasSampleFile);
   const without = candidatesOf(image).find((name) => !hasSampleFile(name));
   const unset = SINGLE_REPLICA.filter((key) => !loaded.texts.has(key));
   if (!withSample || !without || unset.length === 0) return;
-  const values = unset.map((key) => `${key} is 1 or ${effectiveText(key, loaded)}`);
+  const values = unset.map((key) =>
+    `${key} is 1 or ${effectiveText(key, loaded)}`
+  );
   throw new ConfigError(
-    `The variables fit both ${IMAGE_NAMES[withSample]} and ${IMAGE_NAMES[without]}, whose defaults differ: ` +
-      `${values.join(", ")}. Set these, or state the image that kq replaces: ${describeChoices(image)}`,
+    `The variables fit both ${IMAGE_NAMES[withSample]} and ${
+      IMAGE_NAMES[without]
+    }, whose defaults differ: ` +
+      `${values.join(", ")}. Set these, or state the image that kq replaces: ${
+        describeChoices(image)
+      }`,
   );
 }
 

@@ -40,7 +40,8 @@ export interface ReplacedImage {
 }
 
 /** In kq's image, the scripts in /etc/confluent/docker set `KQ_CONFLUENT_START`. */
-const OF_CONFLUENT = /^(KAFKA_CONFLUENT_|KAFKA_SSL_\w+_(FILENAME|CREDENTIALS)$|KQ_CONFLUENT_START$)/;
+const OF_CONFLUENT =
+  /^(KAFKA_CONFLUENT_|KAFKA_SSL_\w+_(FILENAME|CREDENTIALS)$|KQ_CONFLUENT_START$)/;
 const OF_WURSTMEISTER =
   /^(KAFKA_(CREATE_TOPICS|ADVERTISED_HOST_NAME)|(HOSTNAME|PORT)_VALUE|CUSTOM_INIT_SCRIPT)$/;
 /** With ZooKeeper, neither Confluent's image nor wurstmeister's starts without one of these. */
@@ -138,7 +139,10 @@ function startsAsConfluent(variables: Variables): boolean {
 }
 
 /** The candidates among the images that read `KAFKA_*` without `CFG_`, with the best match first. */
-function imagesWithoutPrefix(variables: Variables, hasFile: boolean): ImageName[] {
+function imagesWithoutPrefix(
+  variables: Variables,
+  hasFile: boolean,
+): ImageName[] {
   const has = (pattern: RegExp) =>
     variables.rest.some(([name]) => pattern.test(name));
   if (variables.get("KAFKA_PROCESS_ROLES")) {
@@ -151,7 +155,9 @@ function imagesWithoutPrefix(variables: Variables, hasFile: boolean): ImageName[
       !hasListeners && !variables.get("KAFKA_ADVERTISED_HOST_NAME");
     if (needsListeners) return ["confluent"];
     if (has(OF_CONFLUENT)) {
-      return has(OF_WURSTMEISTER) ? ["confluent", "wurstmeister"] : ["confluent"];
+      return has(OF_WURSTMEISTER)
+        ? ["confluent", "wurstmeister"]
+        : ["confluent"];
     }
     if (!has(OF_WURSTMEISTER)) {
       return hasListeners ? ["confluent", "wurstmeister"] : ["confluent"];
@@ -203,7 +209,9 @@ export function ignoreUnreadVariables(
 
 /** Whether an image ignores a setting's variable, because of its prefix or its spelling. */
 export function isUnreadBy(image: ImageName, name: string): boolean {
-  const hasOtherPrefix = image === "bitnami" ? isUnreadByBitnami(name) : name.startsWith("KAFKA_CFG_");
+  const hasOtherPrefix = image === "bitnami"
+    ? isUnreadByBitnami(name)
+    : name.startsWith("KAFKA_CFG_");
   return hasOtherPrefix || isMisspelledFor(image, name);
 }
 
