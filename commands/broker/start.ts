@@ -4,7 +4,7 @@
 import { withDiskWriters } from "../../core/log/writer/queued_disk.ts";
 import { STATUS, WARN } from "../../core/platform/base/logger.ts";
 import { buildInfo } from "../../core/tools/cli/build_info.ts";
-import { command } from "../../core/tools/cli/command.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import { javaLogins } from "../../core/tools/cli/jaas_file.ts";
 import { ExitCode, exitCodeOf } from "../../core/tools/cli/exit_code.ts";
 import type { ServiceManager } from "../../core/tools/cli/service_manager.ts";
@@ -12,6 +12,9 @@ import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import { openObjectStore } from "../../core/platform/objects/open_store.ts";
 import type { RunningBroker } from "../../core/broker/lifecycle/broker_options.ts";
 import { startBroker } from "../../core/broker/lifecycle/server.ts";
+import { retiredBrokerFolders } from "../../core/broker/lifecycle/retired_brokers.ts";
+import { portOf } from "../../core/platform/config/broker/machine_brokers.ts";
+import type { FurtherBrokers } from "./_machine.ts";
 import { dataDirectories } from "../../core/platform/config/broker/broker_checks.ts";
 import type { BrokerConfig } from "../../core/platform/config/broker/broker_config.ts";
 import { speedUpCrc32c } from "../../core/platform/base/crc32c.ts";
@@ -84,6 +87,12 @@ export default command({
       doc:
         "Print the settings, with passwords, as a server.properties file and exit",
     },
+    "broker-index": {
+      kind: "whole",
+      min: 1,
+      doc:
+        "Only this further broker of brokers.per.machine; the first broker passes it",
+    },
     strict: {
       kind: "switch",
       doc: "Reject unsupported and questionable settings",
@@ -122,17 +131,23 @@ export default command({
       loaded.config["broker.id"],
       loaded.config["node.id"],
     );
-    const context = withLog(given, loaded.config["log.format"], {
+    let context = withLog(given, loaded.config["log.format"], {
       logger: BrokerLogger.server,
       identity: () => ({ broker: brokerId < 0 ? null : brokerId }),
     });
+    speedUpCrc32c(processorCrc32c());
+    speedUpZstd(systemZstd);
+    const index = flags["broker-index"];
+    if (index !== undefined) {
+      return await runFurtherBroker(given, loaded, index);
+    }
     if (loaded.container) {
       context.note(describeImageRules(loaded.container.image));
     }
     for (const line of configRemarks(loaded)) context.note(line, WARN);
-    speedUpCrc32c(processorCrc32c());
-    speedUpZstd(systemZstd);
     const manager = await serviceManager(context);
+    const retired = retiredBrokerFolders(given.host.disk, loaded.config);
+    let others: FurtherBrokers | null = null;
     try {
       const kraft = kraftSettings(loaded.config);
       const { container } = loaded;
@@ -144,9 +159,31 @@ export default command({
         const { runController } = await import("./_controller.ts");
         await runController(context, loaded, kraft, manager);
       } else {
-        const started = await start(context, loaded, manager, flags.apply);
+        if (loaded.config["brokers.per.machine"] > 1) {
+          const { FurtherBrokers } = await import("./_machine.ts");
+          others = new FurtherBrokers(context, loaded.config, [
+            ...[
+              "broker",
+              "start",
+              ...path === undefined ? [] : ["--config", path],
+            ],
+            ...override.flatMap((each) => ["--override", each]),
+            ...flags["from-env"] ? ["--from-env"] : [],
+          ]);
+          context = {
+            ...context,
+            interrupted: AbortSignal.any([given.interrupted, others.failure]),
+          };
+        }
+        const started = await start(context, loaded, {
+          manager,
+          others,
+          applyPath: flags.apply,
+        });
         brokerId = started.broker.broker.brokerId;
-        await runBroker(context, loaded, started, manager);
+        // Only now that it holds the directories' locks.
+        removeRetired(context, retired);
+        await runBroker(context, loaded, started, { manager, others });
       }
     } catch (error) {
       const isDenied = error instanceof HostError &&
@@ -154,8 +191,13 @@ export default command({
       if (isDenied && loaded.container?.isImage) throw imageStartError(error);
       const { aborted, reason } = context.interrupted;
       if (!aborted || error !== reason) throw error;
-      context.note("stopped while waiting for the controller quorum", STATUS);
+      if (given.interrupted.aborted) {
+        context.note("stopped while waiting for the controller quorum", STATUS);
+      }
+    } finally {
+      await others?.stop();
     }
+    others?.failure.throwIfAborted();
     return context.interrupted.reason === "SIGINT"
       ? ExitCode.INTERRUPTED
       : ExitCode.DONE;
@@ -167,11 +209,62 @@ interface Started {
   readonly coordinator: BrokerCoordinator;
 }
 
+/** What a broker's process has besides the broker. */
+interface Service {
+  readonly manager: ServiceManager | null;
+  readonly others: FurtherBrokers | null;
+}
+
+/** Runs a broker that is not the first of its machine. The first does all that is done once. */
+async function runFurtherBroker(
+  given: CommandContext,
+  machine: NamedBrokerConfig,
+  index: number,
+): Promise<number> {
+  const { logToFirstBroker, respondToFirstBroker } = await import(
+    "./_machine.ts"
+  );
+  const context = { ...given, note: logToFirstBroker(given.note) };
+  const container = machine.container &&
+    { ...machine.container, users: [], topics: [] };
+  const service = { manager: null, others: null };
+  try {
+    const started = await start(context, { ...machine, container }, {
+      ...service,
+      index,
+    });
+    respondToFirstBroker(context, started.broker);
+    await runBroker(context, { ...machine, container: null }, started, service);
+  } catch (error) {
+    if (error !== given.interrupted.reason) throw error;
+  }
+  return ExitCode.DONE;
+}
+
+function removeRetired(
+  { host, note }: ServerContext,
+  paths: readonly string[],
+): void {
+  for (const path of paths) {
+    try {
+      host.disk.removeTree(path);
+      note(
+        `Removed "${path}": it held no log, and brokers.per.machine no longer includes its broker`,
+      );
+    } catch (error) {
+      if (!(error instanceof HostError)) throw error;
+      note(error.message, WARN);
+    }
+  }
+}
+
 async function start(
   context: ServerContext,
   loaded: NamedBrokerConfig,
-  manager: ServiceManager | null,
-  applyPath: string | undefined,
+  { manager, others, applyPath, index = 0 }: Service & {
+    readonly applyPath?: string;
+    readonly index?: number;
+  },
 ): Promise<Started> {
   const { note } = context;
   const { config, texts, container } = loaded;
@@ -194,6 +287,7 @@ async function start(
     loaded,
     jaas,
   );
+  const jmxPort = inheritedJmxPort(context, "JMX_PORT");
   try {
     const broker = await startBroker({
       host,
@@ -228,7 +322,8 @@ async function start(
       quorum: coordinator.quorum,
       logger: note,
       program: thisProgram(context),
-      jmxPort: inheritedJmxPort(context, "JMX_PORT"),
+      jmxPort: jmxPort && portOf(jmxPort, index),
+      extendReply: others?.extendReply,
       sendSpan: await spanSender(context),
       onLoading: manager?.recovering.bind(manager),
     });
@@ -236,7 +331,7 @@ async function start(
   } catch (error) {
     await coordinator.close();
     // After a power cut the ensemble may come later: systemd is to try again.
-    const isPassing = manager !== null &&
+    const isPassing = (manager !== null || index > 0) &&
       exitCodeOf(error) === ExitCode.UNREACHABLE;
     if (isPassing) throw error;
     throw container?.isImage ? imageStartError(error) : startError(error);
@@ -275,9 +370,14 @@ async function runBroker(
   context: ServerContext,
   { config, open, container }: NamedBrokerConfig,
   { broker, coordinator }: Started,
-  manager: ServiceManager | null,
+  { manager, others }: Service,
 ): Promise<void> {
-  const { note } = context;
+  const { note, interrupted } = context;
+  const failed = Promise.race([
+    broker.failed,
+    coordinator.failed ?? broker.failed,
+  ]);
+  await Promise.race([others?.untilReady(manager, interrupted), failed]);
   for (const line of open) note(line, WARN);
   for (const line of httpLines(broker)) note(line, STATUS);
   for (const url of broker.broker.features.get(BrokerSchemas).urls) {
@@ -291,11 +391,13 @@ async function runBroker(
       STATUS,
     );
   }
-  const failure = await serve(context, manager, {
-    readyLine: readyLine(broker, config),
-    failed: Promise.race([broker.failed, coordinator.failed ?? broker.failed]),
-  });
-  const isClean = await broker.shutdown();
+  const failure = others?.failure.aborted
+    ? null
+    : await serve(context, manager, {
+      readyLine: readyLine(broker, config),
+      failed,
+    });
+  const [isClean] = await Promise.all([broker.shutdown(), others?.stop()]);
   await coordinator.close();
   if (failure !== null) {
     throw new ExitError(ExitCode.FAILED, failure.message);

@@ -8,6 +8,7 @@ import {
 } from "../../core/tools/cli/args/flags.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import type { DescribedPartition } from "../../core/client/admin/types.ts";
+import { nodesOf } from "../../core/replication/metadata/failure_domains.ts";
 import { majorityOf } from "../../core/replication/metadata/quorum_voters.ts";
 import { withAdmin } from "../../core/tools/admin/connect.ts";
 import {
@@ -40,15 +41,20 @@ export default command({
     const health = await withAdmin(context, flags, clusterHealth);
     context.out.isPartial = health.isPartial;
     const { controllerId } = health.facts;
-    const rows = health.brokers.toSorted((a, b) =>
-      Number(a.id === controllerId) - Number(b.id === controllerId) ||
-      a.id - b.id
-    ).map(({ id, host, port }, index) => ({
+    // The brokers of brokers.per.machine restart together, and are listed as the first of them.
+    const nodes = nodesOf(
+      health.brokers.map((each) => ({ ...each, endpoints: [each] })),
+    )
+      .map((node) => ({ ...node[0], ids: node.map(({ id }) => id) }));
+    const rows = nodes.toSorted((a, b) =>
+      Number(a.ids.includes(controllerId)) -
+      Number(b.ids.includes(controllerId))
+    ).map(({ id, ids, host, port }, index) => ({
       step: index + 1,
       broker: id,
       address: `${host}:${port}`,
-      isController: id === controllerId,
-      hurts: hurtsOf(id, health),
+      isController: ids.includes(controllerId),
+      hurts: hurtsOf(ids, health),
     }));
     await printRows(context.out, flags.output, {
       columns: ["step", "broker", "address", "isController", "hurts"]
@@ -85,9 +91,9 @@ export default command({
   },
 });
 
-/** What is worse while a broker is offline; `null` for nothing. */
+/** What is worse while a node's brokers are offline; `null` for nothing. */
 function hurtsOf(
-  id: number,
+  ids: readonly number[],
   { partitions, facts, troubled, voters, badReplicas }: ClusterHealth,
 ): string | null {
   const leaderless: DescribedPartition[] = [];
@@ -96,8 +102,8 @@ function hurtsOf(
   const alreadyRejecting = new Set(troubled.underMinIsr);
   for (const partition of partitions) {
     const { topic, leader, isr } = partition;
-    if (leader < 0 || !isr.includes(id)) continue;
-    const others = isr.filter((each) => each !== id);
+    if (leader < 0 || !isr.some((id) => ids.includes(id))) continue;
+    const others = isr.filter((id) => !ids.includes(id));
     const badCount = badReplicas.filter((bad) =>
       bad.topic === topic && bad.partition === partition.partition &&
       others.includes(bad.brokerId)
@@ -118,8 +124,9 @@ function hurtsOf(
   }
   const online = voters.filter(({ isOnline }) => isOnline);
   // The only node of a cluster cannot restart without an outage, which is no news.
-  const isNeededVoter = online.some((each) => each.id === id) &&
-    online.length <= majorityOf(voters.length) && facts.liveBrokers.size > 1;
+  const isNeededVoter = online.some(({ id }) => ids.includes(id)) &&
+    online.length <= majorityOf(voters.length) &&
+    facts.liveBrokers.size > ids.length;
   const texts = [
     isNeededVoter ? "no majority of voters in the metadata quorum" : [],
     leaderless.length === 0 ? [] : `no leader for ${someNames(leaderless)}`,

@@ -13,6 +13,7 @@ import {
   ExportError,
 } from "../../core/broker/adoption/export_snapshot.ts";
 import { describeImage } from "../../core/broker/adoption/inspect_node.ts";
+import { retiredBrokerFolders } from "../../core/broker/lifecycle/retired_brokers.ts";
 import { localNode } from "../../core/broker/adoption/local_node.ts";
 import { openEnsemble } from "../../core/broker/adoption/open_node.ts";
 import { command } from "../../core/tools/cli/command.ts";
@@ -73,6 +74,14 @@ export default command({
     if (node === null) {
       throw new UsageError(
         "expected the configuration of a KRaft node, with process.roles, node.id, a controller listener and the quorum, and without zookeeper.connect",
+      );
+    }
+    if (
+      config["brokers.per.machine"] > 1 ||
+      retiredBrokerFolders(host.disk, config).length > 0
+    ) {
+      throw new UsageError(
+        "Apache Kafka runs one broker from a file: drain the others, and start this node once with brokers.per.machine=1 (see docs/production.md)",
       );
     }
     if (flags["dry-run"]) {

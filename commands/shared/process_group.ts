@@ -12,6 +12,15 @@ export interface GroupMember {
   readonly name: string;
   /** Its command, by which it can be started by hand as well. */
   readonly words: readonly string[];
+  /** Sees each line of its output first. @returns What the group is to see of it. */
+  readonly intercept?: (line: string) => string | null;
+}
+
+interface GroupOptions {
+  /** Also restarts a process that was stopped by a signal. */
+  readonly restartsStopped?: boolean;
+  /** How long `stop` waits before it kills. */
+  readonly stopMs?: number;
 }
 
 /** What `broker start` and `coordinator start` say once they serve. */
@@ -35,13 +44,15 @@ interface Life {
 
 export class ProcessGroup {
   readonly #context: CommandContext;
-  readonly #children = new Map<GroupMember, ChildProcess>();
+  readonly #options: GroupOptions;
+  readonly #lives = new Map<GroupMember, Life>();
   readonly #kept: Promise<void>[] = [];
   readonly #failure = Promise.withResolvers<never>();
   #isQuiet = true;
   #isStopping = false;
 
-  constructor(context: CommandContext) {
+  constructor(context: CommandContext, options: GroupOptions = {}) {
+    this.#options = options;
     this.#context = context;
     // It may come when nobody waits for it any more.
     this.#failure.promise.catch(() => {});
@@ -70,16 +81,23 @@ export class ProcessGroup {
     this.#isQuiet = false;
   }
 
+  /** Writes to a process's standard input. @returns False unless it is ready. */
+  writeLine(member: GroupMember, line: string): boolean {
+    const life = this.#lives.get(member);
+    if (life?.isReady) life.child.writeLine(line);
+    return life?.isReady === true;
+  }
+
   /** Stops all of them at once. */
   async stop(): Promise<void> {
     this.#isStopping = true;
     this.#isQuiet = true;
     const signal = (name: "SIGTERM" | "SIGKILL") => {
-      for (const child of this.#children.values()) child.signal(name);
+      for (const { child } of this.#lives.values()) child.signal(name);
     };
     signal("SIGTERM");
     const giveUp = this.#context.host.clock.after(
-      STOP_MS,
+      this.#options.stopMs ?? STOP_MS,
       () => signal("SIGKILL"),
     );
     await Promise.all(this.#kept);
@@ -95,9 +113,11 @@ export class ProcessGroup {
     for (let failures = 0; !this.#isStopping;) {
       const life = this.#launch(member, onReady);
       const code = await life.child.ended;
-      this.#children.delete(member);
+      this.#lives.delete(member);
       if (this.#isStopping) return;
-      if (life.isReady && STOPPED.includes(code)) {
+      if (
+        life.isReady && STOPPED.includes(code) && !this.#options.restartsStopped
+      ) {
         return note(
           `${name} was stopped; restart it with kq ${words.join(" ")}`,
         );
@@ -112,17 +132,22 @@ export class ProcessGroup {
 
   #launch(member: GroupMember, onReady: (address: string) => void): Life {
     const lines: string[] = [];
-    const hear = (line: string) => {
+    const { intercept = (line) => line } = member;
+    const hear = (printed: string) => {
+      const line = intercept(printed);
+      if (line === null) return;
       const address = READY.exec(line)?.[1];
       if (address !== undefined) {
         life.isReady = true;
         onReady(address);
-      } else if (this.#isQuiet) lines.push(line);
-      else this.#context.note(`${member.name}: ${line}`);
+        return;
+      }
+      if (!life.isReady) lines.push(line);
+      if (!this.#isQuiet) this.#context.note(`${member.name}: ${line}`);
     };
     const child = this.#context.process.startAnother(member.words, hear);
     const life = { child, isReady: false, lines };
-    this.#children.set(member, child);
+    this.#lives.set(member, life);
     return life;
   }
 }

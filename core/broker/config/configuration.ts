@@ -6,6 +6,7 @@ import {
   type BrokerConfigLayers,
   effectiveBrokerConfig,
 } from "../../platform/config/broker/broker_layers.ts";
+import { withSharedLimits } from "../../platform/config/broker/machine_brokers.ts";
 import type { ClusterImage } from "../../replication/metadata/cluster_image.ts";
 import { listenerTexts } from "./listener_overrides.ts";
 
@@ -18,10 +19,11 @@ export class Configuration {
   /** @param fixed Texts of the file and the command line. */
   constructor(fixed: ReadonlyMap<string, string>, config: BrokerConfig) {
     this.#layers = { fixed, clusterWide: new Map(), thisBroker: new Map() };
-    this.#config = config;
+    this.#config = withSharedLimits(config);
     this.#texts = fixed;
   }
 
+  /** With this broker's share of the limits of its machine. */
   get config(): BrokerConfig {
     return this.#config;
   }
@@ -50,7 +52,7 @@ export class Configuration {
       isSame(thisBroker, before.thisBroker)
     ) return false;
     this.#layers = { fixed, clusterWide, thisBroker };
-    this.#config = effectiveBrokerConfig(this.#layers);
+    this.#config = withSharedLimits(effectiveBrokerConfig(this.#layers));
     this.#texts = listenerTexts(this.#layers, this.#config);
     return true;
   }

@@ -13,6 +13,7 @@ import {
 } from "../../platform/rpc/server.ts";
 import { listenerPrefix } from "../../platform/config/broker/listener_keys.ts";
 import { brokerListeners } from "../../platform/config/broker/listeners.ts";
+import { shareOf } from "../../platform/config/broker/machine_brokers.ts";
 import type { Configuration } from "./configuration.ts";
 import { listenerBetweenBrokers } from "../auth/inter_broker_security.ts";
 import { isLoopback } from "../../platform/base/ip_network.ts";
@@ -99,8 +100,11 @@ export class BrokerLimits implements ServerLimits {
 
   ofListener(name: string): ListenerLimits {
     const own = (key: string) =>
-      Number(
-        this.#configuration.texts.get(listenerPrefix(name) + key) ?? Infinity,
+      shareOf(
+        Number(
+          this.#configuration.texts.get(listenerPrefix(name) + key) ?? Infinity,
+        ),
+        this.#config(),
       );
     return {
       connectionsMax: own("max.connections"),
@@ -117,7 +121,7 @@ export class BrokerLimits implements ServerLimits {
     const config = this.#config();
     const override = hostCounts(config["max.connections.per.ip.overrides"])
       .get(host);
-    if (override !== undefined) return override;
+    if (override !== undefined) return shareOf(override, config);
     const count = config["max.connections.per.ip"];
     if (count !== INT_MAX) return count;
     return isLoopback(host) ? Infinity : CONNECTIONS_PER_HOST_MAX;

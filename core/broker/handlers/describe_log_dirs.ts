@@ -61,7 +61,7 @@ function filterOf({ topics }: DescribeLogDirsRequest): Filter {
 function describe(
   directory: LogDirectory,
   isWanted: Filter,
-  { host, logDirs }: BrokerView<"logDirs">,
+  { host, logDirs, config }: BrokerView<"logDirs">,
 ): DirectoryResponse {
   const { path, state, writer } = directory;
   if (!state.isOnline || writer?.isStalled) {
@@ -75,7 +75,7 @@ function describe(
     errorCode: ErrorCode.NONE,
     logDir: path,
     topics: topicsIn(directory, isWanted, logDirs.moves),
-    ...spaceOf(host, path),
+    ...spaceOf(host, path, config["brokers.per.machine"]),
   };
 }
 
@@ -111,14 +111,21 @@ function topicsIn(
   }));
 }
 
-/** The response says -1 where the file system does not tell. */
+/**
+ * The response says -1 where the file system does not tell. Each of a machine's brokers
+ * reports its share, so that a plan does not count the same free space several times.
+ */
 function spaceOf(
   host: Host,
   path: string,
+  brokerCount: number,
 ): Pick<DirectoryResponse, "totalBytes" | "usableBytes"> {
   try {
     const { totalBytes, freeBytes } = host.disk.space(path);
-    return { totalBytes, usableBytes: freeBytes };
+    return {
+      totalBytes: Math.floor(totalBytes / brokerCount),
+      usableBytes: Math.floor(freeBytes / brokerCount),
+    };
   } catch (error) {
     if (!(error instanceof HostError)) throw error;
     return {};

@@ -79,12 +79,13 @@ export class BrokerInstance {
     const options = this.options = { ...given, logger };
     this.configuration = new Configuration(options.overrides, options.config);
     this.quotas = new ClientQuotas({
+      brokerCount: options.config["brokers.per.machine"],
       nowMs: () => options.host.clock.monotonicMs(),
       windows: () => windowsOf(this.configuration.config, "quota"),
       mutationWindows: () =>
         windowsOf(this.configuration.config, "controller.quota"),
     });
-    this.http = new MonitorServer(options.host, logger);
+    this.http = new MonitorServer(options.host, logger, options.extendReply);
     this.ownName = ownNameOf(options.host.net, options.logger);
     this.listenerTls = new ListenerTls({
       host: options.host,

@@ -3,7 +3,7 @@
 import type { BoundListener } from "../config/bound_listeners.ts";
 import type { Broker, Logger } from "../api/broker.ts";
 import type { MetadataQuorum } from "../common/metadata_quorum.ts";
-import { MonitorServer } from "../monitor/monitor_server.ts";
+import type { ExtendReply, MonitorServer } from "../monitor/monitor_server.ts";
 import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
 import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
 import type { Host } from "../../platform/host/host.ts";
@@ -34,6 +34,7 @@ export interface BrokerOptions extends FeatureOptions {
   /** Exports the trace of a request. */
   readonly sendSpan?: SendSpan;
   readonly onLoading?: LogDirsOptions["onLoading"];
+  readonly extendReply?: ExtendReply;
   /** Started after the built-in features. */
   readonly features?: readonly BrokerFeature[];
   /** Runs when the broker serves requests, before `/readyz` reports it ready. */
@@ -50,6 +51,7 @@ export interface RunningBroker {
   /** In the order of the configuration. */
   readonly addresses: readonly BoundListener[];
   readonly httpAddresses: MonitorServer["addresses"];
+  readonly getLocally: MonitorServer["getLocally"];
   /** Resolves, never rejects, when the broker cannot go on; call `shutdown` then. */
   readonly failed: Promise<Error>;
   /**

@@ -60,6 +60,7 @@ export async function startBroker(
     get httpAddresses() {
       return running.httpAddresses;
     },
+    getLocally: (path, query) => instance.http.getLocally(path, query),
     failed: supervise(),
     shutdown: async () => {
       isStopping = true;

@@ -82,6 +82,7 @@ export async function startUp(
     broker,
     addresses: listeners,
     httpAddresses: instance.http.addresses,
+    getLocally: (path, query) => instance.http.getLocally(path, query),
     failed: instance.failed,
     shutdown: () => shutDown(instance, serving),
   };

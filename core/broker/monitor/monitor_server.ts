@@ -7,6 +7,7 @@
 // is not ready. All other routes are in guarded_routes.ts, which is loaded on first
 // use.
 
+import { NO_BYTES } from "../../platform/base/bytes.ts";
 import { ERROR, type Logger, stackOf } from "../../platform/base/logger.ts";
 import type { HttpListener } from "../../platform/config/broker/http_listeners.ts";
 import { type Host, HostError } from "../../platform/host/host.ts";
@@ -34,6 +35,12 @@ const OBSTACLES = {
   stopping: "The broker is stopping.",
 };
 
+/** Adds the machine's other brokers to a response. */
+export type ExtendReply = (
+  request: HttpRequest,
+  own: HttpReply,
+) => Promise<HttpReply>;
+
 export class MonitorServer {
   phase: keyof typeof OBSTACLES = "connecting";
   /** Its addresses, such as `http://127.0.0.1:9404`. */
@@ -42,7 +49,11 @@ export class MonitorServer {
   #served: Served | null = null;
   #routes: GuardedRoutes | null = null;
 
-  constructor(private readonly host: Host, private readonly logger: Logger) {}
+  constructor(
+    private readonly host: Host,
+    private readonly logger: Logger,
+    private readonly extendReply?: ExtendReply,
+  ) {}
 
   /**
    * @throws {HostError} If an address cannot be bound.
@@ -65,7 +76,10 @@ export class MonitorServer {
       const server = await startHttpServer(
         this.host,
         listener,
-        (request) => this.#respond(request, listener),
+        async (request) => {
+          const reply = await this.#respond(request, listener);
+          return await this.extendReply?.(request, reply) ?? reply;
+        },
         {
           tls: kind === "https" ? tls : null,
           hostNames: () => this.#hostNames(),
@@ -83,6 +97,20 @@ export class MonitorServer {
         kind,
       });
     }
+  }
+
+  /** Responds to a GET as on a loopback port, without having one. */
+  getLocally(path: string, query: URLSearchParams): Promise<HttpReply> {
+    const host = "localhost";
+    const headers = new Map([["host", host]]);
+    return this.#respond({
+      method: "GET",
+      path,
+      query,
+      headers,
+      body: NO_BYTES,
+      peer: `${host}:0`,
+    }, { host, port: 0, kind: "local" });
   }
 
   /** The broker has begun to serve. */

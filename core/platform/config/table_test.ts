@@ -94,6 +94,7 @@ const NOT_SHOWN_THERE = [
   "mirror.state",
   "new.replicas.enable",
   ...Object.keys(brokerRowsRepair),
+  "brokers.per.machine",
   "replica.alter.log.dirs.io.max.bytes.per.second",
   ...Object.keys(clientRowsPem),
   ...Object.keys(ASSERTION_ROWS),

@@ -328,7 +328,7 @@ export interface ChildProcess {
   readonly id: number;
   /** Resolves with its exit code once it has ended. */
   readonly ended: Promise<number>;
-  /** Writes to its standard input, for one that does not ask `onParentEnded`; one that has ended gets nothing. */
+  /** Writes to its standard input; one that has ended gets nothing. */
   writeLine(line: string): void;
   /** Sends a signal; one that has ended gets none. */
   signal(name: SignalName | "SIGKILL"): void;
@@ -362,6 +362,10 @@ export interface Process {
    * however it ended; never where this one was started otherwise.
    */
   onParentEnded(run: () => void): void;
+  /** Whether another process has started this one by `startAnother`. */
+  readonly hasParent?: boolean;
+  /** Calls `run` with each line that the parent writes from now on. Needs `onParentEnded`. */
+  onParentLine?(run: (line: string) => void): void;
   /**
    * Starts this program once more, as a process of its own, which hears by
    * `onParentEnded` when this one ends.

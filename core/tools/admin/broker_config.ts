@@ -15,6 +15,10 @@ import {
 } from "../../platform/config/images/container_setup.ts";
 import { checkIgnoredVariables } from "../../platform/config/images/ignored_variables.ts";
 import { agentWarnings } from "../../platform/config/broker/java_plugins.ts";
+import {
+  brokerOverrides,
+  checkMachine,
+} from "../../platform/config/broker/machine_brokers.ts";
 import { DEFAULTS_VERSION } from "../../platform/config/broker/release_defaults.ts";
 import { hasKafka3Data } from "../../broker/adoption/changes.ts";
 import { localNode } from "../../broker/adoption/local_node.ts";
@@ -43,6 +47,12 @@ export const brokerConfigFlags = {
 const OF_ADDRESSES =
   /^\s*(listeners|advertised\.[^=]*|host\.name|port|zookeeper\.connect)\s*(=|$)/;
 
+type ConfigFlags = FlagValues<typeof brokerConfigFlags> & {
+  readonly strict?: boolean;
+  /** Which of `brokers.per.machine`; the first if omitted. */
+  readonly "broker-index"?: number;
+};
+
 export interface NamedBrokerConfig extends LoadedBrokerConfig {
   /** `null` without `--from-env`. */
   readonly container: ContainerSetup | null;
@@ -55,7 +65,32 @@ export interface NamedBrokerConfig extends LoadedBrokerConfig {
 export function namedBrokerConfig(
   context: CommandContext,
   path: string | undefined,
-  flags: FlagValues<typeof brokerConfigFlags> & { readonly strict?: boolean },
+  flags: ConfigFlags,
+): NamedBrokerConfig {
+  const machine = machineConfig(context, path, flags);
+  checkMachine(machine.config);
+  const { "broker-index": index = 0 } = flags;
+  if (index === 0) return machine;
+  const count = machine.config["brokers.per.machine"];
+  if (index >= count) {
+    throw new UsageError(
+      `--broker-index: expected less than brokers.per.machine (${count}), got ${index}`,
+    );
+  }
+  // This may have been concluded from the first broker's data.
+  const defaults = machine.texts.get(DEFAULTS_VERSION);
+  const override = [
+    ...flags.override,
+    ...defaults === undefined ? [] : [`${DEFAULTS_VERSION}=${defaults}`],
+    ...brokerOverrides(machine.config, index),
+  ];
+  return machineConfig(context, path, { ...flags, override, strict: false });
+}
+
+function machineConfig(
+  context: CommandContext,
+  path: string | undefined,
+  flags: ConfigFlags,
 ): NamedBrokerConfig {
   const { host, process } = context;
   const { override: overrides, "from-env": isFromEnv, strict } = flags;

@@ -5,7 +5,10 @@
 
 import type { DescribedPartition } from "../../client/admin/types.ts";
 import type { ClusterNode } from "../../client/metadata.ts";
-import { placesOf } from "../../replication/metadata/failure_domains.ts";
+import {
+  nodesOf,
+  placesOf,
+} from "../../replication/metadata/failure_domains.ts";
 import { majorityOf } from "../../replication/metadata/quorum_voters.ts";
 import type { Voter } from "./quorum_health.ts";
 
@@ -21,7 +24,7 @@ export interface FaultTolerance {
   /** Both `null` in a cluster without partitions and voters. */
   readonly nodes: Margin | null;
   readonly domains: Margin | null;
-  /** Partitions with two replicas in one domain, while another domain has none. */
+  /** Partitions with two replicas in one domain or on one node, while another has none. */
   readonly sharingDomain: readonly DescribedPartition[];
 }
 
@@ -40,9 +43,18 @@ export function faultTolerance(
     readonly minInSync: ReadonlyMap<string, number>;
   },
 ): FaultTolerance {
-  const { kind, of } = placesOf(
-    brokers.map((each) => ({ ...each, endpoints: [each] })),
+  const placed = brokers.map((each) => ({ ...each, endpoints: [each] }));
+  const { kind, of } = placesOf(placed);
+  const nodes = nodesOf(placed);
+  const firstIds = new Map(
+    nodes.flatMap((node) => node.map(({ id }) => [id, node[0].id])),
   );
+  const nodeOf = (id: number): string => String(firstIds.get(id) ?? id);
+  const isCrowded = (
+    replicas: readonly number[],
+    keyOf: (id: number) => string,
+    count: number,
+  ) => new Set(replicas.map(keyOf)).size < Math.min(replicas.length, count);
   // A dedicated controller has no rack.
   const domainOf = (id: number): string =>
     of.get(id) ?? (kind === "machine"
@@ -72,11 +84,11 @@ export function faultTolerance(
   return {
     domainKind: kind,
     domainCount,
-    nodes: marginOf(groups, String),
+    nodes: marginOf(groups, nodeOf),
     domains: marginOf(groups, domainOf),
     sharingDomain: partitions.filter(({ replicas }) =>
-      new Set(replicas.map(domainOf)).size <
-        Math.min(replicas.length, domainCount)
+      isCrowded(replicas, domainOf, domainCount) ||
+      isCrowded(replicas, nodeOf, nodes.length)
     ),
   };
 }

@@ -206,6 +206,8 @@ function listenForInterrupts(
     if (command.handlesSignals) return;
     const isFirst = !controller.signal.aborted;
     controller.abort(name);
+    // systemd signals every process of a service, and then the parent does so again.
+    if (!isFirst && name === "SIGTERM" && process.hasParent) return;
     if (!isFirst || !command.finishesItself) {
       resolve(name === "SIGINT" ? ExitCode.INTERRUPTED : 143);
     }

@@ -13,6 +13,7 @@ import type {
   PlacedPartition,
   PlannedBroker,
 } from "../../replication/planner/plan_types.ts";
+import { placesOf } from "../../replication/metadata/failure_domains.ts";
 import { targetOf } from "./checks.ts";
 import { closedBrokers } from "./cordoned_brokers.ts";
 
@@ -94,11 +95,12 @@ function brokersOf(
   nodes: readonly ClusterNode[],
   logDirs: readonly BrokerLogDirs[],
 ): PlannedBroker[] {
-  // With only some racks known, none is taken into account, as in Kafka.
-  const hasRacks = nodes.every(({ rack }) => rack !== null);
-  return nodes.map(({ id, host, rack }) => ({
+  const places = placesOf(
+    nodes.map((node) => ({ ...node, endpoints: [node] })),
+  );
+  return nodes.map(({ id }) => ({
     id,
-    place: hasRacks ? rack! : host.toLowerCase(),
+    place: places.of.get(id)!,
     isLive: true,
     roomBytes: roomOf(
       logDirs.find(({ brokerId }) => brokerId === id)?.directories ?? [],

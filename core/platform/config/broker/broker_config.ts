@@ -222,6 +222,15 @@ export const brokerRowsUsed = {
     doc: "The registry that schema validation uses; by default, the broker " +
       "reads the topic _schemas.",
   },
+  "brokers.per.machine": {
+    type: "int",
+    default: 1,
+    min: 1,
+    max: 16,
+    importance: "medium",
+    doc:
+      "How many brokers `kq broker start` runs from this configuration, to use more cores. Each further one adds 10000 to the id and 100 to the ports, and has a folder in each of `log.dirs`. Quotas, throttles and connection limits are divided among them. Specific to kq.",
+  },
   "schema.registry.listeners": {
     type: "string",
     default: "",

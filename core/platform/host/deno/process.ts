@@ -121,9 +121,22 @@ class DenoProcess implements Process {
   }
 
   onParentEnded(run: () => void): void {
-    if (Deno.env.get(HAS_PARENT) === undefined) return;
-    // Nothing ever comes: nobody but the parent has the other end, and it writes nothing.
-    Deno.stdin.read(new Uint8Array(1)).then(run, run);
+    if (!this.hasParent) return;
+    // Only the parent has the other end.
+    readLines(Deno.stdin.readable, (line) => this.#onParentLine(line)).then(
+      run,
+      run,
+    );
+  }
+
+  get hasParent(): boolean {
+    return Deno.env.get(HAS_PARENT) !== undefined;
+  }
+
+  #onParentLine: (line: string) => void = () => {};
+
+  onParentLine(run: (line: string) => void): void {
+    this.#onParentLine = run;
   }
 
   startAnother(
@@ -251,8 +264,8 @@ async function readLines(
   const decoder = new TextDecoder();
   let text = "";
   for await (const chunk of stream) {
-    text += decoder.decode(chunk, { stream: true });
-    const lines = text.split("\n");
+    const lines = decoder.decode(chunk, { stream: true }).split("\n");
+    lines[0] = text + lines[0];
     text = lines.pop()!;
     for (const line of lines) onLine(line);
   }

@@ -22,6 +22,8 @@ interface ClientQuotasOptions {
   readonly windows: () => QuotaWindows;
   /** Of changes to topics. */
   readonly mutationWindows: () => QuotaWindows;
+  /** How many brokers share this machine's quotas. */
+  readonly brokerCount?: number;
 }
 
 /** As in Kafka. */
@@ -43,7 +45,7 @@ export class ClientQuotas {
 
   /** Puts other quotas in the place of all; what was used stays counted. */
   set(entries: Iterable<QuotaEntry>): void {
-    this.#book = new QuotaBook(entries);
+    this.#book = new QuotaBook(entries, this.#options.brokerCount);
   }
 
   /** Whether any quota of this kind is set. */

@@ -38,9 +38,22 @@ export class QuotaBook {
   readonly #limits = new Map<string, ReadonlyMap<string, string>>();
   readonly #keys = new Set<string>();
 
-  constructor(entries: Iterable<QuotaEntry> = []) {
+  /** @param brokerCount Each of a machine's brokers gets an equal share of a quota. */
+  constructor(entries: Iterable<QuotaEntry> = [], brokerCount = 1) {
+    // A client sends all its changes of topics to one broker.
+    const shareOf = (
+      [key, text]: [string, string],
+    ): [string, string] => [
+      key,
+      key === "controller_mutation_rate"
+        ? text
+        : String(Number(text) / brokerCount),
+    ];
     for (const { entity, config } of entries) {
-      this.#limits.set(nameOf(entity), config);
+      this.#limits.set(
+        nameOf(entity),
+        brokerCount === 1 ? config : new Map([...config].map(shareOf)),
+      );
       for (const key of config.keys()) this.#keys.add(key);
     }
   }

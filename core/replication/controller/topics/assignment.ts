@@ -115,13 +115,18 @@ function spreadOverPlaces(
 function isPlaceFree(
   broker: number,
   replicas: readonly number[],
-  { kind, of }: BrokerPlaces,
+  { kind, of, machineOf }: BrokerPlaces,
 ): boolean {
   const place = of.get(broker)!;
   const taken = replicas.map((id) => of.get(id)!);
   if (!taken.includes(place)) return true;
-  // Kafka fills up racks in any order once each has a replica.
-  if (kind === "rack") return new Set(taken).size === new Set(of.values()).size;
+  if (kind === "rack") {
+    // Kafka fills up racks in any order once each has a replica; kq prefers another machine.
+    if (new Set(taken).size < new Set(of.values()).size) return false;
+    const used = new Set(replicas.map((id) => machineOf.get(id)));
+    return !used.has(machineOf.get(broker)) ||
+      machineOf.values().every((each) => used.has(each));
+  }
   const held = (other: string) => taken.filter((each) => each === other).length;
   return [...of].every(([id, other]) =>
     replicas.includes(id) || held(other) >= held(place)

@@ -1,0 +1,66 @@
+// Several brokers from one file, as real processes.
+
+import { equal, match } from "node:assert/strict";
+import { runCommand } from "../../core/testing/fixtures/command_world.ts";
+import { freePorts } from "../../core/testing/free_ports.ts";
+import { RunningKq } from "../../core/testing/running_kq.ts";
+
+Deno.test("two brokers run as one service, and the number is lowered only after a drain", async () => {
+  const folder = await Deno.makeTempDir({ prefix: "kq-machine-" });
+  const port = freePorts(101);
+  const argv = (count: number) => [
+    "broker",
+    "start",
+    ...[
+      "process.roles=broker,controller",
+      "node.id=1",
+      "controller.listener.names=CONTROLLER",
+      `controller.quorum.voters=1@127.0.0.1:${port + 1}`,
+      `listeners=PLAINTEXT://127.0.0.1:${port},CONTROLLER://127.0.0.1:${
+        port + 1
+      }`,
+      `log.dirs=${folder}`,
+      `brokers.per.machine=${count}`,
+    ].flatMap((each) => ["--override", each]),
+  ];
+  const kq = async (line: string): Promise<string> => {
+    const { exitCode, stdout, stderr } = await runCommand([
+      ...line.split(" "),
+      "-b",
+      `127.0.0.1:${port}`,
+    ]);
+    equal(exitCode, 0, stderr);
+    return stdout;
+  };
+  const during = async (
+    count: number,
+    use: (service: RunningKq) => Promise<unknown>,
+  ): Promise<void> => {
+    const service = new RunningKq(argv(count));
+    try {
+      await service.until(/broker 1 of cluster .* ready on/);
+      await use(service);
+    } finally {
+      equal(await service.stop(), 0, service.output);
+    }
+  };
+  await during(2, async (service) => {
+    await kq("topic create t --partitions 2");
+    equal(await kq("cluster restart-order -o name --yes"), "1\n");
+    Deno.kill(
+      Number(await Deno.readTextFile(`${folder}/broker.10001/.lock`)),
+      "SIGKILL",
+    );
+    await service.until(/broker 10001 exited with 137; restarting it/);
+    await kq("wait cluster --brokers 2 --healthy");
+  });
+  const early = await runCommand(argv(1));
+  equal(early.exitCode, 2);
+  match(early.stderr, /would not start broker 10001, which has data/);
+  await during(2, () => kq("broker drain 10001"));
+  await during(1, async (service) => {
+    match(service.output, /Removed ".*broker\.10001"/);
+    await kq("wait cluster --healthy");
+  });
+  await Deno.remove(folder, { recursive: true });
+});
