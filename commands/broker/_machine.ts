@@ -190,11 +190,12 @@ export function logToFirstBroker(print: (line: string) => void): Logger {
 
 /** Has a further broker respond to the first one's requests. */
 export function respondToFirstBroker(
-  { process, out }: ServerContext,
+  context: ServerContext,
   running: RunningBroker,
 ): void {
   const writes = new Serial();
-  process.onParentLine?.(async (line) => {
+  const { out } = context;
+  context.process.onParentLine?.(async (line) => {
     const { requestId, target }: PipeRequest = JSON.parse(line);
     const { pathname, searchParams } = new URL(target, "http://localhost");
     const reply = await running.getLocally(pathname, searchParams)
