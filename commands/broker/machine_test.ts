@@ -64,3 +64,44 @@ Deno.test("two brokers run as one service, and the number is lowered only after 
   });
   await Deno.remove(folder, { recursive: true });
 });
+
+Deno.test("two brokers from one file join an external ensemble, and share one metrics endpoint", async () => {
+  const folder = await Deno.makeTempDir({ prefix: "kq-machine-" });
+  const port = freePorts(101);
+  const ensemble = new RunningKq([
+    ...["coordinator", "start", "--data", `${folder}/ensemble`],
+    ...["--client-port", String(port + 1), "admin.enableServer=false"],
+    "clientPortAddress=127.0.0.1",
+  ]);
+  let service: RunningKq | null = null;
+  try {
+    await ensemble.until(/ready on/);
+    service = new RunningKq([
+      "broker",
+      "start",
+      ...[
+        "broker.id=1",
+        `zookeeper.connect=127.0.0.1:${port + 1}`,
+        `listeners=PLAINTEXT://127.0.0.1:${port}`,
+        `http.listeners=http://127.0.0.1:${port + 2}`,
+        `log.dirs=${folder}/logs`,
+        "brokers.per.machine=2",
+      ].flatMap((each) => ["--override", each]),
+    ]);
+    await service.until(/broker 1 of cluster .* ready on/);
+    const list = ["broker", "list", "-o", "name", "-b", `127.0.0.1:${port}`];
+    const { exitCode, stderr } = await runCommand([
+      ...["wait", "cluster", "--brokers", "2", "--healthy"],
+      ...list.slice(-2),
+    ]);
+    equal(exitCode, 0, stderr);
+    equal((await runCommand(list)).stdout, "1\n10001\n");
+    const metrics = await fetch(`http://127.0.0.1:${port + 2}/metrics`);
+    match(await metrics.text(), /broker_up\{kq_broker="10001"\} 1/);
+  } finally {
+    const exitCode = await service?.stop();
+    await ensemble.stop();
+    equal(exitCode, 0, service?.output);
+  }
+  await Deno.remove(folder, { recursive: true });
+});

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Restarts one broker at a time, the controller last. COMMAND gets the broker id as its last
-# argument, and must not return before the old process has stopped.
+# argument, and must not return before the old process has stopped. With brokers.per.machine,
+# it gets the id of each machine's first broker.
 set -euo pipefail
 [ $# -ge 1 ] || { echo "usage: $0 COMMAND..." >&2; exit 2; }
 
@@ -8,11 +9,12 @@ start_time() { kq broker list -o ndjson | sed -nE "s/^\{\"id\":$1,.*\"startTimeM
 
 # Fails if the cluster is unhealthy, or if a restart would make a partition unavailable.
 order=$(kq cluster restart-order -o name)
+brokers=$(kq broker list -o name | wc -l)
 for id in $order; do
   before=$(start_time "$id")
   [ -n "$before" ] || echo "warning: broker $id does not report its start time, so its restart is not verified" >&2
   "$@" "$id"
-  kq wait cluster --brokers $(($(wc -w <<<"$order"))) --healthy --for 10m
+  kq wait cluster --brokers $((brokers)) --healthy --for 10m
   # If the broker has yet to stop, the next restart would take two brokers offline.
   after=$(start_time "$id")
   if [ -n "$before" ] && [ "${after:-$before}" = "$before" ]; then

@@ -13,7 +13,7 @@ import { RETIRED_FILE } from "../../log/directories/retired_logs.ts";
 import { DELETE_SUFFIX, parseFileOffset } from "../../log/partition_files.ts";
 
 /**
- * @returns Their paths. They hold no log, so they can be removed.
+ * @returns The paths of those that ran from this configuration. They hold no log, so they can be removed.
  * @throws {ConfigError} If one still holds a log, also in its trash or set aside.
  */
 export function retiredBrokerFolders(
@@ -40,7 +40,9 @@ export function retiredBrokerFolders(
       { key: "brokers.per.machine" },
     );
   }
-  return retired.map(({ path }) => path);
+  return retired.filter(({ id }) => id % BROKER_ID_STEP === ids[0]).map((
+    { path },
+  ) => path);
 }
 
 /** The broker itself reports a directory that is missing or has failed. */

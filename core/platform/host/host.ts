@@ -362,8 +362,6 @@ export interface Process {
    * however it ended; never where this one was started otherwise.
    */
   onParentEnded(run: () => void): void;
-  /** Whether another process has started this one by `startAnother`. */
-  readonly hasParent?: boolean;
   /** Calls `run` with each line that the parent writes from now on. Needs `onParentEnded`. */
   onParentLine?(run: (line: string) => void): void;
   /**

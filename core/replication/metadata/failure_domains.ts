@@ -4,52 +4,57 @@
 // one load balancer look like one machine; since all of them do, they are placed as if
 // on separate machines, except for those that `brokers.per.machine` runs from one file.
 
-import { BROKER_ID_STEP } from "../../platform/config/broker/machine_brokers.ts";
+import {
+  BROKER_ID_STEP,
+  PORT_STEP,
+} from "../../platform/config/broker/machine_brokers.ts";
 
 export interface BrokerPlaces {
   readonly kind: "rack" | "machine";
   /** The same text for brokers of one place, by their ids. */
   readonly of: ReadonlyMap<number, string>;
-  /** The same by machine, also if there are racks. */
-  readonly machineOf: ReadonlyMap<number, string>;
+  /** The same text for brokers that run from one file, by their ids. */
+  readonly nodeOf: ReadonlyMap<number, string>;
 }
 
 /** What decides a broker's failure domain. */
 export interface PlacedBroker {
   readonly id: number;
   readonly rack: string | null;
-  readonly endpoints: readonly { readonly host: string }[];
+  readonly endpoints: readonly {
+    readonly host: string;
+    readonly port: number;
+  }[];
 }
 
 export function placesOf(brokers: readonly PlacedBroker[]): BrokerPlaces {
-  const nodes = nodesOf(brokers);
-  const hasSharedNodes = nodes.length < brokers.length;
-  const hasOneHost = new Set(brokers.map(hostsOf)).size === 1;
-  const machineOf = new Map(brokers.map((broker) => [
-    broker.id,
-    hasSharedNodes && hasOneHost ? nodeOf(broker) : hostsOf(broker),
-  ]));
+  const byId = (keyOf: (broker: PlacedBroker) => string) =>
+    new Map(brokers.map((broker) => [broker.id, keyOf(broker)]));
+  const nodeOf = byId(nodeKey);
+  const hasSharedNodes = new Set(nodeOf.values()).size < brokers.length;
   // With only some racks known, none is taken into account, as in Kafka.
   const racks = new Set(brokers.map(({ rack }) => rack));
   if (racks.has(null) || (racks.size === 1 && hasSharedNodes)) {
-    return { kind: "machine", of: machineOf, machineOf };
+    const hasOneHost = new Set(brokers.map(hostsOf)).size === 1;
+    const of = hasSharedNodes && hasOneHost ? nodeOf : byId(hostsOf);
+    return { kind: "machine", of, nodeOf };
   }
-  return {
-    kind: "rack",
-    of: new Map(brokers.map(({ id, rack }) => [id, rack!])),
-    machineOf,
-  };
+  return { kind: "rack", of: byId(({ rack }) => rack!), nodeOf };
 }
 
 /** The brokers that start and stop together, because they run from one file; each group sorted by id. */
 export function nodesOf<T extends PlacedBroker>(brokers: readonly T[]): T[][] {
   return [
-    ...Map.groupBy(brokers.toSorted((a, b) => a.id - b.id), nodeOf).values(),
+    ...Map.groupBy(brokers.toSorted((a, b) => a.id - b.id), nodeKey).values(),
   ];
 }
 
-function nodeOf(broker: PlacedBroker): string {
-  return `${hostsOf(broker)} ${broker.id % BROKER_ID_STEP}`;
+/** The address and id of the node's first broker. Ids alone could match by chance. */
+function nodeKey(broker: PlacedBroker): string {
+  const index = Math.floor(broker.id / BROKER_ID_STEP);
+  const firstPort = Math.min(...broker.endpoints.map(({ port }) => port)) -
+    index * PORT_STEP;
+  return `${hostsOf(broker)} ${firstPort} ${broker.id % BROKER_ID_STEP}`;
 }
 
 function hostsOf({ endpoints }: PlacedBroker): string {

@@ -16,6 +16,7 @@ Deno.test("the margin of a cluster counts racks, or else machines", () => {
       brokers: racks.map((rack, index) => ({
         id: index + 1,
         host: `m${index >> 1}`,
+        port: 9092 + index,
         rack,
       })),
       voters: [],

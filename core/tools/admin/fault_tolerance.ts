@@ -37,7 +37,10 @@ interface Group {
 
 export function faultTolerance(
   { brokers, voters, partitions, minInSync }: {
-    readonly brokers: readonly Pick<ClusterNode, "id" | "host" | "rack">[];
+    readonly brokers: readonly Pick<
+      ClusterNode,
+      "id" | "host" | "port" | "rack"
+    >[];
     readonly voters: readonly Voter[];
     readonly partitions: readonly DescribedPartition[];
     readonly minInSync: ReadonlyMap<string, number>;

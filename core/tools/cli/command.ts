@@ -50,6 +50,11 @@ interface Command<T extends FlagRows = FlagRows> {
   readonly handlesSignals?: boolean;
   /** How long it goes on after the process that started it has died: others may need it to end well. */
   readonly outlivesParentMs?: number;
+  /**
+   * With this flag, the command is part of its parent's service, and a second SIGTERM does not
+   * end it: systemd signals every process of a service, and then the parent does so again.
+   */
+  readonly supervisedFlag?: string;
   /** @returns The exit code; nothing for 0. */
   readonly run: (
     context: CommandContext,

@@ -39,7 +39,7 @@ export async function run(
   }
   const { default: command } = await route.entry.load();
   const rest = argv.slice(route.wordCount);
-  const interruption = listenForInterrupts(world, command);
+  const interruption = listenForInterrupts(world, command, rest);
   try {
     const running = runCommand(route.entry, command, rest, {
       world,
@@ -199,15 +199,17 @@ interface Interruption {
 function listenForInterrupts(
   { process, host: { clock } }: World,
   command: AnyCommand,
+  argv: readonly string[],
 ): Interruption {
+  const isSupervised = command.supervisedFlag !== undefined &&
+    argv.includes(command.supervisedFlag);
   const controller = new AbortController();
   const { promise, resolve } = Promise.withResolvers<number>();
   const interrupt = (name: "SIGINT" | "SIGTERM") => {
     if (command.handlesSignals) return;
     const isFirst = !controller.signal.aborted;
     controller.abort(name);
-    // systemd signals every process of a service, and then the parent does so again.
-    if (!isFirst && name === "SIGTERM" && process.hasParent) return;
+    if (!isFirst && name === "SIGTERM" && isSupervised) return;
     if (!isFirst || !command.finishesItself) {
       resolve(name === "SIGINT" ? ExitCode.INTERRUPTED : 143);
     }

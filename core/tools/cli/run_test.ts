@@ -184,3 +184,17 @@ Deno.test("exitCodeOfItems() is theirs where all failed alike, else 1", () => {
   equal(exitCodeOfItems([missing, null]), 1);
   equal(exitCodeOfItems([missing, exists]), 1);
 });
+
+Deno.test("a second SIGTERM ends a command, unless it has its supervised flag", async () => {
+  for (const [flags, exitCode] of [[[], 143], [["-n", "1"], 0]] as const) {
+    const process = new FakeProcess();
+    const table = tableOf(async () => {
+      process.signal("SIGTERM");
+      process.signal("SIGTERM");
+      await new Promise((done) => setTimeout(done));
+    }, { finishesItself: true, supervisedFlag: "-n" });
+    const world = { host: simHost(1).host, process, table };
+    equal(await run(["thing", "do", ...flags], world), exitCode);
+    await new Promise((done) => setTimeout(done));
+  }
+});

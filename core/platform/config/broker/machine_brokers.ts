@@ -59,9 +59,8 @@ export function brokerFolder(id: number): string {
 
 /** The reverse of `brokerFolder`; `null` for any other name. */
 export function parseBrokerFolder(name: string): number | null {
-  return /^broker\.\d+$/.test(name)
-    ? Number(name.slice("broker.".length))
-    : null;
+  const id = Number(/^broker\.([1-9]\d*)$/.exec(name)?.[1]);
+  return id >= BROKER_ID_STEP ? id : null;
 }
 
 /** What a further broker sets on top of the machine's settings, as `KEY=VALUE`. */
@@ -94,7 +93,7 @@ export function brokerOverrides(config: BrokerConfig, index: number): string[] {
   }).flatMap(([key, value]) => value === null ? [] : `${key}=${value}`);
 }
 
-/** Port 0 lets the system choose, for every broker. */
+/** Port 0 lets the system choose, for every broker; only `jmx.port` may be 0. */
 export function portOf(firstPort: number, index: number): number {
   return firstPort === 0 ? 0 : firstPort + index * PORT_STEP;
 }
@@ -140,10 +139,11 @@ export function checkMachine(config: BrokerConfig): void {
   }
   const controllerNames = controllerListenerNames(config);
   const listeners = parseAddresses("listeners", config.listeners);
-  const derived = listeners.filter(({ name }) =>
-    !controllerNames.includes(name)
-  ).map(({ port }) => port)
-    .concat(config["jmx.port"] ?? []);
+  const ports = listeners.filter(({ name }) => !controllerNames.includes(name))
+    .map(({ port }) => port);
+  // The cluster recognizes the brokers of a machine by their ports.
+  if (ports.includes(0)) reject("need fixed ports in listeners, not 0");
+  const derived = ports.concat(config["jmx.port"] ?? []);
   const taken = new Set([
     ...derived,
     ...[

@@ -121,16 +121,12 @@ class DenoProcess implements Process {
   }
 
   onParentEnded(run: () => void): void {
-    if (!this.hasParent) return;
+    if (Deno.env.get(HAS_PARENT) === undefined) return;
     // Only the parent has the other end.
     readLines(Deno.stdin.readable, (line) => this.#onParentLine(line)).then(
       run,
       run,
     );
-  }
-
-  get hasParent(): boolean {
-    return Deno.env.get(HAS_PARENT) !== undefined;
   }
 
   #onParentLine: (line: string) => void = () => {};

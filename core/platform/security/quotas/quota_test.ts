@@ -122,3 +122,13 @@ Deno.test("another quota holds at once, for what was used, too", () => {
   quotas.set([]);
   equal(quotas.use(KEY, who, 1e9), 0);
 });
+
+Deno.test("the brokers of a machine share a quota, except that of topic changes", () => {
+  const config = new Map([
+    ["producer_byte_rate", "1000"],
+    ["controller_mutation_rate", "8"],
+  ]);
+  const book = new QuotaBook([{ entity: { user: "a" }, config }], 4);
+  equal(book.ofClient("producer_byte_rate", "a", "c")?.limit, 250);
+  equal(book.ofClient("controller_mutation_rate", "a", "c")?.limit, 8);
+});

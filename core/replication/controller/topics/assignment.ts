@@ -115,17 +115,18 @@ function spreadOverPlaces(
 function isPlaceFree(
   broker: number,
   replicas: readonly number[],
-  { kind, of, machineOf }: BrokerPlaces,
+  { kind, of, nodeOf }: BrokerPlaces,
 ): boolean {
   const place = of.get(broker)!;
   const taken = replicas.map((id) => of.get(id)!);
   if (!taken.includes(place)) return true;
   if (kind === "rack") {
-    // Kafka fills up racks in any order once each has a replica; kq prefers another machine.
+    // Kafka fills up racks in any order once each has a replica; kq also separates
+    // the brokers of one `brokers.per.machine`.
     if (new Set(taken).size < new Set(of.values()).size) return false;
-    const used = new Set(replicas.map((id) => machineOf.get(id)));
-    return !used.has(machineOf.get(broker)) ||
-      machineOf.values().every((each) => used.has(each));
+    const used = new Set(replicas.map((id) => nodeOf.get(id)));
+    return !used.has(nodeOf.get(broker)) ||
+      nodeOf.values().every((each) => used.has(each));
   }
   const held = (other: string) => taken.filter((each) => each === other).length;
   return [...of].every(([id, other]) =>

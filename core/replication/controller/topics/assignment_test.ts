@@ -1,6 +1,6 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { assignReplicas, randomStart } from "./assignment.ts";
-import { placesOf } from "../../metadata/failure_domains.ts";
+import { nodesOf, placesOf } from "../../metadata/failure_domains.ts";
 
 /** Brokers 0, 1, …; broker i is in rack i modulo `rackCount`, or in none for 0. */
 function brokers(count: number, rackCount: number) {
@@ -109,4 +109,49 @@ Deno.test("assignReplicas() puts replicas on different machines where no racks a
       }
     }
   }
+});
+
+Deno.test("assignReplicas() ignores the hosts of separately configured brokers in racks", () => {
+  const wanted = { partitionCount: 12, replicationFactor: 3 };
+  const start = randomStart(6, () => 0.3);
+  const sharing = placesOf(
+    [0, 1, 2, 3, 4, 5].map((id) => broker(id, `h${id % 4}`, `r${id % 2}`)),
+  );
+  deepEqual(
+    assignReplicas(sharing, wanted, start),
+    assignReplicas(brokers(6, 2), wanted, start),
+  );
+});
+
+Deno.test("assignReplicas() separates the brokers of brokers.per.machine", () => {
+  const wanted = { partitionCount: 36, replicationFactor: 3 };
+  for (const hostCount of [1, 3]) {
+    for (const rackCount of [0, 1, 2, 3]) {
+      const all = [1, 2, 3].flatMap((node) =>
+        [0, 1, 2].map((index) => ({
+          id: node + index * 10_000,
+          rack: rackCount === 0 ? null : `r${node % rackCount}`,
+          endpoints: [{
+            host: `h${node % hostCount}`,
+            port: 9090 + node + index * 100,
+          }],
+        }))
+      );
+      const start = randomStart(9, () => 0.7);
+      const rows = assignReplicas(placesOf(all), wanted, start);
+      for (const row of rows) {
+        deepEqual(row.map((id) => id % 10_000).sort(), [1, 2, 3]);
+      }
+      equal(new Set(rows.map(([leader]) => leader)).size, 9);
+    }
+  }
+});
+
+Deno.test("brokers whose ids differ by 10000 by chance are separate nodes", () => {
+  const all = [10_000, 20_000, 30_000].map((id, index) => ({
+    id,
+    rack: null,
+    endpoints: [{ host: "localhost", port: 9092 + index }],
+  }));
+  equal(nodesOf(all).length, 3);
 });

@@ -1,0 +1,43 @@
+import { deepEqual, equal } from "node:assert/strict";
+import { readBrokerConfig } from "../../platform/config/broker/release_defaults.ts";
+import { Configuration } from "./configuration.ts";
+import { BrokerLimits } from "./limits.ts";
+
+function configured(settings: Record<string, string>): Configuration {
+  const texts = new Map(Object.entries(settings));
+  return new Configuration(texts, readBrokerConfig(texts));
+}
+
+Deno.test("the brokers of a machine share its configured limits", () => {
+  for (const count of [1, 4]) {
+    const configuration = configured({
+      "brokers.per.machine": String(count),
+      "max.connections": "400",
+      "max.connections.per.ip": "1",
+      "listener.name.plaintext.max.connections": "40",
+      "leader.replication.throttled.rate": "8000",
+    });
+    const { config } = configuration;
+    equal(config["max.connections"], 400 / count);
+    equal(config["max.connections.per.ip"], 1);
+    equal(config["leader.replication.throttled.rate"], 8000 / count);
+    equal(
+      new BrokerLimits(configuration).ofListener("PLAINTEXT").connectionsMax,
+      40 / count,
+    );
+  }
+});
+
+Deno.test("what is unlimited for a machine is unlimited for its brokers", () => {
+  const [one, four] = ["1", "4"].map((count) => {
+    const { config } = configured({ "brokers.per.machine": count });
+    return [
+      config["max.connections"],
+      config["max.connection.creation.rate"],
+      config["queued.max.request.bytes"],
+      config["follower.replication.throttled.rate"],
+      config["log.cleaner.io.max.bytes.per.second"],
+    ];
+  });
+  deepEqual(four, one);
+});
