@@ -653,8 +653,16 @@ export class Consumer {
       position.needsReset && !position.startsAtCommitted
     );
     if (open.length === 0) return;
-    await findPositions(this.cluster, open, this.#settings);
+    await findPositions(
+      this.cluster,
+      open,
+      this.#settings,
+      this.saveStarts?.bind(this),
+    );
   }
+
+  /** See `findPositions`. */
+  protected saveStarts?(offsets: readonly OffsetToCommit[]): Promise<void>;
 
   /** Something may be there for `poll`; what can be sent is sent, without waiting for it. */
   #changed(): void {

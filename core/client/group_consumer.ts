@@ -482,17 +482,36 @@ export class GroupConsumer extends Consumer {
     const { commitsItself, commitIntervalMs } = this.#settings;
     if (!commitsItself || this.#nowMs() < this.#commitAtMs) return;
     this.#commitAtMs = this.#nowMs() + commitIntervalMs;
+    void this.#autoCommit(this.positions(), this.cluster.deadline());
+  }
+
+  /**
+   * Without this commit, a program that crashes before its first automatic commit would
+   * restart at the new end, and skip the record that it failed on.
+   */
+  protected override async saveStarts(
+    offsets: readonly OffsetToCommit[],
+  ): Promise<void> {
+    const { commitsItself, heartbeatIntervalMs } = this.#settings;
+    if (!commitsItself) return;
+    await this.#autoCommit(offsets, this.cluster.deadline(heartbeatIntervalMs));
+  }
+
+  /** Commits once, since a retry could overwrite a later commit. */
+  async #autoCommit(
+    offsets: readonly OffsetToCommit[],
+    deadlineMs: number,
+  ): Promise<void> {
     if (this.#subscription !== null && this.generationId < 0) return;
-    void this.#commits.commit(this.positions(), {
-      deadlineMs: this.cluster.deadline(),
-      retries: false,
-    }).catch(() => {
-      // The next one brings all of it.
-      this.#commitAtMs = Math.min(
-        this.#commitAtMs,
-        this.#nowMs() + this.cluster.settings.retryBackoff.firstMs,
-      );
-    });
+    await this.#commits.commit(offsets, { deadlineMs, retries: false }).catch(
+      () => {
+        // The next automatic commit covers all positions.
+        this.#commitAtMs = Math.min(
+          this.#commitAtMs,
+          this.#nowMs() + this.cluster.settings.retryBackoff.firstMs,
+        );
+      },
+    );
   }
 
   /** What is not committed is read again, which is what at least once means. */

@@ -12,6 +12,7 @@ import {
 } from "../../platform/wire/kafka/messages/offset_for_leader_epoch.ts";
 import { asError, ClusterUnreachableError, mayPass } from "../client_error.ts";
 import type { Cluster } from "../cluster.ts";
+import type { OffsetToCommit } from "../group/group_offsets.ts";
 import type { OffsetReset } from "./consumer_settings.ts";
 import { askLeaders, leaderEpochOf } from "../leader_calls.ts";
 import {
@@ -38,11 +39,15 @@ export interface OffsetFinderOptions {
 /**
  * Finds the offsets of positions that need one. A failure that will not pass is
  * left with its position, for the next poll; others are asked again later.
+ *
+ * @param saveStarts Receives the offsets that `auto.offset.reset=latest` has chosen,
+ *   before anything is fetched from them. It must not reject.
  */
 export async function findPositions(
   cluster: Cluster,
   positions: readonly PartitionPosition[],
   options: OffsetFinderOptions,
+  saveStarts?: (offsets: readonly OffsetToCommit[]) => Promise<void>,
 ): Promise<void> {
   const asked: (OffsetQuery & { readonly position: PartitionPosition })[] = [];
   for (const position of positions) {
@@ -57,11 +62,32 @@ export async function findPositions(
   }
   const generations = asked.map(({ position }) => position.generation);
   const found = await offsetsOrEnd(cluster, asked, options.isolationLevel);
+  if (saveStarts !== undefined && options.offsetReset === "latest") {
+    await saveStarts(found.flatMap((result, i) => {
+      const { topic, partition, generation, resetTarget } = asked[i].position;
+      const isByPolicy = generation === generations[i] && resetTarget === null;
+      return result instanceof Error || !isByPolicy
+        ? []
+        : [{ topic, partition, offset: result.offset }];
+    }));
+  }
   found.forEach((result, i) => {
     const { position } = asked[i];
     // A seek in between wins.
     if (position.generation !== generations[i]) return;
     if (result instanceof Error) return fail(cluster, position, result);
+    const before = position.offsetBeforeReset;
+    if (
+      position.resetTarget === null && before >= 0 && before !== result.offset
+    ) {
+      cluster.host.warn?.(
+        `Offset ${before} of ${partitionKey(position)} is out of range; with ` +
+          `auto.offset.reset=${options.offsetReset}, the consumer ` +
+          `${
+            result.offset > before ? "skips" : "goes back"
+          } to offset ${result.offset}`,
+      );
+    }
     position.seek(result.offset, result.leaderEpoch);
     position.validated(leaderEpochOf(cluster, position));
   });

@@ -65,7 +65,6 @@ export class PartitionPosition implements TopicPartition {
   preferredReplica = -1;
   preferredUntilMs = 0;
   #offset = -1;
-  /** The last known offset, while a reset is in progress. */
   #offsetBeforeReset = -1;
   #offsetEpoch = -1;
   #fetchOffset = -1;
@@ -95,6 +94,11 @@ export class PartitionPosition implements TopicPartition {
   /** Leader epoch of the record before the position; -1 if it is not known. */
   get offsetEpoch(): number {
     return this.#offsetEpoch;
+  }
+
+  /** The last known offset, while a reset is in progress; -1 if there was none. */
+  get offsetBeforeReset(): number {
+    return this.#offsetBeforeReset;
   }
 
   get generation(): number {

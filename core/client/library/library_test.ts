@@ -442,3 +442,52 @@ Deno.test("a loop body that outlasts max.poll.interval.ms is reported, with both
       match(warnings[1], /lost its partitions/);
     }
   }));
+
+for (const protocol of ["classic", "consumer"]) {
+  Deno.test(`a new ${protocol} group commits its start offset before its first record`, () =>
+    withScene(async ({ world, producer }) => {
+      await send(producer, 2);
+      const consumer = createGroupConsumer(world.zk.host, {
+        "bootstrap.servers": world.bootstrap,
+        "group.id": "g",
+        "group.protocol": protocol,
+        "auto.commit.interval.ms": 600_000,
+      });
+      consumer.subscribe("ab");
+      const sent = sleep(world.zk.host.clock, 10_000).then(() =>
+        send(producer, 1)
+      );
+      for await (const record of consumer) {
+        const [{ offset }] = await consumer.committed([record]);
+        deepStrictEqual([record.offset, offset], [2, 2]);
+        break;
+      }
+      await sent;
+      await consumer.close();
+    }));
+}
+
+Deno.test("a consumer warns when an offset is out of range, but not after a seek to the end", () =>
+  withScene(async ({ world, producer }) => {
+    await send(producer, 2);
+    const warnings: string[] = [];
+    const host = {
+      ...world.zk.host,
+      warn: (line: string) => void warnings.push(line),
+    };
+    const consumer = createGroupConsumer(host, {
+      "bootstrap.servers": world.bootstrap,
+      "group.id": "g",
+    });
+    const partition = { topic: "ab", partition: 0 };
+    consumer.assign([partition]);
+    consumer.seek(partition, 0);
+    consumer.seekToEnd();
+    await consumer.poll(2000);
+    consumer.seek(partition, 7);
+    await consumer.poll(2000);
+    deepStrictEqual(warnings, [
+      "Offset 7 of ab-0 is out of range; with auto.offset.reset=latest, the consumer goes back to offset 2",
+    ]);
+    await consumer.close();
+  }));
