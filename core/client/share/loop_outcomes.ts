@@ -63,10 +63,15 @@ export class LoopOutcomes {
         "Records keep failing; the loop slows down until one succeeds",
       );
     }
-    if (record.deliveryCount === 1) return;
-    const report = this.#fates.of(record, "release").then((fate) => {
+    if (record.deliveryCount > 1) this.report(record, "release");
+  }
+
+  /** Warns if a record is out of attempts, or is rejected without a dead-letter topic. */
+  report(record: ShareRecord, type: "release" | "reject"): void {
+    const report = this.#fates.of(record, type).then((fate) => {
       this.#reports.delete(report);
-      if (fate !== null) host.warn?.(`${deliveryText(record)}: ${fate.text}`);
+      if (fate === null || (type === "reject" && !fate.isDiscarded)) return;
+      this.#cluster.host.warn?.(`${deliveryText(record)}: ${fate.text}`);
     });
     this.#reports.add(report);
   }

@@ -195,6 +195,7 @@ export class ShareConsumer {
         return Promise.resolve(null);
       }
       if (type === "accept") this.#outcomes.backoff.succeeded();
+      else this.#outcomes.report(record, type);
     }
     return this.#held.acknowledge(record, type);
   }

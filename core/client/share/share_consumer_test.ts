@@ -209,7 +209,7 @@ Deno.test("locks are renewed up to max.poll.interval.ms", () =>
   }));
 
 Deno.test("for await accepts as it goes, and releases the record that it is left at", () =>
-  withQueue(1, async ({ join, produce }) => {
+  withQueue(1, async ({ join, produce, warnings }) => {
     await produce(0, 1, 2, 3);
     const consumer = join();
     const seen: ShareRecord[] = [];
@@ -223,6 +223,7 @@ Deno.test("for await accepts as it goes, and releases the record that it is left
       if (seen.push(record) === 5) consumer.close();
     }
     deepEqual(shown(seen), ["0@1", "1@1", "2@1", "2@2", "3@1"]);
+    match(warnings.join(), /t:0 offset 0, attempt 1: the record is discarded/);
   }));
 
 Deno.test("after its leader is killed, a held record is delivered again and a confirmed one is not", () =>

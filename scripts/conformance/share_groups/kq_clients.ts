@@ -218,7 +218,10 @@ export const kqClients: readonly Scenario[] = [{
     } finally {
       strictEqual(await process.end("SIGTERM"), 0);
     }
-    deepStrictEqual(linesOf(Deno.readTextFileSync(log)).sort(), [
+    const lines = linesOf(Deno.readTextFileSync(log));
+    const warnings = lines.filter((line) => /kq: .* discarded/.test(line));
+    strictEqual(warnings.length, 1, lines.join("\n"));
+    deepStrictEqual(lines.filter((line) => line !== warnings[0]).sort(), [
       "sent to a@example.com",
       "sent to b@example.com",
     ]);
