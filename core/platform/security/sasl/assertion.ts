@@ -33,13 +33,15 @@ const KEY_TYPES: Readonly<Record<string, string>> = {
 export function assertionFields(
   config: AssertionConfig,
 ): AssertionFields | null {
-  const file = config[`${PREFIX}file`];
-  const keyFile = config[`${PREFIX}private.key.file`];
+  const file = config["sasl.oauthbearer.assertion.file"];
+  const keyFile = config["sasl.oauthbearer.assertion.private.key.file"];
   const isGrant = config["sasl.oauthbearer.jwt.retriever.class"]?.endsWith(
     ".JwtBearerJwtRetriever",
   );
   if (file === null && keyFile === null) {
-    if (!isGrant && config[`${PREFIX}claim.iss`] === null) return null;
+    if (!isGrant && config["sasl.oauthbearer.assertion.claim.iss"] === null) {
+      return null;
+    }
     throw invalid(
       "private.key.file",
       `expected a private key to sign the assertion, or ${PREFIX}file, got neither`,
@@ -65,30 +67,34 @@ async function signAssertion(
   keyFile: string,
   host: ClientHost,
 ): Promise<string> {
-  const alg = config[`${PREFIX}algorithm`].toUpperCase();
+  const alg = config["sasl.oauthbearer.assertion.algorithm"].toUpperCase();
   if (!Object.hasOwn(KEY_TYPES, alg)) {
     throw invalid(
       "algorithm",
       `expected RS256 or ES256, got ${JSON.stringify(alg)}`,
     );
   }
-  const template = await readTemplate(host, config[`${PREFIX}template.file`]);
+  const template = await readTemplate(
+    host,
+    config["sasl.oauthbearer.assertion.template.file"],
+  );
   const nowSeconds = Math.floor(host.clock.wallMs() / 1000);
   const signed = [{ ...template.header, alg, typ: "JWT" }, {
-    iss: config[`${PREFIX}claim.iss`] ?? undefined,
-    sub: config[`${PREFIX}claim.sub`] ?? undefined,
-    aud: config[`${PREFIX}claim.aud`] ?? undefined,
+    iss: config["sasl.oauthbearer.assertion.claim.iss"] ?? undefined,
+    sub: config["sasl.oauthbearer.assertion.claim.sub"] ?? undefined,
+    aud: config["sasl.oauthbearer.assertion.claim.aud"] ?? undefined,
     ...template.payload,
     iat: nowSeconds,
-    exp: nowSeconds + config[`${PREFIX}claim.exp.seconds`],
-    nbf: nowSeconds - config[`${PREFIX}claim.nbf.seconds`],
-    ...config[`${PREFIX}claim.jti.include`] &&
+    exp: nowSeconds + config["sasl.oauthbearer.assertion.claim.exp.seconds"],
+    nbf: nowSeconds - config["sasl.oauthbearer.assertion.claim.nbf.seconds"],
+    ...config["sasl.oauthbearer.assertion.claim.jti.include"] &&
       { jti: encodeHex(host.randomBytes(16)) },
   }].map((part) => encodeBase64Url(encodeUtf8(JSON.stringify(part)))).join(".");
 
   const { createPrivateKey, sign } = process.getBuiltinModule("node:crypto");
   const pem = await readText(host, keyFile);
-  const passphrase = config[`${PREFIX}private.key.passphrase`]?.reveal();
+  const passphrase = config["sasl.oauthbearer.assertion.private.key.passphrase"]
+    ?.reveal();
   let key;
   try {
     key = createPrivateKey({ key: pem, format: "pem", passphrase });
