@@ -7,8 +7,15 @@ group=$1 topic=$2 time=$3
 
 kq wait group "$group" --empty --for 1m
 kq offset export "$group" --topic "$topic"
-# The dry run fails if any partition cannot be reset, so that none is.
-skipping=$(kq offset reset "$group" --topic "$topic" --to-datetime "$time" --dry-run -o csv |
-  awk -F, 'NR > 1 && $(NF - 2) > 0 { print $(NF - 5) }') # the columns difference and partition
+# Prints the partition, and its new and old offset. It fails if any partition cannot be reset, so that none is.
+plan() {
+  kq offset reset "$group" --topic "$topic" "$@" --dry-run -o csv |
+    awk -F, 'NR > 1 { print $(NF - 5), $(NF - 3), $(NF - 4) }'
+}
+earliest=$(plan --to-earliest)
+wanted=$(plan --to-datetime "$time")
+# Without a committed offset, all records of a partition count as unread.
+skipping=$(awk 'NR == FNR { unread[$1] = NF > 2 && $3 > $2 ? $3 : $2; next } $2 > unread[$1] { print $1 }' \
+  <(echo "$earliest") <(echo "$wanted"))
 [ -z "$skipping" ] || { echo "$group has not read up to $time, and would skip records in partition" $skipping >&2; exit 3; }
 kq offset reset "$group" --topic "$topic" --to-datetime "$time" --execute >&2

@@ -4,12 +4,19 @@
 set -euo pipefail
 [ $# -eq 2 ] || { echo "usage: $0 USER FILE" >&2; exit 2; }
 user=$1 file=$2
+[ -n "$file" ] && [ ! -d "$file" ] || { echo "FILE must name a file, got \"$file\"" >&2; exit 2; }
 
 error=$(kq user rotate "$user" --dry-run 2>&1) || { code=$?; echo "$error" >&2; exit $code; }
 umask 077
 # Written first, so that no failure can lose a password that is in effect.
 is_new=
-[ -s "$file.new" ] || { is_new=1; head -c 24 /dev/urandom | base64 | tr '+/' '._' >"$file.new"; }
+if [ ! -s "$file.new" ]; then
+  is_new=1
+  # The copy keeps the owner and group, so that the application can still read the file.
+  if [ -e "$file" ]; then cp -p "$file" "$file.tmp"; chmod u+w,o= "$file.tmp"; fi
+  head -c 24 /dev/urandom | base64 | tr '+/' '._' >"$file.tmp"
+  mv "$file.tmp" "$file.new"
+fi
 { error=$(kq user rotate "$user" --password-file "$file.new" 2>&1 >&3); } 3>&1 || {
   code=$?
   echo "$error" >&2
