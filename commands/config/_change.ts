@@ -21,6 +21,7 @@ import {
 import { sleep } from "../../core/platform/host/host.ts";
 import { withAdmin } from "../../core/tools/admin/connect.ts";
 import { entityName } from "../shared/config_entity.ts";
+import { checkDeletedConfigs } from "../shared/unknown_configs.ts";
 import {
   type ConfigView,
   configView,
@@ -58,6 +59,8 @@ export async function changeConfig(
     flags,
     async (admin) => {
       const before = await configView(admin, resource, keys);
+      const unknown = changes.filter(({ name }) => !before.keys.has(name));
+      await checkDeletedConfigs(context, admin, [resource], unknown);
       const [{ error }] = await admin.incrementalAlterConfigs(
         [{ resource, changes }],
         { validateOnly: isDryRun },

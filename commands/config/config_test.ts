@@ -147,6 +147,9 @@ Deno.test("secrets are not printed, and refusals have their exit codes", () =>
         /no cluster-wide default is set/,
       ],
       ["unset topic t a=b", 2, /a setting name without a value/],
+      ["unset topic t retention.mss", 4, /did you mean "retention\.ms"/],
+      ["unset topic t colour", 0, /warning: there is no config "colour"/],
+      ["unset broker 1 log.retention.mss", 0, /warning: there is no config/],
     ];
     for (const [args, exitCode, stderr] of cases) {
       const result = await broker.kq(["config", ...args.split(" ")]);
@@ -158,4 +161,15 @@ Deno.test("secrets are not printed, and refusals have their exit codes", () =>
       "set broker 1 sasl.jaas.config=hush",
     );
     equal(JSON.stringify(secret).includes("hush"), false);
+  }));
+
+Deno.test("topic alter changes nothing if a config to delete is misspelled", () =>
+  withBroker(async (broker) => {
+    const kq = (line: string) => broker.kq(line.split(" "));
+    const result = await kq(
+      "topic alter t -c segment.ms=123456 --delete-config retention.mss",
+    );
+    equal(result.exitCode, 4, result.stderr);
+    const { stdout } = await kq("config get topic t segment.ms");
+    equal(stdout.includes("123456"), false);
   }));

@@ -21,6 +21,7 @@ import {
 } from "../../core/tools/admin/connect.ts";
 import { configItems } from "../shared/config_items.ts";
 import { changeFactor, planFactor } from "../shared/replication_factor.ts";
+import { checkDeletedConfigs } from "../shared/unknown_configs.ts";
 import { replicaCounts, warnOfReplicas } from "./_replica_counts.ts";
 import { chosenTopics } from "../../core/tools/admin/name_patterns.ts";
 
@@ -113,6 +114,12 @@ export default command({
       flags,
       async (admin) => {
         const names = await chosenTopics(context, admin, args, flags);
+        await checkDeletedConfigs(
+          context,
+          admin,
+          names.map((name) => ({ type: ConfigResourceType.topic, name })),
+          changes,
+        );
         if (factor !== undefined && flags.partitions !== undefined) {
           // Added partitions cannot be removed, so an impossible factor must fail first.
           await planFactor(admin, names, factor);
