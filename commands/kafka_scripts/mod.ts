@@ -44,6 +44,11 @@ export const kafkaScripts: CommandTable = [
     load: () => import("./consumer_groups.ts"),
   },
   {
+    name: "kafka-consumer-perf-test.sh",
+    summary: "Measure consumer throughput",
+    load: () => import("../perf/consume.ts"),
+  },
+  {
     name: "kafka-delete-records.sh",
     summary: "Delete records before an offset",
     load: () => import("./delete_records.ts"),

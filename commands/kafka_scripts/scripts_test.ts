@@ -99,6 +99,10 @@ Deno.test("kafka-run-class.sh runs the script of a class", () =>
     const run = (line: string) => script(world, `kafka-run-class.sh ${line}`);
     await run("kafka.admin.TopicCommand --create --topic t");
     equal((await run("kafka.tools.GetOffsetShell --topic t")).out, "t:0:0\n");
+    match(
+      (await run("kafka.tools.ConsumerPerformance --help")).out,
+      /--num-records/,
+    );
     match((await run("kafka.tools.DumpLogSegments")).err, /kq log dump/);
     const { code, err } = await run("com.example.Main --flag");
     equal(code, 1);

@@ -395,6 +395,10 @@ export const CASES: readonly CommandCase[] = [
   { line: "kafka-cluster.sh cluster-id" },
   { line: "kafka-broker-api-versions.sh", varies: STATE },
   {
+    line: "kafka-consumer-perf-test.sh --topic orders --num-records 9",
+    varies: STATE,
+  },
+  {
     line:
       "kafka-producer-perf-test.sh --topic $T --num-records 10 --record-size 10",
     varies: STATE,
