@@ -1,7 +1,7 @@
 // The folder of `kq cluster start`: two brokers and a coordinator with a replicated
 // topic, group offsets, SCRAM users, ACLs and quotas.
 
-import { deepStrictEqual, equal, rejects } from "node:assert/strict";
+import { deepStrictEqual, equal, match, rejects } from "node:assert/strict";
 import { dirname } from "node:path";
 import { freePorts } from "../../../core/testing/free_ports.ts";
 import { RunningKq } from "../../../core/testing/running_kq.ts";
@@ -107,7 +107,8 @@ export const cluster: Scenario = {
     equal(await as(bob).ok("consume orders:0 -s 3 -n 1"), "f\n");
     await assertWriteDenied(bob, "orders");
     await assertWriteDenied(alice, "audit");
-    await as(alice).ok("topic list");
+    // The exit code of a listing that ACLs may have shortened was corrected to 1.
+    match((await as(alice).attempt("topic list")).stdout, /orders/);
     const wrongPassword = as({ ...alice, "sasl.password": "wrong" });
     equal((await wrongPassword.attempt("topic list")).exitCode, EXIT_FAILED);
 

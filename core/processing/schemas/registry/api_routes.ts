@@ -198,7 +198,9 @@ export const API_ROUTES: readonly ApiRoute[] = [
   route("GET /config/?", "read", getConfig),
   route("PUT /config/?", "subject", putConfig),
   route("DELETE /config/?", "subject", async (request, subject) => {
-    checkHasOwn(request.state.configs, subject, "compatibility level");
+    if (request.state.versions(subject, true).length === 0) {
+      checkHasOwn(request.state.configs, subject, "compatibility level");
+    }
     const before = getConfig(request, subject);
     request.registry.checkWritable(subject || null);
     await request.registry.write(settingKey("CONFIG", subject), null);
@@ -476,10 +478,11 @@ function settingKey(keytype: "CONFIG" | "MODE", subject: string): object {
   return { keytype, subject: subject || null, magic: 0 };
 }
 
+/** Unlike in Confluent's registry, a subject with versions reports its effective level, as released. */
 function getConfig(request: ApiRequest, subject: string): object {
   const { state, registry } = request;
   const isKnown = subject === "" || flag(request, "defaultToGlobal") ||
-    state.configs.has(subject);
+    state.configs.has(subject) || state.versions(subject, true).length > 0;
   if (isKnown) return registry.configOf(subject || null);
   throw new RegistryError(
     40408,
