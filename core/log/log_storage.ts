@@ -34,6 +34,7 @@ import {
   type AppendStart,
   UnwrittenAppends,
 } from "./writer/unwritten_appends.ts";
+import { assert } from "../platform/base/assert.ts";
 
 /** The files of one log. */
 export class LogStorage {
@@ -220,6 +221,10 @@ export class LogStorage {
     isDeferred: boolean,
   ): void {
     const { directory } = this.#environment;
+    assert(
+      batches[batches.length - 1].lastOffset >= this.#endOffset,
+      "An append advances the log end offset",
+    );
     if (batches.some((batch) => batch.marker !== null)) {
       // Read now: once the marker is written there is no way back.
       directory.guard(() => this.segments.active.transactions.entries);
@@ -255,6 +260,7 @@ export class LogStorage {
   #rollBack({ offset, position }: AppendStart): void {
     // The log's folder was renamed, and what it ends with does not matter any more.
     if (this.#isDeleted || this.#isAbandoned) return;
+    assert(offset <= this.#endOffset, "A rollback does not extend the log");
     this.segments.active.cutBack(position, offset);
     this.#endOffset = offset;
     this.#flusher.truncated(offset);
@@ -334,6 +340,7 @@ export class LogStorage {
     this.maintenance.abort();
     this.#environment.directory.guardWhole(() => {
       const index = this.segments.floorIndex(offset);
+      assert(index >= 0, "A truncation keeps the first segment");
       const later = this.segments.removeFrom(index + 1);
       for (const segment of later) segment.remove();
       this.#endOffset = this.segments.active.truncate(offset);
@@ -410,6 +417,7 @@ export class LogStorage {
    * @throws {KafkaError} KAFKA_STORAGE_ERROR where the disk failed.
    */
   skipTo(offset: number): void {
+    assert(offset >= this.#endOffset, "A log skips only forward");
     this.#environment.directory.guard(() => this.#writer.roll(offset));
     this.#endOffset = offset;
   }
@@ -454,6 +462,14 @@ export class LogStorage {
   replaceSegments(cleaned: Segment, replaced: readonly Segment[]): void {
     const { directory } = this.#environment;
     const index = this.segments.all().indexOf(replaced[0]);
+    assert(
+      replaced.every((segment, at) => this.segments.at(index + at) === segment),
+      "A cleaned segment replaces adjacent segments of the log",
+    );
+    assert(
+      !replaced.includes(this.segments.active),
+      "The active segment is never cleaned",
+    );
     directory.guardWhole(() => {
       cleaned.changeSuffix(CLEANED_SUFFIX, SWAP_SUFFIX);
       this.segments.replace(index, replaced.length, cleaned);

@@ -5,10 +5,11 @@
 // dirtiest among all of them, so that a log that is overdue and not very dirty
 // may wait for as long as others get dirty again.
 
-import { type Clock, sleep } from "../../platform/host/host.ts";
+import type { Clock } from "../../platform/host/host.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { PartitionLog } from "../partition_log.ts";
 import type { DirtyRange } from "./dirty_range.ts";
+import { JobTurn } from "../../platform/host/job_turns.ts";
 
 /** A log that is to be cleaned, and what of it. */
 interface DueLog {
@@ -45,7 +46,7 @@ export async function lookForDirt(
 ): Promise<Look> {
   const due: DueLog[] = [];
   let maxDirtyRatio = 0;
-  let turnEndMs = clock.monotonicMs() + TURN_MS;
+  const turn = new JobTurn(clock);
   for (const log of logs) {
     // The active segment is never cleaned: where it is the only one, nothing is.
     if (!isCompacted(log) || log.segments.count < 2 || !isWanted(log)) continue;
@@ -58,9 +59,7 @@ export async function lookForDirt(
     } catch (error) {
       if (!isStorageError(error)) onCorrupt(log, error as Error);
     }
-    if (clock.monotonicMs() < turnEndMs) continue;
-    await sleep(clock, 0);
-    turnEndMs = clock.monotonicMs() + TURN_MS;
+    if (turn.isOver()) await turn.next();
   }
   return { due: due.sort(byUrgency), maxDirtyRatio };
 }
@@ -75,5 +74,3 @@ export function isStorageError(error: unknown): boolean {
 function byUrgency({ range: a }: DueLog, { range: b }: DueLog): number {
   return b.overdueMs - a.overdueMs || b.dirtyRatio - a.dirtyRatio;
 }
-
-const TURN_MS = 3;

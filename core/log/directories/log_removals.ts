@@ -16,6 +16,7 @@ import {
   type RetiredLog,
   syncRetired,
 } from "./retired_logs.ts";
+import { assert } from "../../platform/base/assert.ts";
 
 interface LogRemovalsOptions {
   readonly host: Host;
@@ -147,6 +148,7 @@ export class LogRemovals {
   #rename(log: PartitionLog, nameOf: typeof deletedName): void {
     const { host } = this.#options;
     const unique = host.randomBytes(16).toHex();
+    assert(!log.isDeleted, "A log is deleted or set aside only once");
     const path = `${this.#options.path}/${nameOf(log, unique)}`;
     this.#options.state.guard(() => host.disk.rename(log.place.path, path));
     log.place.path = path;
@@ -157,6 +159,7 @@ export class LogRemovals {
 
   async #remove(log: PartitionLog): Promise<void> {
     const { clock, disk } = this.#options.host;
+    assert(log.isDeleted, "Only the folder of a deleted log is removed");
     const turn = new JobTurn(clock);
     log.abandon();
     if (!this.#options.state.isOnline) return;

@@ -12,6 +12,7 @@ import {
   rulesOf,
 } from "./retention_rules.ts";
 import type { Segment } from "../segment/segment.ts";
+import { assert } from "../../platform/base/assert.ts";
 
 /** Segments that went by a rule. */
 export interface DeletedSegments {
@@ -64,6 +65,10 @@ export function deleteOldSegments(
         }
         if (count === 0) return null;
         const deleted = describe(rule, log, count, time);
+        assert(
+          deleted.endOffset <= log.highWatermark,
+          "Retention deletes only committed records",
+        );
         moveStart(deleted.endOffset);
         return deleted;
       })

@@ -11,11 +11,12 @@
 //
 // Source: Kafka documentation, "Broker Configs".
 
-import { type Clock, sleep } from "../../platform/host/host.ts";
+import type { Clock } from "../../platform/host/host.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { DeletedSegments } from "./expired_segments.ts";
 import type { PartitionLog } from "../partition_log.ts";
 import { INFO, type Logger } from "../../platform/base/logger.ts";
+import { JobTurn } from "../../platform/host/job_turns.ts";
 
 /** The logs to check, and where to report. */
 interface RetentionOptions {
@@ -71,17 +72,15 @@ export class Retention {
 
   async #checkAll(logs: readonly PartitionLog[]): Promise<void> {
     const { clock } = this.#options;
-    let turnStartMs = clock.monotonicMs();
+    const turn = new JobTurn(clock);
     for (const log of logs) {
       if (this.#isStopped) return;
       const countBefore = this.deletedSegments;
       this.#checkLog(log);
       // What follows from a deletion (flushes, renames) has its turn as well.
-      const isOver = this.deletedSegments > countBefore ||
-        clock.monotonicMs() - turnStartMs >= TURN_MS;
-      if (!isOver) continue;
-      await sleep(clock, 0);
-      turnStartMs = clock.monotonicMs();
+      if (turn.isOver() || this.deletedSegments > countBefore) {
+        await turn.next();
+      }
     }
   }
 
@@ -134,6 +133,3 @@ function reasonOf(
       } ms old, above retention.ms=${config["retention.ms"]}`;
   }
 }
-
-/** How long logs are looked through in one piece. */
-const TURN_MS = 4;

@@ -417,13 +417,13 @@ Deno.test("2,000 logs are looked through in turns", async () => {
     }
     // The clock of the simulation stands still; each look at it is a millisecond here.
     let looks = 0;
-    let sleeps = 0;
+    let turnCount = 0;
     const clock = {
       ...sim.host.clock,
       monotonicMs: () => looks++,
-      after: (delayMs: number, run: () => void) => {
-        sleeps++;
-        return sim.host.clock.after(delayMs, run);
+      afterOthers: (run: () => void) => {
+        turnCount++;
+        sim.host.clock.afterOthers(run);
       },
     };
     const retention = new Retention({
@@ -433,7 +433,7 @@ Deno.test("2,000 logs are looked through in turns", async () => {
     });
     await retention.check("plain");
     strictEqual(retention.deletedSegments, 2000);
-    ok(sleeps >= 300, `${sleeps} turns`);
+    ok(turnCount >= 300, `${turnCount} turns`);
     dirs.abandon();
   });
 });

@@ -70,6 +70,7 @@ export class SegmentList {
 
   /** Removes `count` segments from the front. */
   removeFirst(count: number): Segment[] {
+    assert(count < this.count, "The active segment is never removed");
     return this.#segments.splice(0, count);
   }
 

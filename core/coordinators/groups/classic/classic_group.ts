@@ -23,6 +23,7 @@ import {
   type MemberProtocol,
 } from "./classic_member.ts";
 import { CONSUMER_PROTOCOL_TYPE, subscribedTopics } from "./subscription.ts";
+import { assert } from "../../../platform/base/assert.ts";
 
 export type ClassicState =
   | "Empty"
@@ -107,12 +108,17 @@ export class ClassicGroup implements Group {
   }
 
   moveTo(state: ClassicState, now: Now): void {
+    assert(
+      state !== "Empty" || this.members.size === 0,
+      "An empty group has no members",
+    );
     this.state = state;
     this.stateTimestampMs = now.wallMs;
   }
 
   /** Takes a member in; it waits for the response to its JoinGroup. */
   add(member: ClassicMember, reply: JoinReply): void {
+    assert(!this.members.has(member.memberId), "A member is added only once");
     if (this.members.size === 0) this.protocolType = member.protocolType;
     this.members.set(member.memberId, member);
     if (member.groupInstanceId !== null) {

@@ -1,0 +1,98 @@
+// What keeps failover and failback from deleting or overwriting the wrong records.
+
+import { deepEqual, doesNotMatch, match } from "node:assert/strict";
+import {
+  type MirrorWorld,
+  testBothWays,
+  withSites,
+} from "../../core/testing/fixtures/mirror_world.ts";
+import { createProducer } from "../../core/client/producer.ts";
+
+const QUIET = { keys: ["emit.heartbeats.enabled=false"] };
+
+/** Mirrors one record of `t`, fails over, and writes one more on each side. */
+async function failOver(world: MirrorWorld): Promise<void> {
+  await world.a.write("t", ["both"]);
+  const mirror = world.start();
+  await world.caughtUp();
+  await mirror.stop();
+  await world.mirror("promote --yes");
+  await world.a.write("t", ["only a"]);
+  await world.b.write("t", ["only b"]);
+}
+
+testBothWays(
+  "a dry run of failback changes neither side",
+  {},
+  async (world) => {
+    await failOver(world);
+    await world.mirror("return --dry-run");
+    deepEqual(await world.a.read("t"), ["both", "only a"]);
+    deepEqual(await world.b.read("t"), ["both", "only b"]);
+  },
+);
+
+Deno.test("failback does not truncate a mirror topic of another flow", () =>
+  withSites(QUIET, async (world) => {
+    await failOver(world);
+    await world.a.kq(
+      "config set topic t mirror.state=copy mirror.source=other:t",
+    );
+    const { stderr } = await world.mirror("return --yes", 3);
+    match(stderr, /mirror topic of another flow/);
+    deepEqual(await world.a.read("t"), ["both", "only a"]);
+  }));
+
+Deno.test("failback does not truncate records that arrived after its plan", () =>
+  withSites(QUIET, async (world) => {
+    await failOver(world);
+    const producer = createProducer(world.user.host, {
+      "bootstrap.servers": world.a.bootstrap,
+      "linger.ms": 0,
+    });
+    const acknowledged = ["both", "only a"];
+    let isRunning = true;
+    const writing = (async () => {
+      for (let index = 0; isRunning; index++) {
+        const value = `late ${index}`;
+        await producer.send({ topic: "t", value }).then(
+          () => acknowledged.push(value),
+          () => world.sleep(5),
+        );
+      }
+    })();
+    const { stderr } = await world.mirror("return --yes", 3);
+    isRunning = false;
+    await writing;
+    await producer.close();
+    match(stderr, /t is still written to at a/);
+    await world.a.write("t", ["writable again"]);
+    deepEqual(await world.a.read("t"), [...acknowledged, "writable again"]);
+  }));
+
+Deno.test("failback by append waits for an open transaction on the promoted side", () =>
+  withSites({ keys: [...QUIET.keys, "keep.offsets=false"] }, async (world) => {
+    await failOver(world);
+    const producer = await world.b.begin("tx", "t", ["open"]);
+    const { stderr } = await world.mirror("return --yes", 3);
+    match(stderr, /still written to at b/);
+    await producer.commitTransaction();
+    await world.mirror("return --yes");
+    deepEqual(await world.a.read("t"), ["both", "only a", "only b", "open"]);
+  }));
+
+Deno.test("a setting that is removed at the source is removed at the target", () =>
+  withSites({
+    keys: [...QUIET.keys, "sync.topic.configs.interval.seconds=1"],
+  }, async (world) => {
+    await world.a.kq("topic create t --config segment.ms=123456789");
+    await world.a.write("t", ["v"]);
+    world.start();
+    await world.caughtUp();
+    const settings = async () =>
+      (await world.b.kq("config get topic t")).join();
+    match(await settings(), /123456789/);
+    await world.a.kq("config unset topic t segment.ms");
+    await world.sleep(5000);
+    doesNotMatch(await settings(), /123456789/);
+  }));
